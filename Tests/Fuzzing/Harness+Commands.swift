@@ -30,14 +30,15 @@ extension Harness {
         Harness("text", "Platform/UserText") { input in
             let (name, content) = word(of: input)
             try Self.withFile(content) { path in
-                let limit = InputLimit("a sample", mebibytes: 1)
+                let limit = FileSizeLimit("a sample", mebibytes: 1)
                 let file = try TextFile(path, limit: limit, encoding: TextEncoding(name: name))
                 hold("the text is UTF-8 without CR") {
                     bytes(file.text) == file.bytes && !file.bytes.contains(0x0D)
                 }
                 let sample = String(file.text.unicodeScalars.prefix(200))
                 let escaped = [
-                    Escape.terminal(sample), Escape.shell(sample), Escape.gitHubAnnotation(sample),
+                    TextEscaper.escapeForTerminal(sample), TextEscaper.quoteForShell(sample),
+                    TextEscaper.escapeForGitHubActions(sample),
                 ]
                 hold("no escape leaves a control character") {
                     bytes(escaped.joined()).allSatisfy { $0 >= 0x20 }
@@ -50,7 +51,9 @@ extension Harness {
             let (name, content) = word(of: input)
             try Self.withFile(content) { path in
                 let file = try ImportInput(path)
-                let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).openSource(file)
+                let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).openSource(
+                    file
+                )
                 let mapping = try ImportMappingProposer(source).proposeMapping(table: "Things")
                 _ = try? ImportMapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
                 try Self.convert(source, by: mapping)
@@ -59,7 +62,10 @@ extension Harness {
         Harness("mapping", "CLI/DataCommands") { input in
             try Self.withFile(bytes(Self.shop)) { path in
                 let source = try FileFormat.postgres.openSource(ImportInput(path))
-                try Self.convert(source, by: ImportMapping(yaml: input, path: "some.yaml", for: source))
+                try Self.convert(
+                    source,
+                    by: ImportMapping(yaml: input, path: "some.yaml", for: source)
+                )
             }
         },
         Harness("table-file", "CLI/TableTemplates") { input in
@@ -94,7 +100,7 @@ extension Harness {
                 fault.addProcessAndEndpointEffects(id, into: &plan)
             }
             for node in topology.nodes.indices {
-                _ = (plan.clock(of: node), plan.links.inboundLinks(to: node))
+                _ = (plan.effectiveClockSettings(of: node), plan.links.inboundLinks(to: node))
             }
             for region in topology.regions.indices {
                 _ = (plan.endpointEffect(of: region), plan.pausedTables(of: region))
@@ -121,7 +127,9 @@ extension Harness {
     private static func convert(_ source: any ImportSource, by mapping: ImportMapping) throws {
         let converter = RowConverter(mapping, for: source)
         try source.forEachRow { row in
-            if converter.hasRule(for: row.relation), let made = try? converter.makeItem(from: row, number: 1) {
+            if converter.hasRule(for: row.relation),
+                let made = try? converter.makeItem(from: row, number: 1)
+            {
                 self.holdIsSound(made.item)
             }
             return true

@@ -8,7 +8,7 @@ import Raft
 import Topology
 import YAML
 
-/// Files that people bring, and Atoll's own after somebody or something has changed them.
+/// Users' files, and Atoll's own files after modification or corruption.
 extension Harness {
     static let files: [Harness] = [
         Harness("import-json", "Database/ImportExportFormats") { try Self.records($0, .json) },
@@ -36,7 +36,7 @@ extension Harness {
             body.writeSizedBytes(Self.date + input)
             try Self.block(header: Self.header, body: body.bytes)
         },
-        // The header's length, the header and the body: whoever changes them can sum them again.
+        // The header's length, the header and the body: an editor can recompute their checksum.
         Harness("archive-block", "Base/Primitives") { input in
             _ = ArchiveBlock(input)
             let (length, rest) = (Int(try need(input.first)), input.dropFirst())
@@ -62,7 +62,7 @@ extension Harness {
             }
             let journal = try NodeStorage(files, MemoryStore(), owner: "me").journal
             for index in 1...UInt64(6)
-            where journal.term(PartitionID(4), at: LogIndex(index)) != nil {
+            where journal.entryTerm(of: PartitionID(4), at: LogIndex(index)) != nil {
                 let read = try journal.readEntries(
                     of: PartitionID(4),
                     from: LogIndex(index),
@@ -91,7 +91,9 @@ extension Harness {
                 export.appendItemLine(put.item, to: &file)
                 reader.append(file)
                 reader.finishInput()
-                hold("an export can be imported") { try reader.next() == .put(PutRecord(put.item)) }
+                hold("an export can be imported") {
+                    try reader.next() == .put(ConditionalPutRecord(put.item))
+                }
             }
         }
     }

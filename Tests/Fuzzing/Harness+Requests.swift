@@ -70,7 +70,8 @@ extension Harness {
             case .insert(let insertion):
                 Self.holdIsSound(insertion.item)
                 try? insertion.validateKey(against: Things.schema)
-            case .update(let change), .delete(let change): _ = try? change.extractPrimaryKey(Things.schema)
+            case .update(let change), .delete(let change):
+                _ = try? change.extractPrimaryKey(Things.schema)
             }
         },
         // A client can make a NextToken up, and an iterator with its checksum.
@@ -90,10 +91,11 @@ extension Harness {
         },
     ]
 
-    /// `Operation {body}`, as a node reads it and as the gateway's door judges it.
+    /// `Operation {body}`, as a node reads it and as the gateway's authenticator checks it.
     private static func request(_ input: [UInt8]) throws {
         let (name, body) = word(of: input)
-        let target = OperationRegistry.all.first { $0.name == name }?.target ?? "DynamoDB_20120810." + name
+        let target =
+            OperationRegistry.all.first { $0.name == name }?.target ?? "DynamoDB_20120810." + name
         let operation = try need(OperationRegistry.findOperation(target: bytes(target)[...]))
         do throws(ServiceError) {
             let endpoint = ServiceEndpoint(region: "us-east-1")
@@ -102,7 +104,7 @@ extension Harness {
             holdIsJSON(ResponseEncoder.encode(error))
             throw error
         }
-        // The supervisor's own operations never come to the door.
+        // The supervisor's own operations never reach the authenticator.
         guard let hearing = try? Things.hearing(name, body) else { return }
         hold("no request needs nothing") { !hearing.requestedPermissions.isEmpty }
         _ = hearing.denialError(for: try need(Things.ann))

@@ -11,7 +11,7 @@ import Primitives
 extension Harness {
     static let services: [Harness] = [
         Harness("cbor", "AWS/AWSProtocols") { input in
-            let call = ServiceCall(region: "r", path: "/service/S/operation/O", body: input)
+            let call = AWSServiceRequest(region: "r", path: "/service/S/operation/O", body: input)
             try? Self.echo(call)
             var reader = CBORReader(input[...])
             let written = try reader.readNextItem().encoded
@@ -19,9 +19,9 @@ extension Harness {
             hold("it is read as it was written") { try reader.readNextItem().encoded == written }
         },
         Harness("query-form", "AWS/AWSProtocols AWS/CloudWatchService") { input in
-            let call = ServiceCall(region: "r", body: input)
+            let call = AWSServiceRequest(region: "r", body: input)
             try Self.echo(call)
-            let (talk, now) = (MultiProtocolCall(call, CloudWatch.model), Things.now)
+            let (talk, now) = (MultiProtocolRequest(call, CloudWatch.model), Things.now)
             var watch = CloudWatch(region: "us-east-1")
             _ = try watch.performOperation(talk.operation, input: need(talk.input), at: now)
         },
@@ -30,7 +30,8 @@ extension Harness {
             try Self.calls(input) { name, body, now in
                 let json = try JSONValue(parsing: body)
                 defer { _ = watch.advance(to: now) }
-                return try boards.performOperation(name, input: json, at: now) ?? watch.performOperation(name, input: json, at: now)
+                return try boards.performOperation(name, input: json, at: now)
+                    ?? watch.performOperation(name, input: json, at: now)
             }
             var next = CloudWatch(region: "us-east-1")
             hold("what was taken outlives a restart") {
@@ -42,15 +43,15 @@ extension Harness {
             var scaling = AutoScaling(region: "us-east-1", seed: 1)
             let table = ObservedTableCapacity([.init(reads: 5, writes: 10)], isActive: true)
             let key = ScalableTargetKey(table: "Things", isWrite: true).json
-            scaling.observeTable("Things", as: table, &watch, at: Things.now)
+            scaling.recordTableCapacity("Things", as: table, &watch, at: Things.now)
             try Self.calls(input) { name, body, now in
                 let json = try JSONValue(parsing: body).addingMembers(key)
                 let output = try scaling.handleRequest(name, json, &watch, at: now) { _ in
                     bytes("TZif2\nGMT0BST,M3.5.0/1,M10.5.0\n")
                 }
                 _ = watch.advance(to: now)
-                scaling.advance(to: now, &watch)
-                scaling.observeTable("Things", as: table, &watch, at: now)
+                scaling.runDueScaling(at: now, &watch)
+                scaling.recordTableCapacity("Things", as: table, &watch, at: now)
                 return output
             }
             scaling.restoreState(scaling.saved, at: Things.now)
@@ -62,8 +63,10 @@ extension Harness {
             try Self.calls(input) { method, rest, now in
                 let (target, body) = word(of: rest.replacing(bytes("$ID"), with: bytes(id)))
                 let path = target.utf8.prefix { $0 != UInt8(ascii: "?") }
-                let query = ServiceCall.Parameter.parseList(bytes(target).dropFirst(path.count + 1))
-                let call = ServiceCall(
+                let query = AWSServiceRequest.Parameter.parseList(
+                    bytes(target).dropFirst(path.count + 1)
+                )
+                let call = AWSServiceRequest(
                     region: "us-east-1",
                     method: method,
                     path: string(path),
@@ -72,7 +75,8 @@ extension Harness {
                 )
                 let reply = service.respond(to: call, at: now)
                 id = reply.json?.members?.first?.value["id"]?.string ?? id
-                for case .fetchInventory(let experiment, _) in service.advance(to: now, alarms: [:]) {
+                for case .fetchInventory(let experiment, _) in service.advance(to: now, alarms: [:])
+                {
                     var found = FISTargetInventory(
                         region: "us-east-1",
                         among: ["us-east-1", "eu-west-1"],
@@ -97,14 +101,22 @@ extension Harness {
                 return output
             }
             hold("what was taken outlives a restart") {
-                try RegionalKeyStore.decodeAll(from: JSONValue(parsing: RegionalKeyStore.encodeAll([keys]).serialized()))
+                try RegionalKeyStore.decodeAll(
+                    from: JSONValue(parsing: RegionalKeyStore.encodeAll([keys]).serialized())
+                )
                     == [keys]
             }
         },
         Harness("dax-control", "AWS/DaxControl") { input in
-            var (service, observation) = (DaxService(region: "us-east-1"), DaxHostState(firstPort: 8_300))
-            (observation.freeSlot, observation.zones, observation.serving["shop"]) = (13, ["a", "b"], [0, 1, 2])
-            try Self.calls(input) { try service.handleRequest($0, JSONValue(parsing: $1), observation, at: $2) }
+            var (service, observation) = (
+                DaxService(region: "us-east-1"), DaxHostState(firstPort: 8_300)
+            )
+            (observation.freeSlot, observation.zones, observation.serving["shop"]) = (
+                13, ["a", "b"], [0, 1, 2]
+            )
+            try Self.calls(input) {
+                try service.handleRequest($0, JSONValue(parsing: $1), observation, at: $2)
+            }
             hold("what was taken outlives a restart") {
                 DaxService(region: "us-east-1", saved: service.saved).desiredClusters.count
                     == service.desiredClusters.count
@@ -113,8 +125,8 @@ extension Harness {
     ]
 
     /// Answers a call with its own input, which takes any value through the writer too.
-    private static func echo(_ call: ServiceCall) throws {
-        let talk = MultiProtocolCall(call, CloudWatch.model)
+    private static func echo(_ call: AWSServiceRequest) throws {
+        let talk = MultiProtocolRequest(call, CloudWatch.model)
         _ = talk.makeReply(try need(talk.input), requestID: "1")
     }
 

@@ -56,7 +56,9 @@ extension Harness {
         },
         Harness("channel-frame", "Base/HTTP") { input in
             try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
-                var reader = MultiplexedFrameReader(payloadBytesMax: MultiplexedFrame.requestBodyBytesMax)
+                var reader = MultiplexedFrameReader(
+                    payloadBytesMax: MultiplexedFrame.requestBodyBytesMax
+                )
                 for piece in pieces {
                     let isValid = piece.withUnsafeBytes {
                         reader.readFrames($0) { frame in
@@ -68,7 +70,9 @@ extension Harness {
                 }
                 var cache = LeaderCache()
                 for part in found {
-                    if let hint = LeaderHint(decoding: part) { cache.recordHint(hint, node: 0) }
+                    if let hint = LeaderHint(decoding: part) {
+                        cache.recordLeaderHint(hint, node: 0)
+                    }
                     _ = part.withUnsafeBytes { cache.findLeader(forRequestBody: $0, isRead: true) }
                     _ = part.withUnsafeBytes { cache.findLeader(forRequestBody: $0, isRead: false) }
                 }
@@ -86,7 +90,8 @@ extension Harness {
             let value = try? JSONValue(parsing: input)
             input.withUnsafeBufferPointer {
                 var reader = JSONReader($0)
-                let isSkipped = (try? reader.skipValue()) != nil && (try? reader.expectEndOfInput()) != nil
+                let isSkipped =
+                    (try? reader.skipValue()) != nil && (try? reader.expectEndOfInput()) != nil
                 hold("what can be read can be skipped") { value == nil || isSkipped }
             }
             for text in try [need(value).serialized(), bytes(need(value).prettyPrinted())] {
@@ -121,10 +126,11 @@ extension Harness {
         },
         Harness("dax", "AWS/DaxWire") { input in
             let messages = try howeverCut(input) { (pieces, found: inout [[UInt8]]) in
-                var (framer, rest) = (DaxFramer(), [UInt8]())
+                var (framer, rest) = (DaxMessageFramer(), [UInt8]())
                 for piece in pieces {
                     rest += piece
-                    while let message = try rest.withUnsafeBytes({ try framer.nextMessage(in: $0) }) {
+                    while let message = try rest.withUnsafeBytes({ try framer.nextMessage(in: $0) })
+                    {
                         switch message {
                         case .request(let length):
                             found.append(Array(rest[..<length]))
@@ -141,7 +147,11 @@ extension Harness {
                     let request = try DaxRequest.decode($0, lists: lists) { _ in Things.schema }
                     guard case .call(let call) = request else { return }
                     var answer: [UInt8] = []
-                    call.appendResponse(.success(.getItem(.init(item: Things.item))), lists, to: &answer)
+                    call.appendResponse(
+                        .success(.getItem(.init(item: Things.item))),
+                        lists,
+                        to: &answer
+                    )
                 }
             }
         },

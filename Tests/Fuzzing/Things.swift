@@ -4,7 +4,7 @@ import DynamoAPI
 import Expressions
 import Primitives
 
-/// The table that inputs are about, an item of it, and somebody who asks for it.
+/// The table that inputs are about, an item of it, and a caller that requests it.
 enum Things {
     static let now = WallTime(seconds: 1_440_938_160)
 
@@ -59,7 +59,12 @@ enum Things {
 
     static func hearing(_ name: String, _ body: [UInt8]) throws -> RequestAuthorizer {
         let operation = try need(OperationRegistry.all.first { $0.name == name })
-        let call = try AuthorizationRequest(operation, body: body.indices, in: body, region: "us-east-1")
+        let call = try AuthorizationRequest(
+            operation,
+            body: body.indices,
+            in: body,
+            region: "us-east-1"
+        )
         return RequestAuthorizer(
             call,
             tables: call.tableLocators.map { $0?.identifier == .name("Others") ? nil : self.facts },

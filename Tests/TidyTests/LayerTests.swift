@@ -107,7 +107,9 @@ import Testing
         for target in SourceTree.targets where !may.contains(target.name) {
             for file in try SourceTree.swiftFiles(of: target) {
                 for (number, line) in file.codeLines
-                where line.range(of: #"\.bug\b|\bBug[.(]"#, options: .regularExpression) != nil {
+                where line.range(of: #"\.bug\b|\bInjectedBug[.(]"#, options: .regularExpression)
+                    != nil
+                {
                     Issue.record("\(file.path):\(number) names a bug: \(line)")
                 }
             }
@@ -137,9 +139,10 @@ import Testing
     func oneHTTPClient() throws {
         let allowed = [
             "Base/HTTP/", "Platform/HTTPClient/", "Processes/Gateway/ClientConnection.swift",
-            "Processes/Gateway/ClientConnection+Channel.swift", "Processes/Gateway/NodePool.swift",
+            "Processes/Gateway/ClientConnection+Channel.swift",
+            "Processes/Gateway/NodeConnectionPool.swift",
             // The node pool's other caller shares its connections and relays its responses.
-            "Processes/Gateway/NodeCall.swift",
+            "Processes/Gateway/InternalNodeRequest.swift",
         ]
         for file in try SourceTree.files(below: "Sources", ending: ".swift")
         where !allowed.contains(where: { file.path.hasPrefix("Sources/" + $0) }) {

@@ -16,7 +16,7 @@ extension CBOR {
         case .object(let members):
             let entries = members.map { member in
                 let value = CBOR(member.value, times: times, isTime: times.contains(member.name))
-                return Entry(.text(member.name), value)
+                return MapEntry(.text(member.name), value)
             }
             self = .map(entries)
         }
@@ -35,7 +35,7 @@ extension CBOR {
         case .tagged(_, let value): value.json
         case .bool(let value): .bool(value)
         case .null: .null
-        case .float(let value) where value.isFinite: .real(value)
+        case .float(let value) where value.isFinite: .floatingPoint(value)
         case .float(let value): .string(value.isNaN ? "NaN" : value < 0 ? "-Infinity" : "Infinity")
         }
     }

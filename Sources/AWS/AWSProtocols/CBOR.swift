@@ -1,6 +1,6 @@
 /// A data item of the Concise Binary Object Representation (RFC 8949).
 public indirect enum CBOR: Equatable, Sendable {
-    public struct Entry: Equatable, Sendable {
+    public struct MapEntry: Equatable, Sendable {
         public var key: CBOR
         public var value: CBOR
 
@@ -16,7 +16,7 @@ public indirect enum CBOR: Equatable, Sendable {
     case bytes([UInt8])
     case text(String)
     case array([CBOR])
-    case map([Entry])
+    case map([MapEntry])
     case tagged(UInt64, CBOR)
     case bool(Bool)
     /// Represents both `null` and `undefined`.

@@ -40,10 +40,10 @@ public struct CBORReader: Sendable {
             return .array(elements)
         case 5:
             let count = info == Self.indefinite ? nil : try self.readArgument(info)
-            var entries: [CBOR.Entry] = []
+            var entries: [CBOR.MapEntry] = []
             while self.hasNextElement(after: entries.count, of: count) {
                 let key = try self.readItem(depth: depth + 1)
-                entries.append(CBOR.Entry(key, try self.readItem(depth: depth + 1)))
+                entries.append(CBOR.MapEntry(key, try self.readItem(depth: depth + 1)))
             }
             return .map(entries)
         case 6: return .tagged(try self.readArgument(info), try self.readItem(depth: depth + 1))
@@ -83,7 +83,9 @@ public struct CBORReader: Sendable {
     }
 
     private mutating func readString(major: UInt8, info: UInt8) throws(CBORError) -> [UInt8] {
-        guard info == Self.indefinite else { return Array(try self.readBytes(try self.readArgument(info))) }
+        guard info == Self.indefinite else {
+            return Array(try self.readBytes(try self.readArgument(info)))
+        }
         var bytes: [UInt8] = []
         while self.hasNextElement(after: 0, of: nil) {
             guard let first = self.rest.popFirst() else { throw .incomplete }

@@ -9,7 +9,9 @@ public enum CivilTime {
     public static func formatISO8601(_ seconds: Double) -> String {
         let bounded = seconds > 0 ? min(seconds, self.secondsMax) : 0
         let milliseconds = UInt64((bounded * 1_000).rounded())
-        let label = TimestampFormat.formatStreamLabel(WallTime(nanoseconds: milliseconds * 1_000_000))
+        let label = TimestampFormat.formatStreamLabel(
+            WallTime(nanoseconds: milliseconds * 1_000_000)
+        )
         return (milliseconds % 1_000 == 0 ? String(label.dropLast(4)) : label) + "Z"
     }
 
@@ -28,15 +30,20 @@ public enum CivilTime {
             let value = text.reduce(0) { $0 * 10 + Int($1 - 0x30) }
             return range.contains(value) ? value : nil
         }
-        guard let year = readDigits(4, in: 1...9_999), consume("-"), let month = readDigits(2, in: 1...12),
+        guard let year = readDigits(4, in: 1...9_999), consume("-"),
+            let month = readDigits(2, in: 1...12),
             consume("-"), let day = readDigits(2, in: 1...31)
         else { return nil }
         let days = TimestampFormat.daysSinceEpoch(year: year, month: month, day: day)
-        guard month == 12 || days < TimestampFormat.daysSinceEpoch(year: year, month: month + 1, day: 1) else { return nil }
+        guard
+            month == 12
+                || days < TimestampFormat.daysSinceEpoch(year: year, month: month + 1, day: 1)
+        else { return nil }
         var seconds = Double(days * 86_400)
         guard !rest.isEmpty else { return seconds }
         guard consume("T"), let hour = readDigits(2, in: 0...23), consume(":"),
-            let minute = readDigits(2, in: 0...59), let second = consume(":") ? readDigits(2, in: 0...60) : 0
+            let minute = readDigits(2, in: 0...59),
+            let second = consume(":") ? readDigits(2, in: 0...60) : 0
         else { return nil }
         seconds += Double(hour * 3_600 + minute * 60 + second)
         if consume(".") {

@@ -6,12 +6,14 @@ extension JSONValue {
     ///
     /// It always has a fraction or an exponent, so the CBOR encoder can distinguish it from an
     /// integer.
-    public static func real(_ value: Double) -> JSONValue {
+    public static func floatingPoint(_ value: Double) -> JSONValue {
         value.isFinite ? .number(value.description) : .null
     }
 
     /// Seconds since 1970, with milliseconds.
-    public static func epochSeconds(_ time: WallTime) -> JSONValue { .number(TimestampFormat.formatEpochSeconds(time)) }
+    public static func epochSeconds(_ time: WallTime) -> JSONValue {
+        .number(TimestampFormat.formatEpochSeconds(time))
+    }
 
     /// Tags as a list, in the order of their keys.
     public static func tagList(_ tags: [String: String]) -> JSONValue {

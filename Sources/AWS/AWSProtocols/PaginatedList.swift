@@ -22,12 +22,15 @@ public struct PaginatedList<Entry> {
         if let bytes = token?.utf8 {
             // Compare bytes, because the key's first character may combine with the prefix's last.
             let text = String(decoding: bytes.dropFirst(Self.tokenPrefix.utf8.count), as: UTF8.self)
-            guard bytes.starts(with: Self.tokenPrefix.utf8), let last = Key(text) else { return nil }
+            guard bytes.starts(with: Self.tokenPrefix.utf8), let last = Key(text) else {
+                return nil
+            }
             rest = rest.drop { key($0) <= last }
         }
         let entries = Array(rest.prefix(size))
         self.entries = entries
-        self.token = rest.count > size ? entries.last.map { Self.tokenPrefix + key($0).description } : nil
+        self.token =
+            rest.count > size ? entries.last.map { Self.tokenPrefix + key($0).description } : nil
     }
 
     /// Returns a response with the entries under `name` and the token, if any.

@@ -7,7 +7,7 @@ enum QueryProtocolDecoder {
 
     /// Builds a JSON tree with string leaves from dotted parameter names, or returns nil if it is
     /// too deep.
-    static func decodeParameters(_ parameters: [ServiceCall.Parameter]) -> JSONValue? {
+    static func decodeParameters(_ parameters: [AWSServiceRequest.Parameter]) -> JSONValue? {
         let fields = parameters.map { Field($0.name.split(separator: ".")[...], $0.value) }
         guard fields.allSatisfy({ $0.path.count <= self.depthMax }) else { return nil }
         return .object(self.decodeMembers(fields))

@@ -2,11 +2,11 @@ import JSON
 
 /// The output of AWS's query protocol.
 struct QueryXMLWriter {
-    private let model: ServiceModel
+    private let model: ServiceWireSchema
     private(set) var bytes: [UInt8] = []
 
     /// A document whose root has these members.
-    init(_ root: String, _ content: JSONValue, _ model: ServiceModel) {
+    init(_ root: String, _ content: JSONValue, _ model: ServiceWireSchema) {
         self.model = model
         self.bytes += "<\(root) xmlns=\"\(model.xmlNamespace)\">".utf8
         self.appendContent(content, of: root)
@@ -33,7 +33,11 @@ struct QueryXMLWriter {
             for element in elements { self.appendElement("member", element, of: member) }
         case .object(let entries) where self.model.mapMembers.contains(member):
             for entry in entries {
-                self.appendElement("entry", ["key": .string(entry.name), "value": entry.value], of: "")
+                self.appendElement(
+                    "entry",
+                    ["key": .string(entry.name), "value": entry.value],
+                    of: ""
+                )
             }
         case .object(let members):
             for member in members { self.appendElement(member.name, member.value, of: member.name) }

@@ -35,7 +35,9 @@ extension ServiceInput {
         _ read: (JSONValue) -> Value?
     ) throws(ServiceFailure) -> Value? {
         guard let member = self[name] else { return nil }
-        guard let value = read(member) else { throw self.validationError(for: name, .wrongType(kind)) }
+        guard let value = read(member) else {
+            throw self.validationError(for: name, .wrongType(kind))
+        }
         return value
     }
 
@@ -46,8 +48,12 @@ extension ServiceInput {
     }
 
     /// Reads a string and validates its length in code points.
-    public func readString(_ name: String, length: ClosedRange<Int>) throws(ServiceFailure) -> String? {
-        guard let text = try self.readMember(name, as: "a string", { $0.string }) else { return nil }
+    public func readString(_ name: String, length: ClosedRange<Int>) throws(ServiceFailure)
+        -> String?
+    {
+        guard let text = try self.readMember(name, as: "a string", { $0.string }) else {
+            return nil
+        }
         let count = text.unicodeScalars.count
         guard !length.contains(count) else { return text }
         let bound =
@@ -71,7 +77,9 @@ extension ServiceFailure {
         rule: String,
         code: String = "ValidationException"
     ) -> ServiceFailure {
-        let components = path.split(separator: ".").map { $0.prefix(1).lowercased() + $0.dropFirst() }
+        let components = path.split(separator: ".").map {
+            $0.prefix(1).lowercased() + $0.dropFirst()
+        }
         return ServiceFailure(
             code,
             "1 validation error detected: Value \(value.map { "'\($0)'" } ?? "null") at "

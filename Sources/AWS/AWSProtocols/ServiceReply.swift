@@ -13,7 +13,7 @@ public struct ServiceFailure: Error, Equatable, Sendable {
     }
 }
 
-/// The response to a ``ServiceCall``.
+/// The response to a ``AWSServiceRequest``.
 public struct ServiceReply: Equatable, Sendable {
     /// The JSON-based protocols and their content types.
     public enum JSONProtocol: String, Sendable {
@@ -25,7 +25,7 @@ public struct ServiceReply: Equatable, Sendable {
     public var status: Int
     public var contentType: String
     /// Response headers, which are sent unescaped and must never contain client input.
-    public var headers: [ServiceCall.Parameter] = []
+    public var headers: [AWSServiceRequest.Parameter] = []
     public var body: [UInt8]
 
     public init(status: Int, contentType: String, body: [UInt8]) {
@@ -43,7 +43,7 @@ public struct ServiceReply: Equatable, Sendable {
             "__type": .string(failure.code), "message": .string(failure.message),
         ]
         self.init(json, dialect, status: failure.status)
-        self.headers = [ServiceCall.Parameter("x-amzn-ErrorType", failure.code)]
+        self.headers = [AWSServiceRequest.Parameter("x-amzn-ErrorType", failure.code)]
     }
 
     public var json: JSONValue? { try? JSONValue(parsing: self.body) }

@@ -9,11 +9,11 @@ public struct AuditEvent: Sendable {
         case unknown(key: String)
         /// One of Atoll's own commands or processes.
         case atoll
-        case root(Details)
-        case user(Details, name: String)
-        case session(Details, role: String)
+        case root(IdentityDetails)
+        case user(IdentityDetails, name: String)
+        case session(IdentityDetails, role: String)
 
-        public struct Details: Sendable {
+        public struct IdentityDetails: Sendable {
             let id: String
             let arn: String
             let account: String
@@ -60,7 +60,12 @@ public struct AuditEvent: Sendable {
     /// Builds the record of the call and its response.
     ///
     /// A nil status means that the request was never forwarded.
-    public func makeTrailRecord(id: String, status: Int?, body: ArraySlice<UInt8>, requestID: String)
+    public func makeTrailRecord(
+        id: String,
+        status: Int?,
+        body: ArraySlice<UInt8>,
+        requestID: String
+    )
         -> JSONValue
     {
         let isFailure = status.map { $0 >= 400 } ?? true
@@ -77,14 +82,18 @@ public struct AuditEvent: Sendable {
             "awsRegion": .string(self.region), "sourceIPAddress": .string(self.address),
             "userAgent": .string(self.userAgent),
         ]
-        if isFailure { record = record.addingMembers(self.errorFields(status: status, response: response)) }
+        if isFailure {
+            record = record.addingMembers(self.errorFields(status: status, response: response))
+        }
         let bytes = self.parameters.serialized().count
         let fits =
             bytes <= (isFailure ? Self.failedBytesMax : Self.partBytesMax)
             && Self.nestingDepth(of: self.parameters) < JSONReader.depthMax
         return record.addingMembers([
-            "requestParameters": fits ? self.parameters : AuditRedactor.omissionMarker(bytes: bytes),
-            "responseElements": includesResponse ? response.map(AuditRedactor.redactManagementEvent) ?? .null : .null,
+            "requestParameters": fits
+                ? self.parameters : AuditRedactor.omissionMarker(bytes: bytes),
+            "responseElements": includesResponse
+                ? response.map(AuditRedactor.redactManagementEvent) ?? .null : .null,
             "additionalEventData": [
                 "needs": .array(
                     self.requiredPermissions.map {
@@ -95,10 +104,12 @@ public struct AuditEvent: Sendable {
             "requestID": .string(requestID), "eventID": .string(id),
             "readOnly": .bool(self.isReadOnly),
             "resources": .array(self.resources), "eventType": "AwsApiCall",
-        ]).addingMembers(self.service == "dynamodb" ? ["apiVersion": "2012-08-10"] : [:]).addingMembers([
-            "managementEvent": .bool(!self.isDataEvent), "recipientAccountId": .string(EmulatedAccount.id),
-            "eventCategory": self.isDataEvent ? "Data" : "Management",
-        ])
+        ]).addingMembers(self.service == "dynamodb" ? ["apiVersion": "2012-08-10"] : [:])
+            .addingMembers([
+                "managementEvent": .bool(!self.isDataEvent),
+                "recipientAccountId": .string(EmulatedAccount.id),
+                "eventCategory": self.isDataEvent ? "Data" : "Management",
+            ])
     }
 
     /// Returns the nesting depth of a value.
@@ -151,7 +162,7 @@ public struct AuditEvent: Sendable {
 
 extension AuditEvent.Caller {
     fileprivate var json: JSONValue {
-        func identityJSON(_ type: JSONValue, _ known: Details) -> JSONValue {
+        func identityJSON(_ type: JSONValue, _ known: IdentityDetails) -> JSONValue {
             [
                 "type": type, "principalId": .string(known.id), "arn": .string(known.arn),
                 "accountId": .string(known.account), "accessKeyId": .string(known.key),
@@ -168,7 +179,9 @@ extension AuditEvent.Caller {
                 "type": "Role", "arn": .string("arn:aws:iam::\(known.account):role/\(role)"),
                 "accountId": .string(known.account), "userName": .string(role),
             ]
-            return identityJSON("AssumedRole", known).addingMembers(["sessionContext": ["sessionIssuer": issuer]])
+            return identityJSON("AssumedRole", known).addingMembers([
+                "sessionContext": ["sessionIssuer": issuer]
+            ])
         }
     }
 }

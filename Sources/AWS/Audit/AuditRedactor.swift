@@ -18,8 +18,13 @@ public enum AuditRedactor {
         case .array(let list): .array(list.map(self.redactManagementEvent))
         case .object(let members):
             .object(
-                self.removingCaseDuplicates(members).filter { $0.name != "ExpressionAttributeValues" }.map {
-                    JSONValue.Member(self.lowerCamelCase($0.name), self.redactManagementEvent($0.value))
+                self.removingCaseDuplicates(members).filter {
+                    $0.name != "ExpressionAttributeValues"
+                }.map {
+                    JSONValue.Member(
+                        self.lowerCamelCase($0.name),
+                        self.redactManagementEvent($0.value)
+                    )
                 }
             )
         case .null, .bool, .number, .string: json
@@ -29,20 +34,27 @@ public enum AuditRedactor {
     /// Drops `name` if `Name`, which DynamoDB reads, is also present.
     ///
     /// Keeping both would give the record a duplicate JSON member.
-    private static func removingCaseDuplicates(_ members: [JSONValue.Member]) -> [JSONValue.Member] {
-        let taken = Set(members.filter { self.startsWithCapital($0.name) }.map { self.lowerCamelCase($0.name) })
+    private static func removingCaseDuplicates(_ members: [JSONValue.Member]) -> [JSONValue.Member]
+    {
+        let taken = Set(
+            members.filter { self.startsWithCapital($0.name) }.map { self.lowerCamelCase($0.name) }
+        )
         return members.filter { !taken.contains($0.name) }
     }
 
     /// Redacts a data request; `keyNames` returns a table's key attribute names.
-    public static func redactDataEvent(_ json: JSONValue, keyNames: (String) -> [String]) -> JSONValue {
-        var kept = self.allowedMembers(json, table: json["TableName"]?.string, keyNames)
+    public static func redactDataEvent(_ json: JSONValue, keyNames: (String) -> [String])
+        -> JSONValue
+    {
+        var kept = self.keepingAllowlistedMembers(json, table: json["TableName"]?.string, keyNames)
         var items: [JSONValue] = []
         func appendRequestItem(_ part: JSONValue, _ operation: String?, table: String?) {
-            var item = self.allowedMembers(part, table: table, keyNames)
+            var item = self.keepingAllowlistedMembers(part, table: table, keyNames)
             if let table { item["tableName"] = .string(table) }
             items.append(
-                operation.map { JSONValue.object([.init("operation", .string($0))]).addingMembers(item) }
+                operation.map {
+                    JSONValue.object([.init("operation", .string($0))]).addingMembers(item)
+                }
                     ?? item
             )
         }
@@ -52,7 +64,11 @@ public enum AuditRedactor {
                 continue
             }
             for write in writes.flatMap({ $0.members ?? [] }) {
-                appendRequestItem(write.value, write.name == "PutRequest" ? "Put" : "Delete", table: table.name)
+                appendRequestItem(
+                    write.value,
+                    write.name == "PutRequest" ? "Put" : "Delete",
+                    table: table.name
+                )
             }
         }
         for action in (json["TransactItems"]?.array ?? []).flatMap({ $0.members ?? [] }) {
@@ -66,7 +82,11 @@ public enum AuditRedactor {
     }
 
     /// Keeps only allowlisted members, so that a new parameter cannot leak values into the trail.
-    private static func allowedMembers(_ json: JSONValue, table: String?, _ keyNames: (String) -> [String])
+    private static func keepingAllowlistedMembers(
+        _ json: JSONValue,
+        table: String?,
+        _ keyNames: (String) -> [String]
+    )
         -> JSONValue
     {
         var kept = JSONValue.object([])
@@ -75,10 +95,14 @@ public enum AuditRedactor {
             switch member.name {
             case "Key", "ExclusiveStartKey": kept[name] = self.removingTypeTags(value.members ?? [])
             case "Keys":
-                kept[name] = .array((value.array ?? []).map { self.removingTypeTags($0.members ?? []) })
+                kept[name] = .array(
+                    (value.array ?? []).map { self.removingTypeTags($0.members ?? []) }
+                )
             case "Item":
                 let names = table.map(keyNames) ?? []
-                kept["key"] = self.removingTypeTags((value.members ?? []).filter { names.contains($0.name) })
+                kept["key"] = self.removingTypeTags(
+                    (value.members ?? []).filter { names.contains($0.name) }
+                )
                 kept[name] = self.attributeNames(of: value)
             case "Expected", "AttributeUpdates", "KeyConditions", "QueryFilter", "ScanFilter":
                 kept[name] = self.attributeNames(of: value)
@@ -103,7 +127,9 @@ public enum AuditRedactor {
         return String(decoding: [first | 0x20] + name.utf8.dropFirst(), as: UTF8.self)
     }
 
-    private static func startsWithCapital(_ name: String) -> Bool { 65...90 ~= name.utf8.first ?? 0 }
+    private static func startsWithCapital(_ name: String) -> Bool {
+        65...90 ~= name.utf8.first ?? 0
+    }
 
     private static func attributeNames(of map: JSONValue) -> JSONValue {
         .array((map.members ?? []).map { .string($0.name) })
@@ -148,7 +174,8 @@ public enum AuditRedactor {
                 rest = rest.drop { isIdentifierByte($0) || $0 == 0x2E }
                 kept += self.redacted.utf8
             default:
-                let word = isIdentifierByte(byte) ? rest.prefix(while: isIdentifierByte) : rest.prefix(1)
+                let word =
+                    isIdentifierByte(byte) ? rest.prefix(while: isIdentifierByte) : rest.prefix(1)
                 let isBoolean = ["true", "false"].contains(
                     String(decoding: word, as: UTF8.self).lowercased()
                 )

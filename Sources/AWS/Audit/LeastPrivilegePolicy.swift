@@ -12,7 +12,9 @@ public struct LeastPrivilegePolicy: Sendable {
         let needs = record.requiredPermissions
         if !needs.isEmpty { self.calls += 1 }
         for need in needs {
-            self.actions[Self.stableARNPattern(need.resource), default: []].insert(need.action)
+            self.actions[Self.wildcardingGeneratedID(need.resource), default: []].insert(
+                need.action
+            )
         }
     }
 
@@ -20,7 +22,7 @@ public struct LeastPrivilegePolicy: Sendable {
     ///
     /// Streams, backups, exports and imports are named by creation time, which differs between
     /// runs.
-    private static func stableARNPattern(_ resource: String) -> String {
+    private static func wildcardingGeneratedID(_ resource: String) -> String {
         let path = resource.split(separator: "/", omittingEmptySubsequences: false)
         if path[0].hasSuffix(":bulk-operation") { return path[0] + "/*" }
         guard path.count > 3, path[2] != "index" else { return resource }

@@ -26,10 +26,13 @@ public struct AuthorizationRequest {
         let decoded = try OperationDecoder.decode(operation, body: body, in: bytes, at: endpoint)
         self.operation = operation
         self.region = region
-        if let required = try DataPlanePermissions(operation: operation, region: region).requiredPermissions(for: decoded) {
+        if let required = try DataPlanePermissions(operation: operation, region: region)
+            .requiredPermissions(for: decoded)
+        {
             self.body = .null
             // A batch requires a permission even if none of its statements can be parsed.
-            self.requiredPermissions = required.isEmpty ? [RequiredPermission(operation.actions[0], .account)] : required
+            self.requiredPermissions =
+                required.isEmpty ? [RequiredPermission(operation.actions[0], .account)] : required
             return
         }
         do throws(JSONError) {
@@ -37,7 +40,11 @@ public struct AuthorizationRequest {
         } catch {
             throw ServiceError(.serialization, "The body is not JSON, or has a member twice")
         }
-        self.requiredPermissions = try ControlPlanePermissions(operation: operation, body: self.body, region: region).requiredPermissions()
+        self.requiredPermissions = try ControlPlanePermissions(
+            operation: operation,
+            body: self.body,
+            region: region
+        ).requiredPermissions()
     }
 
     /// Creates a request to a service other than DynamoDB; without an ARN, the resource is `*`.
@@ -56,7 +63,9 @@ public struct AuthorizationRequest {
     public var tableLocators: [RegionalTableLocator?] { self.requiredPermissions.map(\.locator) }
 
     /// Returns the table metadata for a ``RequestAuthorizer``, or nil if `known` lacks any table.
-    public func resolveTableMetadata(_ known: (RegionalTableLocator) -> TableAccessMetadata?) -> [TableAccessMetadata?]? {
+    public func resolveTableMetadata(_ known: (RegionalTableLocator) -> TableAccessMetadata?)
+        -> [TableAccessMetadata?]?
+    {
         var tables: [TableAccessMetadata?] = []
         tables.reserveCapacity(self.requiredPermissions.count)
         for permission in self.requiredPermissions {
@@ -79,6 +88,7 @@ extension ServiceOperation {
 
     /// Whether the operation is always read-only; a PartiQL statement may also turn out to be.
     public var isReadOnlyByName: Bool {
-        self.accessKind == .read || ["Describe", "List", "Get"].contains { self.name.hasPrefix($0) }
+        self.accessKind == .read
+            || ["Describe", "List", "Get"].contains { self.name.hasPrefix($0) }
     }
 }

@@ -26,7 +26,11 @@ struct ControlPlanePermissions {
             let more = (hasTags ? ["TagResource"] : []) + (hasPolicy ? ["PutResourcePolicy"] : [])
             return [own] + makePermissions(more, own.resource)
         case .restoreTableFromBackup, .restoreTableToPointInTime:
-            return [own] + makePermissions(Self.backfillActions, try self.tableResource(self.body["TargetTableName"]))
+            return [own]
+                + makePermissions(
+                    Self.backfillActions,
+                    try self.tableResource(self.body["TargetTableName"])
+                )
         case .updateTable:
             var all = [own]
             let kinds = [
@@ -37,7 +41,10 @@ struct ControlPlanePermissions {
             for update in self.body["ReplicaUpdates"]?.array ?? [] {
                 for (kind, actions) in kinds {
                     guard let region = update[kind]?["RegionName"]?.string else { continue }
-                    all += makePermissions(actions, try self.tableResource(self.body["TableName"], in: region))
+                    all += makePermissions(
+                        actions,
+                        try self.tableResource(self.body["TableName"], in: region)
+                    )
                 }
             }
             return all
@@ -46,7 +53,10 @@ struct ControlPlanePermissions {
         case .createEventSourceMapping:
             let hasTags = self.body["Tags"]?.members?.isEmpty == false
             return [own] + (hasTags ? [RequiredPermission("lambda:TagResource", own.resource)] : [])
-                + makePermissions(["GetRecords"], try self.tableOrStreamResource(self.body["EventSourceArn"]))
+                + makePermissions(
+                    ["GetRecords"],
+                    try self.tableOrStreamResource(self.body["EventSourceArn"])
+                )
         case .updateEventSourceMapping:
             let diverts = self.body["FunctionName"] != nil || self.body["DestinationConfig"] != nil
             return [own] + makePermissions(diverts ? ["GetRecords"] : [], .account)
@@ -70,15 +80,21 @@ struct ControlPlanePermissions {
             return try self.tableOrStreamResource(self.body["ResourceArn"])
         case .describeStream, .getShardIterator:
             return try self.tableOrStreamResource(self.body["StreamArn"])
-        case .describeBackup, .deleteBackup: return try self.subresource(kind: "backup", arnMember: "BackupArn")
+        case .describeBackup, .deleteBackup:
+            return try self.subresource(kind: "backup", arnMember: "BackupArn")
         case .restoreTableFromBackup:
-            return try self.subresource(kind: "backup", arnMember: "BackupArn", in: self.arnRegion(inMember: "BackupArn"))
+            return try self.subresource(
+                kind: "backup",
+                arnMember: "BackupArn",
+                in: self.arnRegion(inMember: "BackupArn")
+            )
         case .describeExport: return try self.subresource(kind: "export", arnMember: "ExportArn")
         case .describeImport: return try self.subresource(kind: "import", arnMember: "ImportArn")
         case .describeBulkOperation, .cancelBulkOperation:
             return .named(self.body["BulkOperationArn"]?.string ?? "")
         case .exportTableToPointInTime: return try self.tableResource(self.body["TableArn"])
-        case .importTable: return try self.tableResource(self.body["TableCreationParameters"]?["TableName"])
+        case .importTable:
+            return try self.tableResource(self.body["TableCreationParameters"]?["TableName"])
         case .restoreTableToPointInTime:
             let member = self.body["SourceTableArn"]?.string == nil ? "Name" : "Arn"
             return try self.tableResource(

@@ -12,17 +12,22 @@ struct DataPlanePermissions {
     /// Returns the required permissions, or nil for a control-plane call.
     func requiredPermissions(for decoded: Operation) throws(ServiceError) -> [RequiredPermission]? {
         switch decoded {
-        case .write(let write): [self.makePermission(on: write.table, ItemAccess(write))]
+        case .write(let write): [self.makePermission(on: write.table, ItemAccessContext(write))]
         case .getItem(let get):
             [
                 self.makePermission(
                     on: get.table,
-                    ItemAccess(reading: [get.key], get.projection, get.attributesToGet, get.bindings)
-                        .returningCapacity(get.returnConsumedCapacity)
+                    ItemAccessContext(
+                        reading: [get.key],
+                        get.projection,
+                        get.attributesToGet,
+                        get.bindings
+                    )
+                    .withReturnConsumedCapacity(get.returnConsumedCapacity)
                 )
             ]
-        case .query(let query): [self.makePermission(on: query.table, ItemAccess(query))]
-        case .scan(let scan): [self.makePermission(on: scan.table, ItemAccess(scan))]
+        case .query(let query): [self.makePermission(on: query.table, ItemAccessContext(query))]
+        case .scan(let scan): [self.makePermission(on: scan.table, ItemAccessContext(scan))]
         // DynamoDB gives a search none of the condition keys of fine-grained access control.
         case .searchVectors(let search):
             [
@@ -33,22 +38,44 @@ struct DataPlanePermissions {
             ]
         case .batchGetItem(let batch):
             batch.tables.map {
-                let use = ItemAccess(reading: $0.keys, $0.projection, $0.attributesToGet, $0.bindings)
-                return self.makePermission(on: $0.table, use.returningCapacity(batch.returnConsumedCapacity))
+                let use = ItemAccessContext(
+                    reading: $0.keys,
+                    $0.projection,
+                    $0.attributesToGet,
+                    $0.bindings
+                )
+                return self.makePermission(
+                    on: $0.table,
+                    use.withReturnConsumedCapacity(batch.returnConsumedCapacity)
+                )
             }
         case .batchWriteItem(let batch):
             batch.tables.map {
-                self.makePermission(on: $0.table, ItemAccess($0.writes).returningCapacity(batch.returnConsumedCapacity))
+                self.makePermission(
+                    on: $0.table,
+                    ItemAccessContext($0.writes).withReturnConsumedCapacity(
+                        batch.returnConsumedCapacity
+                    )
+                )
             }
         case .transactGetItems(let transaction):
             transaction.gets.map {
-                let use = ItemAccess(reading: [$0.key], $0.projection, nil, $0.bindings)
-                return self.transactionPermission(on: $0.table, use, transaction.returnConsumedCapacity)
+                let use = ItemAccessContext(reading: [$0.key], $0.projection, nil, $0.bindings)
+                return self.transactionPermission(
+                    on: $0.table,
+                    use,
+                    transaction.returnConsumedCapacity
+                )
             }
         case .transactWriteItems(let transaction):
             transaction.actions.map {
                 let capacity = transaction.returnConsumedCapacity
-                return self.transactionPermission(Self.iamAction(of: $0), on: $0.table, ItemAccess($0), capacity)
+                return self.transactionPermission(
+                    Self.iamAction(of: $0),
+                    on: $0.table,
+                    ItemAccessContext($0),
+                    capacity
+                )
             }
         case .statement(let statements): try self.requiredPermissions(for: statements)
         case .stream(.records(let iterator, _)):
@@ -69,35 +96,64 @@ struct DataPlanePermissions {
         }
     }
 
-    private func requiredPermissions(for statements: StatementOperation) throws(ServiceError) -> [RequiredPermission] {
-        func statementPermission(_ statement: Statement, _ returnsItem: Bool, _ capacity: ReturnConsumedCapacity)
+    private func requiredPermissions(for statements: StatementOperation) throws(ServiceError)
+        -> [RequiredPermission]
+    {
+        func statementPermission(
+            _ statement: Statement,
+            _ returnsItem: Bool,
+            _ capacity: ReturnConsumedCapacity
+        )
             -> RequiredPermission
         {
-            let use = ItemAccess(statement, returnsItemOnFailure: returnsItem)
+            let use = ItemAccessContext(statement, returnsItemOnFailure: returnsItem)
             let (action, table) = (Self.iamAction(of: statement), statement.table)
             guard case .transaction = statements else {
-                return self.makePermission(action, on: table, use.returningCapacity(capacity))
+                return self.makePermission(
+                    action,
+                    on: table,
+                    use.withReturnConsumedCapacity(capacity)
+                )
             }
             return self.transactionPermission(action, on: table, use, capacity)
         }
-        func memberPermissions(_ members: [BatchedStatement], _ capacity: ReturnConsumedCapacity) -> [RequiredPermission] {
+        func batchStatementPermissions(
+            _ members: [BatchedStatement],
+            _ capacity: ReturnConsumedCapacity
+        ) -> [RequiredPermission] {
             // A statement that failed to parse is rejected and has no effect.
             members.compactMap { member in
-                member.statement.map { statementPermission($0, member.returnsItemOnConditionFailure, capacity) }
+                member.statement.map {
+                    statementPermission($0, member.returnsItemOnConditionFailure, capacity)
+                }
             }
         }
         switch statements {
-        case .point(let point): return try self.requiredPermissions(for: StatementOperation.one(try point.fullyParsed()))
+        case .point(let point):
+            return try self.requiredPermissions(
+                for: StatementOperation.one(try point.parseAsStatementRequest())
+            )
         case .one(let one):
             return [
-                statementPermission(one.statement, one.returnsItemOnConditionFailure, one.returnConsumedCapacity)
+                statementPermission(
+                    one.statement,
+                    one.returnsItemOnConditionFailure,
+                    one.returnConsumedCapacity
+                )
             ]
-        case .batch(let batch): return memberPermissions(batch.members, batch.returnConsumedCapacity)
-        case .transaction(let transaction): return memberPermissions(transaction.members, transaction.returnConsumedCapacity)
+        case .batch(let batch):
+            return batchStatementPermissions(batch.members, batch.returnConsumedCapacity)
+        case .transaction(let transaction):
+            return batchStatementPermissions(
+                transaction.members,
+                transaction.returnConsumedCapacity
+            )
         }
     }
 
-    private func makePermission(_ action: String? = nil, on table: String, _ use: ItemAccess) -> RequiredPermission {
+    private func makePermission(_ action: String? = nil, on table: String, _ use: ItemAccessContext)
+        -> RequiredPermission
+    {
         RequiredPermission(
             action ?? self.operation.actions[0],
             .table(table, in: self.region, use.index.map { .index($0) } ?? .base),
@@ -108,10 +164,10 @@ struct DataPlanePermissions {
     private func transactionPermission(
         _ action: String? = nil,
         on table: String,
-        _ use: ItemAccess,
+        _ use: ItemAccessContext,
         _ capacity: ReturnConsumedCapacity
     ) -> RequiredPermission {
-        let use = use.returningCapacity(capacity)
+        let use = use.withReturnConsumedCapacity(capacity)
         use.enclosingOperation = self.operation.name
         return self.makePermission(action, on: table, use)
     }

@@ -15,13 +15,14 @@ public final class FastPathAuthorizer {
     /// The byte range that starts at the key or the item.
     private let item: Range<Int>?
 
-    private static let operations: [(operation: ServiceOperation, subject: InspectedMember)] = [
-        (.getItem, .key), (.putItem, .item), (.updateItem, .key), (.deleteItem, .key),
-        (.query, .index), (.scan, .index),
-    ]
+    private static let operations: [(operation: ServiceOperation, subject: InspectedRequestField)] =
+        [
+            (.getItem, .key), (.putItem, .item), (.updateItem, .key), (.deleteItem, .key),
+            (.query, .index), (.scan, .index),
+        ]
 
     /// The one member beside the table's name that matters.
-    private enum InspectedMember {
+    private enum InspectedRequestField {
         case key, item, index
 
         var name: StaticString {
@@ -67,18 +68,30 @@ public final class FastPathAuthorizer {
     }
 
     /// Returns whether the cached statements prove that a full evaluation would allow the request.
-    public func allows(_ identity: Identity, on table: TableAccessMetadata, cache shortlists: PolicyMatchCache) -> Bool
-    {
-        guard let entry = shortlists.findEntry(for: identity, table: table, action: self.action, index: self.index),
+    public func allows(
+        _ identity: Identity,
+        on table: TableAccessMetadata,
+        cache shortlists: PolicyMatchCache
+    ) -> Bool {
+        guard
+            let entry = shortlists.findEntry(
+                for: identity,
+                table: table,
+                action: self.action,
+                index: self.index
+            ),
             !entry.needsFullEvaluation
         else { return false }
         var budget = PolicyEvaluationBudget()
-        let decision = entry.matchingStatements.authorize(context: Context(authorizer: self, entry: entry), &budget)
+        let decision = entry.matchingStatements.authorize(
+            context: PartialRequestContext(authorizer: self, entry: entry),
+            &budget
+        )
         return decision.isAllowed && !entry.needsFullEvaluation
     }
 
     /// A partial request context that voids the decision if a policy reads a key that it lacks.
-    private struct Context: RequestContext {
+    private struct PartialRequestContext: RequestContext {
         let authorizer: FastPathAuthorizer
         let entry: PolicyMatchCache.Entry
 
@@ -107,7 +120,9 @@ public final class FastPathAuthorizer {
                     continue
                 }
                 try json.beginObject()
-                guard let type = try json.nextName(), json.stringEquals(type, "S") else { return nil }
+                guard let type = try json.nextName(), json.stringEquals(type, "S") else {
+                    return nil
+                }
                 let value = try json.nextString()
                 return try json.nextName() == nil ? value : nil
             }

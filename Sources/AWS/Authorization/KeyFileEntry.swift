@@ -19,7 +19,9 @@ struct KeyFileEntry {
         }
     }
 
-    func makeError(_ text: String) -> KeyringError { KeyringError(message: "\(self.location): \(text)") }
+    func makeError(_ text: String) -> KeyringError {
+        KeyringError(message: "\(self.location): \(text)")
+    }
 
     // MARK: Values
 
@@ -43,7 +45,8 @@ struct KeyFileEntry {
 
     /// Validates a user, role or session name against IAM's rules.
     func validatedName(_ name: String) throws(KeyringError) -> String {
-        guard NameValidator.isAlphanumeric(name, allowing: "+=,.@_-"), 1...64 ~= name.utf8.count else {
+        guard NameValidator.isAlphanumeric(name, allowing: "+=,.@_-"), 1...64 ~= name.utf8.count
+        else {
             throw self.makeError("a name has 1 to 64 letters, digits and + = , . @ _ -")
         }
         return name
@@ -70,7 +73,9 @@ struct KeyFileEntry {
         return list
     }
 
-    private func readStringPairs(_ name: String) throws(KeyringError) -> [(key: String, value: String)] {
+    private func readStringPairs(_ name: String) throws(KeyringError) -> [(
+        key: String, value: String
+    )] {
         try self.readMembers(name).map { (member) throws(KeyringError) in
             guard let value = member.value.string else {
                 throw self.makeError("'\(member.name)' of '\(name)' must be a string")
@@ -95,9 +100,10 @@ struct KeyFileEntry {
     }
 
     /// Builds the identity of a user or role; a session's policies narrow the role's permissions.
-    func makeIdentity(_ principal: Principal, session: KeyFileEntry? = nil) throws(KeyringError) -> Identity
+    func makeIdentity(_ principal: Principal, session: KeyFileEntry? = nil) throws(KeyringError)
+        -> Identity
     {
-        var permissions = Permissions(identity: try self.readPolicies())
+        var permissions = PrincipalPolicies(identity: try self.readPolicies())
         if let boundary = self.json["boundary"] {
             permissions.boundary = try self.parsePolicy(boundary, name: "boundary")
         }
@@ -105,7 +111,9 @@ struct KeyFileEntry {
         let own = try session?.readStringPairs("context") ?? []
         let context =
             own
-            + (try self.readStringPairs("context").filter { pair in !own.contains { $0.key == pair.key } })
+            + (try self.readStringPairs("context").filter { pair in
+                !own.contains { $0.key == pair.key }
+            })
         return Identity(
             principal: principal,
             permissions: permissions,

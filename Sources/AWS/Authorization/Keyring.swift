@@ -5,11 +5,11 @@ public import Primitives
 /// A principal that can sign requests, with its permissions.
 public final class Identity: Sendable {
     public let principal: Principal
-    public let permissions: Permissions
+    public let permissions: PrincipalPolicies
     /// Condition keys added to each of the principal's requests, such as a web identity's `sub`.
     let context: StaticRequestContext
 
-    init(principal: Principal, permissions: Permissions, context: StaticRequestContext) {
+    init(principal: Principal, permissions: PrincipalPolicies, context: StaticRequestContext) {
         self.principal = principal
         self.permissions = permissions
         self.context = context
@@ -87,7 +87,10 @@ public struct Keyring: Sendable {
                 throw entry.makeError("there is no role \(name)")
             }
             let granted = try KeyFileEntry(role, at: "role \(name)", known: grants)
-            try self.addAccessKey(entry, of: try Self.makeSessionIdentity(entry, ofRole: name, granted))
+            try self.addAccessKey(
+                entry,
+                of: try Self.makeSessionIdentity(entry, ofRole: name, granted)
+            )
         }
     }
 
@@ -103,7 +106,7 @@ public struct Keyring: Sendable {
 
     private static let rootIdentity = Identity(
         principal: .root(account: EmulatedAccount.id),
-        permissions: Permissions(identity: []),
+        permissions: PrincipalPolicies(identity: []),
         context: StaticRequestContext([])
     )
 
@@ -121,12 +124,16 @@ public struct Keyring: Sendable {
         return try role.makeIdentity(principal, session: session)
     }
 
-    private func validatedUniqueName(_ name: String, _ entry: KeyFileEntry) throws(KeyringError) -> String {
+    private func validatedUniqueName(_ name: String, _ entry: KeyFileEntry) throws(KeyringError)
+        -> String
+    {
         guard self.identity(named: name) == nil else { throw entry.makeError("the name is taken") }
         return try entry.validatedName(name)
     }
 
-    private mutating func addAccessKey(_ entry: KeyFileEntry, of identity: Identity) throws(KeyringError) {
+    private mutating func addAccessKey(_ entry: KeyFileEntry, of identity: Identity)
+        throws(KeyringError)
+    {
         let id = try entry.headerSafeString("key")
         guard !id.contains("/"), !id.contains(",") else {
             throw entry.makeError("an access key cannot contain / or ,")

@@ -20,8 +20,8 @@ struct PermissionCheck: RequestContext {
     var permission: RequiredPermission { self.authorizer.call.requiredPermissions[self.position] }
     var table: TableAccessMetadata? { self.authorizer.tables[self.position] }
 
-    var query: PolicyQuery {
-        PolicyQuery(
+    var query: IAMAccessRequest {
+        IAMAccessRequest(
             action: self.permission.action,
             resource: self.permission.resource.arn(self.table),
             resourceAccount: EmulatedAccount.id
@@ -64,8 +64,10 @@ struct PermissionCheck: RequestContext {
         case "aws:requesttag":
             return self.requestTags.filter { key.matches(tag: $0.key) }.map(\.value)
         case "aws:tagkeys": return self.requestTags.map(\.key) + self.removedTags
-        case "aws:requestedregion": return [self.permission.locator?.region ?? self.authorizer.call.region]
-        case "aws:currenttime": return [TimestampFormat.formatStreamLabel(origin.now).dropLast(4) + "Z"]
+        case "aws:requestedregion":
+            return [self.permission.locator?.region ?? self.authorizer.call.region]
+        case "aws:currenttime":
+            return [TimestampFormat.formatStreamLabel(origin.now).dropLast(4) + "Z"]
         case "aws:epochtime": return [String(origin.now.epochSecond)]
         case "aws:sourceip": return origin.address.map { [$0] }
         case "aws:useragent": return origin.userAgent.map { [$0] }

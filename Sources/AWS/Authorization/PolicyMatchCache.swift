@@ -29,7 +29,12 @@ public struct PolicyMatchCache {
         /// Whether a condition has read a key that ``FastPathAuthorizer`` cannot supply.
         @exclusivity(unchecked) var needsFullEvaluation = false
 
-        init(_ check: PermissionCheck, _ identity: Identity, _ table: TableAccessMetadata, next: Entry?) {
+        init(
+            _ check: PermissionCheck,
+            _ identity: Identity,
+            _ table: TableAccessMetadata,
+            next: Entry?
+        ) {
             self.identity = identity
             self.table = table
             self.action = check.permission.action
@@ -59,7 +64,12 @@ public struct PolicyMatchCache {
         self.second = now.epochSecond
     }
 
-    func findEntry(for identity: Identity, table: TableAccessMetadata, action: String, index: String?)
+    func findEntry(
+        for identity: Identity,
+        table: TableAccessMetadata,
+        action: String,
+        index: String?
+    )
         -> Entry?
     {
         var next = self.entries[Key(identity, table)]
@@ -70,15 +80,24 @@ public struct PolicyMatchCache {
         return nil
     }
 
-    mutating func matchingStatements(of check: PermissionCheck, for identity: Identity) -> MatchingStatements {
+    mutating func matchingStatements(of check: PermissionCheck, for identity: Identity)
+        -> MatchingStatements
+    {
         guard let use = check.permission.access, let table = check.table else {
             return check.matchingStatements(for: identity)
         }
-        if let entry = self.findEntry(for: identity, table: table, action: check.permission.action, index: use.index) {
+        if let entry = self.findEntry(
+            for: identity,
+            table: table,
+            action: check.permission.action,
+            index: use.index
+        ) {
             return entry.matchingStatements
         }
         // Do not cache entries for indexes that do not exist.
-        guard table.keySchema(ofIndex: use.index) != nil else { return check.matchingStatements(for: identity) }
+        guard table.keySchema(ofIndex: use.index) != nil else {
+            return check.matchingStatements(for: identity)
+        }
         let pair = Key(identity, table)
         let entry = Entry(check, identity, table, next: self.entries[pair])
         self.entries[pair] = entry

@@ -25,9 +25,13 @@ private struct PolicyCostTracker {
     /// The statement lists already charged; a transaction's members usually share one and pay once.
     private var chargedStatements: [MatchingStatements] = []
 
-    mutating func evaluate(_ check: PermissionCheck, against statements: MatchingStatements) -> PolicyDecision {
+    mutating func evaluate(_ check: PermissionCheck, against statements: MatchingStatements)
+        -> PolicyDecision
+    {
         let isPaid = self.chargedStatements.contains { $0 === statements }
-        if !isPaid, check.authorizer.call.requiredPermissions.count > 1 { self.chargedStatements.append(statements) }
+        if !isPaid, check.authorizer.call.requiredPermissions.count > 1 {
+            self.chargedStatements.append(statements)
+        }
         return statements.authorize(context: check, isPaid: isPaid, &self.budget)
     }
 }
@@ -39,7 +43,11 @@ public final class RequestAuthorizer {
     let tables: [TableAccessMetadata?]
     let origin: RequestOrigin
 
-    public init(_ call: AuthorizationRequest, tables: [TableAccessMetadata?], _ origin: RequestOrigin) {
+    public init(
+        _ call: AuthorizationRequest,
+        tables: [TableAccessMetadata?],
+        _ origin: RequestOrigin
+    ) {
         precondition(tables.count == call.requiredPermissions.count)
         self.call = call
         self.tables = tables
@@ -53,7 +61,8 @@ public final class RequestAuthorizer {
     }
 
     /// Returns the error for the caller, if any, reusing statements cached by earlier requests.
-    public func denialError(for identity: Identity, cache: inout PolicyMatchCache) -> ServiceError? {
+    public func denialError(for identity: Identity, cache: inout PolicyMatchCache) -> ServiceError?
+    {
         cache.evictIfNeeded(now: self.origin.now)
         var costs = PolicyCostTracker()
         for position in self.call.requiredPermissions.indices {
@@ -81,12 +90,19 @@ public final class RequestAuthorizer {
             let start = "One or more parameter values were invalid: Invalid policy document: "
             return ServiceError(.validation, start + error.message)
         }
-        let check = PermissionCheck(self.call.requiredPermissions.count - 1, of: self, for: identity)
+        let check = PermissionCheck(
+            self.call.requiredPermissions.count - 1,
+            of: self,
+            for: identity
+        )
         var budget = PolicyEvaluationBudget()
         guard operation == .putResourcePolicy,
             body["ConfirmRemoveSelfResourceAccess"]?.bool != true,
-            !check.matchingStatements(for: identity, proposed: policy).authorize(context: check, &budget)
-                .isAllowed
+            !check.matchingStatements(for: identity, proposed: policy).authorize(
+                context: check,
+                &budget
+            )
+            .isAllowed
         else { return nil }
         return ServiceError(
             .accessDenied,
@@ -98,10 +114,12 @@ public final class RequestAuthorizer {
     /// The distinct pairs of action and resource, in request order.
     public var requestedPermissions: [(action: String, resource: String)] {
         var seen: Set<[String]> = []
-        return self.call.requiredPermissions.indices.map { PermissionCheck($0, of: self, for: nil).query }
-            .filter { seen.insert([$0.action, $0.resource]).inserted }.map {
-                ($0.action, $0.resource)
-            }
+        return self.call.requiredPermissions.indices.map {
+            PermissionCheck($0, of: self, for: nil).query
+        }
+        .filter { seen.insert([$0.action, $0.resource]).inserted }.map {
+            ($0.action, $0.resource)
+        }
     }
 
     /// The names of the key attributes of a table that the call is about.
@@ -137,7 +155,10 @@ public final class RequestAuthorizer {
         var (cache, costs) = (PolicyMatchCache(), PolicyCostTracker())
         let needs = self.call.requiredPermissions.indices.map { position in
             let check = PermissionCheck(position, of: self, for: identity)
-            let decision = costs.evaluate(check, against: cache.matchingStatements(of: check, for: identity))
+            let decision = costs.evaluate(
+                check,
+                against: cache.matchingStatements(of: check, for: identity)
+            )
             return check.explain(decision, for: identity)
         }
         return [

@@ -43,7 +43,9 @@ enum IAMResource: Sendable {
         case other(String)
     }
 
-    static func table(_ name: String, in region: String, _ part: TableSubresource = .base) -> IAMResource {
+    static func table(_ name: String, in region: String, _ part: TableSubresource = .base)
+        -> IAMResource
+    {
         var locator = RegionalTableLocator(region: region, identifier: .name(name))
         if case .stream(let label) = part { locator.stream = label }
         return .table(locator, part)
@@ -75,9 +77,9 @@ final class RequiredPermission {
     let action: String
     let resource: IAMResource
     /// The accessed items, for data-plane operations.
-    let access: ItemAccess?
+    let access: ItemAccessContext?
 
-    init(_ action: String, _ resource: IAMResource, _ access: ItemAccess? = nil) {
+    init(_ action: String, _ resource: IAMResource, _ access: ItemAccessContext? = nil) {
         self.action = action
         self.resource = resource
         self.access = access

@@ -19,7 +19,8 @@ public final class TableAccessMetadata: Sendable {
 
     /// Parses the `table` member of a node's `access` page.
     public init?(_ json: JSONValue, region: String) {
-        guard let name = json["name"]?.string, let keys = json["keys"].flatMap(Self.parseKeySchema) else {
+        guard let name = json["name"]?.string, let keys = json["keys"].flatMap(Self.parseKeySchema)
+        else {
             return nil
         }
         func parseTags(_ member: String) -> [Tag] {

@@ -6,7 +6,7 @@ public import Primitives
 /// The parts of a provisioned global table whose write scaling DynamoDB has already set up.
 ///
 /// DynamoDB sets up each part once, so a target that a user deregisters stays deregistered.
-struct WriteScalingSetup: Equatable, Sendable {
+struct WriteScalingSetupState: Equatable, Sendable {
     /// Changes when the table is recreated or switched to on-demand mode.
     var epoch: String
     /// The resource IDs of the table and its indexes.
@@ -44,7 +44,7 @@ extension AutoScaling {
                 let template = source.targetTemplate(of: key)
             else { return nil }
             let units = source.provisionedUnits(of: key) ?? model.bounds.lowerBound
-            return self.installTarget(template, as: key, units: units, &cloudWatch, at: time)
+            return self.createOrUpdateTarget(template, as: key, units: units, &cloudWatch, at: time)
         }
     }
 
@@ -61,7 +61,9 @@ extension AutoScaling {
         _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) -> [ServiceFailure] {
-        guard let observed = self.observedTables[table], !observed.isOnDemand, !observed.replicas.isEmpty else {
+        guard let observed = self.observedTables[table], !observed.isOnDemand,
+            !observed.replicas.isEmpty
+        else {
             if self.setups.removeValue(forKey: table) != nil { self.changes += 1 }
             return []
         }
@@ -80,16 +82,32 @@ extension AutoScaling {
         for key in keys where !done.contains(key.resource) {
             let own = self.targetTemplate(of: key)
             guard own?.policy == nil, let units = self.provisionedUnits(of: key) else { continue }
-            let copied = replicas.compactMap { $0.targetTemplate(of: key) }.first { $0.policy != nil }
-            guard var template = copied ?? Self.derivedTemplate(for: key, units: units, tableTemplate: tableTemplate, isSwitched: isSwitched) else {
+            let copied = replicas.compactMap { $0.targetTemplate(of: key) }.first {
+                $0.policy != nil
+            }
+            guard
+                var template = copied
+                    ?? Self.deriveTargetTemplate(
+                        for: key,
+                        units: units,
+                        tableTemplate: tableTemplate,
+                        isSwitched: isSwitched
+                    )
+            else {
                 continue
             }
             template.bounds = own?.bounds ?? template.bounds
-            if let failure = self.installTarget(template, as: key, units: units, &cloudWatch, at: time) {
+            if let failure = self.createOrUpdateTarget(
+                template,
+                as: key,
+                units: units,
+                &cloudWatch,
+                at: time
+            ) {
                 failures.append(failure)
             }
         }
-        let next = WriteScalingSetup(epoch: epoch, resources: keys.map(\.resource))
+        let next = WriteScalingSetupState(epoch: epoch, resources: keys.map(\.resource))
         if next != setup {
             self.setups[table] = next
             self.changes += 1
@@ -99,14 +117,17 @@ extension AutoScaling {
 
     private func targetTemplate(of key: ScalableTargetKey) -> TargetTemplate? {
         self.targetIndex(of: key).map { self.targets[$0] }.map { target in
-            TargetTemplate(bounds: target.bounds, policy: target.policy.map { ($0.name, $0.settings) })
+            TargetTemplate(
+                bounds: target.bounds,
+                policy: target.policy.map { ($0.name, $0.settings) }
+            )
         }
     }
 
     /// Derives settings whose bounds include the provisioned `units`.
     ///
     /// The result is nil for a table whose write scaling a user has disabled.
-    private static func derivedTemplate(
+    private static func deriveTargetTemplate(
         for key: ScalableTargetKey,
         units: Int,
         tableTemplate: TargetTemplate?,
@@ -126,7 +147,7 @@ extension AutoScaling {
     }
 
     /// Creates or updates a target; on an error it changes nothing and returns that error.
-    private mutating func installTarget(
+    private mutating func createOrUpdateTarget(
         _ template: TargetTemplate,
         as key: ScalableTargetKey,
         units: Int,
@@ -134,7 +155,10 @@ extension AutoScaling {
         at time: WallTime
     ) -> ServiceFailure? {
         let position = self.targetIndex(of: key)
-        let bounds = CapacityBounds(min: template.bounds.lowerBound, max: template.bounds.upperBound)
+        let bounds = CapacityBounds(
+            min: template.bounds.lowerBound,
+            max: template.bounds.upperBound
+        )
         do throws(ServiceFailure) {
             var target =
                 if let position { self.targets[position] } else {

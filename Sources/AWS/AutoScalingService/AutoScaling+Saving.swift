@@ -42,23 +42,30 @@ extension AutoScaling {
             guard let table = json["table"]?.string, let epoch = json["epoch"]?.string else {
                 continue
             }
-            self.setups[table] = WriteScalingSetup(epoch: epoch, resources: json.stringArrayMember("resources"))
+            self.setups[table] = WriteScalingSetupState(
+                epoch: epoch,
+                resources: json.stringArrayMember("resources")
+            )
         }
         for json in saved["activities"]?.array ?? [] {
-            guard let activity = ScalingActivity(saved: json, serial: self.ids.nextSerial()) else { continue }
+            guard let activity = ScalingActivity(saved: json, serial: self.ids.nextSerialNumber())
+            else { continue }
             self.activities.add(activity)
         }
     }
 
-    private mutating func decodeTarget(saved json: JSONValue, at time: WallTime) throws(ServiceFailure)
+    private mutating func decodeTarget(saved json: JSONValue, at time: WallTime)
+        throws(ServiceFailure)
         -> ScalableTarget
     {
         let input = ScalingInput(json)
-        guard let bounds = try input.readCapacityBounds().applied(to: 1...1) else { throw .invertedBounds }
+        guard let bounds = try input.readCapacityBounds().applied(to: 1...1) else {
+            throw .invertedBounds
+        }
         var target = ScalableTarget(
             key: try input.readTargetKey(),
             id: try input.requireString("Id"),
-            serial: self.ids.nextSerial(),
+            serial: self.ids.nextSerialNumber(),
             createdAt: WallTime(saved: json["CreationTime"]?.real),
             bounds: bounds
         )
@@ -80,7 +87,7 @@ extension AutoScaling {
             let action = try ScheduledAction(
                 ScalingInput(saved),
                 replacing: nil,
-                serial: self.ids.nextSerial(),
+                serial: self.ids.nextSerialNumber(),
                 createdAt: WallTime(saved: saved["CreationTime"]?.real),
                 now: time
             ) { _ in saved["Zone"]?.string.flatMap { TimeZoneRule($0) } }

@@ -24,7 +24,7 @@ extension AutoScaling {
     }
 
     /// Applies a DescribeTable result; nil means that the table does not exist.
-    public mutating func observeTable(
+    public mutating func recordTableCapacity(
         _ table: String,
         as observed: ObservedTableCapacity?,
         _ cloudWatch: inout CloudWatch,
@@ -32,7 +32,7 @@ extension AutoScaling {
     ) {
         if let former = self.observedTables[table], former.id != observed?.id {
             for position in self.targets.indices where self.targets[position].key.table == table {
-                self.targets[position].policy?.ignoreLoad(before: time)
+                self.targets[position].policy?.ignoreMetrics(before: time)
             }
         }
         self.observedTables[table] = observed
@@ -44,14 +44,22 @@ extension AutoScaling {
         }
     }
 
-    private mutating func updateActivity(_ activity: ScalingActivity, _ cloudWatch: inout CloudWatch, at time: WallTime)
-    {
+    private mutating func updateActivity(
+        _ activity: ScalingActivity,
+        _ cloudWatch: inout CloudWatch,
+        at time: WallTime
+    ) {
         guard let change = activity.change else { return }
         guard let units = self.provisionedUnits(of: activity.key) else {
-            return self.failActivity(activity, reason: self.unscalableReason(for: activity.key) ?? "", at: time)
+            return self.failActivity(
+                activity,
+                reason: self.unscalableReason(for: activity.key) ?? "",
+                at: time
+            )
         }
         guard self.observedTables[activity.key.table]?.isActive == true else { return }
-        let done = "Successfully set \(ScalingActivity.describeCapacity(of: activity.key, units: change.to)). "
+        let done =
+            "Successfully set \(ScalingActivity.describeCapacity(of: activity.key, units: change.to)). "
         if units == change.to {
             let message = done + "Change successfully fulfilled by dynamodb."
             self.activities.endActivity(activity, status: .successful, message: message, at: time)
@@ -76,19 +84,25 @@ extension AutoScaling {
     }
 
     /// Fails pending updates once the table's region has been unresponsive for too long.
-    public mutating func handleUnreachable(_ table: String, since: WallTime, at time: WallTime) {
+    public mutating func handleUnreachableTable(_ table: String, since: WallTime, at time: WallTime)
+    {
         for activity in self.activities.open
         where activity.key.table == table && activity.status == .pending {
-            guard time.nanoseconds >= max(since, activity.startedAt).nanoseconds + Self.updateTimeout
+            guard
+                time.nanoseconds >= max(since, activity.startedAt).nanoseconds + Self.updateTimeout
             else {
                 continue
             }
-            self.failActivity(activity, reason: "DynamoDB does not respond in \(self.region)", at: time)
+            self.failActivity(
+                activity,
+                reason: "DynamoDB does not respond in \(self.region)",
+                at: time
+            )
         }
     }
 
     /// Returns the next update for a table, or nil while the table is being updated.
-    public func nextUpdate(of table: String) -> TableCapacityUpdate? {
+    public func nextCapacityUpdate(of table: String) -> TableCapacityUpdate? {
         guard let observed = self.observedTables[table], observed.isActive,
             let activity = self.activities.open.first(where: {
                 $0.key.table == table && $0.status == .pending
@@ -106,19 +120,39 @@ extension AutoScaling {
     }
 
     /// Records that DynamoDB accepted an update.
-    public mutating func handleUpdateAccepted(_ update: TableCapacityUpdate) { self.activities.markInProgress(update.activity) }
+    public mutating func handleUpdateAccepted(_ update: TableCapacityUpdate) {
+        self.activities.markInProgress(update.activity)
+    }
 
     /// Records that DynamoDB rejected an update with a non-retryable error.
-    public mutating func handleUpdateRejected(_ update: TableCapacityUpdate, _ message: String, at time: WallTime) {
-        guard let activity = self.activities.openActivity(for: update.key), activity.id == update.activity else {
+    public mutating func handleUpdateRejected(
+        _ update: TableCapacityUpdate,
+        _ message: String,
+        at time: WallTime
+    ) {
+        guard let activity = self.activities.openActivity(for: update.key),
+            activity.id == update.activity
+        else {
             return
         }
         self.failActivity(activity, reason: "Failed updating table: \(message)", at: time)
     }
 
-    private mutating func failActivity(_ activity: ScalingActivity, reason: String, at time: WallTime) {
-        let goal = ScalingActivity.describeCapacity(of: activity.key, units: activity.change?.to ?? 0)
-        self.activities.endActivity(activity, status: .failed, message: "Failed to set \(goal). Reason: \(reason)", at: time)
+    private mutating func failActivity(
+        _ activity: ScalingActivity,
+        reason: String,
+        at time: WallTime
+    ) {
+        let goal = ScalingActivity.describeCapacity(
+            of: activity.key,
+            units: activity.change?.to ?? 0
+        )
+        self.activities.endActivity(
+            activity,
+            status: .failed,
+            message: "Failed to set \(goal). Reason: \(reason)",
+            at: time
+        )
     }
 
     // MARK: Global tables

@@ -7,7 +7,7 @@ public import Primitives
 /// Starts scaling activities in response to alarms, schedules and new bounds.
 extension AutoScaling {
     /// Runs the scheduled actions that are due and responds to alarms.
-    public mutating func advance(to time: WallTime, _ cloudWatch: inout CloudWatch) {
+    public mutating func runDueScaling(at time: WallTime, _ cloudWatch: inout CloudWatch) {
         for index in self.targets.indices {
             self.runScheduledActions(index, at: time)
             self.evaluatePolicy(index, &cloudWatch, at: time)
@@ -17,7 +17,9 @@ extension AutoScaling {
     private mutating func runScheduledActions(_ index: Int, at time: WallTime) {
         var due: [(second: Int, action: ScheduledAction)] = []
         for slot in self.targets[index].actions.indices {
-            guard let second = self.targets[index].actions[slot].pollDueTime(at: time) else { continue }
+            guard let second = self.targets[index].actions[slot].takeLatestDueTime(at: time) else {
+                continue
+            }
             due.append((second, self.targets[index].actions[slot]))
         }
         // Actions missed during a suspension do not run later.
@@ -39,14 +41,24 @@ extension AutoScaling {
             }
             self.targets[index].bounds = bounds
             self.targets[index].hasNewBounds = true
-            self.activities.endActivity(activity, status: .successful, message: "Successfully set \(goal)", at: time)
+            self.activities.endActivity(
+                activity,
+                status: .successful,
+                message: "Successfully set \(goal)",
+                at: time
+            )
         }
     }
 
-    private mutating func evaluatePolicy(_ index: Int, _ cloudWatch: inout CloudWatch, at time: WallTime) {
+    private mutating func evaluatePolicy(
+        _ index: Int,
+        _ cloudWatch: inout CloudWatch,
+        at time: WallTime
+    ) {
         let target = self.targets[index]
         guard var policy = target.policy, !target.hasNewBounds,
-            let current = self.provisionedUnits(of: target.key), self.activities.openActivity(for: target.key) == nil
+            let current = self.provisionedUnits(of: target.key),
+            self.activities.openActivity(for: target.key) == nil
         else { return }
         if policy.hasOutdatedAlarms(current, cloudWatch) {
             return self.updateAlarms(ofTarget: index, units: current, in: &cloudWatch, at: time)
@@ -70,9 +82,15 @@ extension AutoScaling {
             )
         }
         let what = "Attempting to scale due to alarm triggered"
-        var activity = self.makeActivity(for: target.key, description: what, cause: decision.cause, at: time)
+        var activity = self.makeActivity(
+            for: target.key,
+            description: what,
+            cause: decision.cause,
+            at: time
+        )
         let (end, bound) =
-            decision.isScaleOut ? ("Max", target.bounds.upperBound) : ("Min", target.bounds.lowerBound)
+            decision.isScaleOut
+            ? ("Max", target.bounds.upperBound) : ("Min", target.bounds.lowerBound)
         activity.notScaled = [
             ["Code": .string("AlreadyAt\(end)Capacity"), "\(end)Capacity": .integer(bound)]
         ]
@@ -80,12 +98,17 @@ extension AutoScaling {
     }
 
     /// Recreates a policy's alarms for a new capacity.
-    mutating func updateAlarms(ofTarget index: Int, units: Int, in cloudWatch: inout CloudWatch, at time: WallTime)
-    {
+    mutating func updateAlarms(
+        ofTarget index: Int,
+        units: Int,
+        in cloudWatch: inout CloudWatch,
+        at time: WallTime
+    ) {
         guard var policy = self.targets[index].policy, policy.alarms.units != units else { return }
         // If CloudWatch is at its alarm limit, the old alarms stay, and one of them triggers a
         // retry.
-        guard (try? policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)) != nil else { return }
+        guard (try? policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)) != nil
+        else { return }
         self.targets[index].policy = policy
         self.changes += 1
     }
@@ -100,7 +123,12 @@ extension AutoScaling {
             guard open.status == .pending,
                 open.change.map({ target.bounds.contains($0.to) }) == false
             else { return }
-            self.activities.endActivity(open, status: .overridden, message: "The bounds were changed.", at: time)
+            self.activities.endActivity(
+                open,
+                status: .overridden,
+                message: "The bounds were changed.",
+                at: time
+            )
         }
         let current = self.provisionedUnits(of: target.key)
         let fits = current.map { target.bounds.contains($0) }
@@ -122,7 +150,12 @@ extension AutoScaling {
         _ cause: String,
         at time: WallTime
     ) {
-        var activity = self.makeActivity(for: key, description: "Setting \(ScalingActivity.describeCapacity(of: key, units: to)).", cause: cause, at: time)
+        var activity = self.makeActivity(
+            for: key,
+            description: "Setting \(ScalingActivity.describeCapacity(of: key, units: to)).",
+            cause: cause,
+            at: time
+        )
         activity.change = ScalingActivity.CapacityChange(from: from, to: to)
         self.activities.add(activity)
     }
@@ -136,7 +169,7 @@ extension AutoScaling {
         ScalingActivity(
             key: key,
             id: self.ids.nextUUID(),
-            serial: self.ids.nextSerial(),
+            serial: self.ids.nextSerialNumber(),
             description: description,
             cause: cause,
             startedAt: time

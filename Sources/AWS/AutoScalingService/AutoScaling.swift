@@ -6,7 +6,7 @@ public import Primitives
 /// Application Auto Scaling for the DynamoDB tables and global indexes of one region.
 ///
 /// It performs no I/O. The host reports tables (``observeTable(_:as:_:at:)``), sends updates
-/// (``nextUpdate(of:)``) and passes in the region's CloudWatch, which holds the alarms.
+/// (``nextCapacityUpdate(of:)``) and passes in the region's CloudWatch, which holds the alarms.
 public struct AutoScaling: Sendable {
     public let region: String
     /// The scalable targets, in registration order.
@@ -14,7 +14,7 @@ public struct AutoScaling: Sendable {
     /// The latest observation of each existing table.
     var observedTables: [String: ObservedTableCapacity] = [:]
     /// The write scaling that DynamoDB has set up, by the name of the provisioned global table.
-    var setups: [String: WriteScalingSetup] = [:]
+    var setups: [String: WriteScalingSetupState] = [:]
     var activities = ActivityLog()
     var ids: ScalingIDGenerator
     /// Counts the changes of targets, policies and actions.
@@ -32,7 +32,9 @@ public struct AutoScaling: Sendable {
     public var revision: Int { self.changes + self.activities.revision }
 
     /// The activities that have ended since the last call.
-    public mutating func drainEndedActivities() -> [ScalingActivity] { self.activities.drainEnded() }
+    public mutating func drainEndedActivities() -> [ScalingActivity] {
+        self.activities.drainEndedActivities()
+    }
 
     /// Returns the table whose scaling a request may change.
     public static func table(changedBy operation: String, _ input: JSONValue) -> String? {
@@ -53,7 +55,8 @@ public struct AutoScaling: Sendable {
         case "DescribeScalingPolicies": return try self.describePolicies(input, cloudWatch)
         case "DescribeScheduledActions": return try self.describeActions(input)
         case "DescribeScalingActivities": return try self.describeActivities(input)
-        case "ListTagsForResource": return ["Tags": self.targets[try self.targetIndexByARN(input)].tags.json]
+        case "ListTagsForResource":
+            return ["Tags": self.targets[try self.targetIndexByARN(input)].tags.json]
         default: break
         }
         var output: JSONValue = [:]
@@ -82,10 +85,14 @@ public struct AutoScaling: Sendable {
         return output
     }
 
-    func targetIndex(of key: ScalableTargetKey) -> Int? { self.targets.firstIndex { $0.key == key } }
+    func targetIndex(of key: ScalableTargetKey) -> Int? {
+        self.targets.firstIndex { $0.key == key }
+    }
 
     /// Returns the last observed capacity, or nil if the resource is not scalable.
-    func provisionedUnits(of key: ScalableTargetKey) -> Int? { self.observedTables[key.table]?.provisionedUnits(of: key) }
+    func provisionedUnits(of key: ScalableTargetKey) -> Int? {
+        self.observedTables[key.table]?.provisionedUnits(of: key)
+    }
 
     /// Returns the reason why a resource cannot be scaled, if any.
     func unscalableReason(for key: ScalableTargetKey) -> String? {

@@ -58,7 +58,7 @@ struct ScalableTarget: Sendable {
         Self.arnPrefix(in: region) + self.id.filter { $0 != "-" }
     }
 
-    /// Returns the ARN of a `scalingPolicy` or `readScheduledAction`, without the name suffix.
+    /// Returns the ARN of a `scalingPolicy` or `scheduledAction`, without the name suffix.
     func arn(of kind: String, in region: String) -> String {
         "arn:aws:autoscaling:\(region):\(EmulatedAccount.id):\(kind):\(self.id):resource/dynamodb/"
             + self.key.resource

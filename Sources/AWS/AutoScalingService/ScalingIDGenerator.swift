@@ -7,7 +7,7 @@ struct ScalingIDGenerator: Sendable {
 
     init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
-    mutating func nextSerial() -> Int {
+    mutating func nextSerialNumber() -> Int {
         self.count += 1
         return self.count
     }

@@ -16,7 +16,9 @@ struct ScalingInput: ServiceInput {
         }
     }
 
-    func readBool(_ name: String) throws(ServiceFailure) -> Bool? { try self.readMember(name) { $0.bool } }
+    func readBool(_ name: String) throws(ServiceFailure) -> Bool? {
+        try self.readMember(name) { $0.bool }
+    }
 
     /// Whole seconds since 1970, before the year 10000.
     func readTime(_ name: String) throws(ServiceFailure) -> Int? {
@@ -42,7 +44,11 @@ struct ScalingInput: ServiceInput {
         }
         guard let texts, texts.count > max else { return texts ?? [] }
         let shown = "[\(texts.joined(separator: ", "))]"
-        throw .constraintViolation(value: shown, path: name, rule: "have length less than or equal to \(max)")
+        throw .constraintViolation(
+            value: shown,
+            path: name,
+            rule: "have length less than or equal to \(max)"
+        )
     }
 
     /// Reads the resource and dimension that the request refers to.
@@ -105,5 +111,7 @@ extension ServiceFailure {
         "Maximum capacity cannot be less than minimum capacity"
     )
 
-    static func missingMember(_ name: String) -> ServiceFailure { .constraintViolation(value: nil, path: name, rule: "not be null") }
+    static func missingMember(_ name: String) -> ServiceFailure {
+        .constraintViolation(value: nil, path: name, rule: "not be null")
+    }
 }

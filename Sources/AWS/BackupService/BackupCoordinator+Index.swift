@@ -31,11 +31,11 @@ extension BackupCoordinator {
     static let discarded: JSONValue = ["isDiscarded": true]
 
     /// Adds the folders that the index lacks, and returns warnings for the user.
-    public mutating func reconcileIndex(with entries: [BackupStoreEntry]) -> [String] {
+    public mutating func recoverUnindexedFolders(from entries: [BackupStoreEntry]) -> [String] {
         var recovered = 0
         var unknown: [String] = []
         // If a table has two archives, the newer one continues.
-        for entry in entries.sorted(by: { $0.id > $1.id }) where !self.isIndexed(entry) {
+        for entry in entries.sorted(by: { $0.id > $1.id }) where !self.isInBackupIndex(entry) {
             if entry.kind == .archives, entry.record == Self.discarded {
                 self.discardArchive(entry)
             } else if self.recoverIndexEntry(entry) {
@@ -43,8 +43,8 @@ extension BackupCoordinator {
                 recovered += 1
             } else {
                 // Nodes may still write to it.
-                if entry.kind == .archives { self.archives.recheckRegion(entry.region) }
-                unknown.append(self.folder(of: entry))
+                if entry.kind == .archives { self.archives.scheduleOrphanScan(in: entry.region) }
+                unknown.append(self.folderPath(of: entry))
             }
         }
         self.backups.sort { $0.id < $1.id }
@@ -64,14 +64,14 @@ extension BackupCoordinator {
         return warnings
     }
 
-    private func folder(of entry: BackupStoreEntry) -> String {
+    private func folderPath(of entry: BackupStoreEntry) -> String {
         switch entry.kind {
         case .archives: self.settings.folder(archive: entry.id, in: entry.region)
         case .backups: self.settings.folder(backup: entry.id, in: entry.region)
         }
     }
 
-    private func isIndexed(_ entry: BackupStoreEntry) -> Bool {
+    private func isInBackupIndex(_ entry: BackupStoreEntry) -> Bool {
         switch entry.kind {
         case .archives: self.archives[entry.id] != nil
         case .backups: self.backups.contains { $0.id == entry.id }
@@ -80,9 +80,9 @@ extension BackupCoordinator {
 
     private mutating func discardArchive(_ entry: BackupStoreEntry) {
         if self.settings.regions.contains(entry.region) {
-            self.archives.discardOrphan(entry.id, in: entry.region)
+            self.archives.discardOrphanedArchive(entry.id, in: entry.region)
         } else {
-            self.effects.append(.removeFolder(self.folder(of: entry)))
+            self.effects.append(.removeFolder(self.folderPath(of: entry)))
         }
     }
 
@@ -92,7 +92,8 @@ extension BackupCoordinator {
             entry.id <= BackupLimits.idMax, saved.stringOrEmpty("region") == entry.region
         else { return false }
         guard entry.kind == .backups else {
-            return ArchiveRecord(saved: saved).map { self.archives.adoptRecoveredArchive($0) } ?? false
+            return ArchiveRecord(saved: saved).map { self.archives.adoptRecoveredArchive($0) }
+                ?? false
         }
         guard let backup = BackupRecord(saved: saved), backup.copy != nil else { return false }
         self.backups.append(backup)
@@ -100,7 +101,7 @@ extension BackupCoordinator {
     }
 
     /// Emits a write for each changed record, or for all records after startup.
-    mutating func writeChangedFolderRecords() {
+    mutating func persistChangedRecords() {
         var current: [String: JSONValue] = [:]
         func writeIfChanged(_ record: JSONValue, in folder: String) {
             current[folder] = record
@@ -111,11 +112,17 @@ extension BackupCoordinator {
         for var archive in self.archives.records where archive.isContinuous {
             guard let since = archive.since else { continue }
             // The next job measures the window again.
-            archive.inspection = ["earliest": .nanoseconds(since)]
-            writeIfChanged(archive.saved, in: self.settings.folder(archive: archive.id, in: archive.region))
+            archive.inspection = ["earliest": .epochNanoseconds(since)]
+            writeIfChanged(
+                archive.saved,
+                in: self.settings.folder(archive: archive.id, in: archive.region)
+            )
         }
         for backup in self.backups where backup.copy != nil {
-            writeIfChanged(backup.saved, in: self.settings.folder(backup: backup.id, in: backup.region))
+            writeIfChanged(
+                backup.saved,
+                in: self.settings.folder(backup: backup.id, in: backup.region)
+            )
         }
         self.folderRecords = current
     }

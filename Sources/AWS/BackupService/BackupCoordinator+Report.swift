@@ -15,20 +15,21 @@ extension BackupCoordinator {
         }
         let windows = self.archives.records.filter(\.isContinuous)
         return [
-            "vault": .string(self.settings.backupStore), "limitBytes": .integer(self.settings.bytesMax),
-            "windows": filterEntries(windows.map { self.makeWindowEntry($0, at: now) }),
+            "vault": .string(self.settings.backupStore),
+            "limitBytes": .integer(self.settings.bytesMax),
+            "windows": filterEntries(windows.map { self.makePITRWindowEntry($0, at: now) }),
             "backups": filterEntries(self.backups.map { self.makeBackupEntry($0, at: now) }),
             "jobs": filterEntries(self.tasks.all.map { self.makeTaskEntry($0) }),
         ]
     }
 
-    private func makeWindowEntry(_ record: ArchiveRecord, at now: WallTime) -> JSONValue {
+    private func makePITRWindowEntry(_ record: ArchiveRecord, at now: WallTime) -> JSONValue {
         let window = record.recoveryWindow(at: now)
         let entry: JSONValue = [
             "region": .string(record.region), "table": .string(record.name),
             "tableId": .string(record.tableID), "days": .integerOrNull(record.retentionDays),
-            "earliestNs": .nanoseconds(window?.lowerBound),
-            "latestNs": .nanoseconds(window?.upperBound),
+            "earliestNs": .epochNanoseconds(window?.lowerBound),
+            "latestNs": .epochNanoseconds(window?.upperBound),
             "trouble": .stringOrNull(self.archives.lastError(of: record)),
             "folder": .string(self.settings.folder(archive: record.id, in: record.region)),
         ]
@@ -42,8 +43,9 @@ extension BackupCoordinator {
             "region": .string(backup.region), "table": .string(backup.tableName),
             "name": .string(backup.name), "arn": .string(backup.arn), "type": .string(backup.type),
             "status": .string(backup.status(at: now, self.settings)),
-            "momentNs": .nanoseconds(copy["moment"]?.time),
-            "expiresNs": .nanoseconds(backup.expiresAt), "items": .integerOrNull(copy["items"]?.uint64),
+            "momentNs": .epochNanoseconds(copy["moment"]?.time),
+            "expiresNs": .epochNanoseconds(backup.expiresAt),
+            "items": .integerOrNull(copy["items"]?.uint64),
             "bytes": .integerOrNull(copy["bytes"]?.uint64),
             "folder": .string(self.settings.folder(backup: backup.id, in: backup.region)),
         ]
@@ -61,8 +63,8 @@ extension BackupCoordinator {
             "id": .string(String(task.id)), "kind": .string(task.kind.rawValue),
             "region": .string(task.region), "table": .string(task.table), "arn": .string(task.arn),
             "source": .stringOrNull(task.origin), "status": .string(status),
-            "attempts": .integer(task.attempts), "startedNs": .nanoseconds(task.startedAt),
-            "endedNs": .nanoseconds(task.endedAt), "momentNs": .nanoseconds(time?.time),
+            "attempts": .integer(task.attempts), "startedNs": .epochNanoseconds(task.startedAt),
+            "endedNs": .epochNanoseconds(task.endedAt), "momentNs": .epochNanoseconds(time?.time),
             "progress": self.tasks.progress(of: task.id) ?? .null, "result": task.result ?? .null,
             "failure": task.failureReason ?? .null,
         ]

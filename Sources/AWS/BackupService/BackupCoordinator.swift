@@ -11,7 +11,7 @@ public struct BackupCoordinator: Sendable {
     var tasks: BackupTaskQueue
     /// The backups, oldest first.
     var backups: [BackupRecord]
-    var effects: [BackupEffect] = []
+    var effects: [BackupHostAction] = []
     var lastID: UInt64
     /// The records written to the backup store, by folder, or nil before the first write.
     var folderRecords: [String: JSONValue]?
@@ -50,8 +50,10 @@ public struct BackupCoordinator: Sendable {
     }
 
     /// Runs a client's call until it completes or has to wait.
-    public mutating func runCall(_ call: inout BackupCall, at now: WallTime) -> BackupCallStep {
-        do throws(BackupCallStep) {
+    public mutating func processRequest(_ call: inout BackupRequestContext, at now: WallTime)
+        -> BackupRequestStep
+    {
+        do throws(BackupRequestStep) {
             try call.validateOnNode()
             return .reply(status: 200, try self.executeOperation(&call, at: now))
         } catch {
@@ -59,7 +61,8 @@ public struct BackupCoordinator: Sendable {
         }
     }
 
-    private mutating func executeOperation(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
+    private mutating func executeOperation(_ call: inout BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         switch call.operation {
@@ -92,13 +95,13 @@ public struct BackupCoordinator: Sendable {
     // MARK: Effects
 
     /// Returns the effects to execute now; call it after every other operation and once a second.
-    public mutating func advance(to now: WallTime) -> [BackupEffect] {
+    public mutating func advance(to now: WallTime) -> [BackupHostAction] {
         for record in self.archives.records
         where !record.isEnded && !self.settings.regions.contains(record.region) {
             self.handleArchiveEvent(.deleted(record.id), in: record.region, at: now)
         }
         self.tasks.advance(to: now, self.archives, self.settings, into: &self.effects)
-        for task in self.tasks.drainEnded() { self.handleTaskEnded(task) }
+        for task in self.tasks.drainEndedTasks() { self.handleTaskEnded(task) }
         self.archives.advance(
             to: now,
             needed: Set(self.tasks.open.compactMap(\.archive)),
@@ -107,18 +110,23 @@ public struct BackupCoordinator: Sendable {
             into: &self.effects
         )
         self.expireSystemBackups(at: now)
-        let hasChanged = self.archives.records != self.lastSaved.0 || self.backups != self.lastSaved.2
-        if hasChanged || self.folderRecords == nil { self.writeChangedFolderRecords() }
+        let hasChanged =
+            self.archives.records != self.lastSaved.0 || self.backups != self.lastSaved.2
+        if hasChanged || self.folderRecords == nil { self.persistChangedRecords() }
         defer { self.effects = [] }
         return self.effects
     }
 
     /// Handles the outcome of a node request or a job.
-    public mutating func handleCompletion(of owner: BackupEffectOwner, outcome: JSONValue?, at now: WallTime) {
+    public mutating func handleCompletion(
+        of owner: BackupActionOwner,
+        outcome: JSONValue?,
+        at now: WallTime
+    ) {
         switch owner {
         case .task(let id):
             self.tasks.handleCompletion(of: id, outcome: outcome, at: now)
-            for task in self.tasks.drainEnded() { self.handleTaskEnded(task) }
+            for task in self.tasks.drainEndedTasks() { self.handleTaskEnded(task) }
         case .archive(let id):
             if let message = self.archives.finishJob(id, outcome, at: now) {
                 self.effects.append(.logEvent(message))
@@ -131,7 +139,7 @@ public struct BackupCoordinator: Sendable {
     }
 
     /// Records a job's latest progress report.
-    public mutating func update(progress: JSONValue, of owner: BackupEffectOwner) {
+    public mutating func update(progress: JSONValue, of owner: BackupActionOwner) {
         if case .task(let id) = owner { self.tasks.update(progress: progress, of: id) }
     }
 
@@ -146,7 +154,7 @@ public struct BackupCoordinator: Sendable {
             self.effects.append(.removeFolder(self.settings.folder(archive: id, in: region)))
         case .deleted(let id):
             guard let record = self.archives[id] else { return }
-            self.archives.endArchive(id)
+            self.archives.markArchiveEnded(id)
             guard record.since != nil else { return }
             let backup = BackupRecord(
                 id: self.newID(at: now),
@@ -158,10 +166,14 @@ public struct BackupCoordinator: Sendable {
             self.startBackupTask(backup, of: id)
         case .lost(let id):
             guard let record = self.archives[id] else { return }
-            self.archives.endArchive(id)
+            self.archives.markArchiveEnded(id)
             guard let days = record.retentionDays else { return }
             let fresh = self.newID(at: now)
-            let next = self.archives.findOrCreateArchive(for: record.table, in: region, newID: fresh)
+            let next = self.archives.findOrCreateArchive(
+                for: record.table,
+                in: region,
+                newID: fresh
+            )
             self.archives.setRetention(next, days: days, at: now)
             let message = "\(region) has lost track of the continuous backups of \(record.name)"
             self.effects.append(.logEvent(message + ": the PITR window restarts"))
@@ -191,7 +203,9 @@ public struct BackupCoordinator: Sendable {
 
     mutating func removeBackup(_ backup: BackupRecord) {
         self.backups.removeAll { $0.id == backup.id }
-        self.effects.append(.removeFolder(self.settings.folder(backup: backup.id, in: backup.region)))
+        self.effects.append(
+            .removeFolder(self.settings.folder(backup: backup.id, in: backup.region))
+        )
     }
 
     private mutating func expireSystemBackups(at now: WallTime) {

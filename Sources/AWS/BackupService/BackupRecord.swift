@@ -31,7 +31,7 @@ struct BackupRecord: Equatable, Sendable {
     }
 
     func status(at now: WallTime, _ settings: BackupSettings) -> String {
-        self.copy != nil && settings.hasDelayPassed(since: self.createdAt, at: now)
+        self.copy != nil && settings.hasStatusDelayElapsed(since: self.createdAt, at: now)
             ? "AVAILABLE" : "CREATING"
     }
 
@@ -50,9 +50,13 @@ struct BackupRecord: Equatable, Sendable {
     /// `BackupDescription`.
     func descriptionJSON(status: String) -> JSONValue {
         let definition = RestoredTableDefinition(self.table)
-        var source = self.table.selectingMembers("TableName TableId TableArn KeySchema OnDemandThroughput")
+        var source = self.table.selectingMembers(
+            "TableName TableId TableArn KeySchema OnDemandThroughput"
+        )
         source["TableCreationDateTime"] = self.table["CreationDateTime"]
-        source["ProvisionedThroughput"] = RestoredTableDefinition.provisionedThroughput(of: self.table)
+        source["ProvisionedThroughput"] = RestoredTableDefinition.provisionedThroughput(
+            of: self.table
+        )
         source["BillingMode"] = .string(definition.billingMode)
         // Until the copy exists, report the table's approximate size and item count.
         source["TableSizeBytes"] = self.copy?["bytes"] ?? self.table["TableSizeBytes"]
@@ -62,7 +66,8 @@ struct BackupRecord: Equatable, Sendable {
             features = self.table.selectingMembers("SSEDescription")
             features["StreamDescription"] = self.table["StreamSpecification"]
             features["TimeToLiveDescription"] = self.timeToLive
-            for kind in RestoredTableDefinition.indexKinds where !definition.indexes(ofKind: kind).isEmpty {
+            for kind in RestoredTableDefinition.indexKinds
+            where !definition.indexes(ofKind: kind).isEmpty {
                 features[kind + "Indexes"] = .array(definition.indexes(ofKind: kind))
             }
         }

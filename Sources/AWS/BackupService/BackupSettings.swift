@@ -21,7 +21,7 @@ public struct BackupSettings: Equatable, Sendable {
 
     /// Returns whether the delay has elapsed; a zero delay always has, even if the clock moved
     /// back.
-    func hasDelayPassed(since time: WallTime, at now: WallTime) -> Bool {
+    func hasStatusDelayElapsed(since time: WallTime, at now: WallTime) -> Bool {
         self.delay == 0 || now >= time.after(self.delay)
     }
 

@@ -4,14 +4,18 @@ import Primitives
 
 extension JSONValue {
     /// A member that is not null.
-    func nonNullMember(_ name: String) -> JSONValue? { self[name].flatMap { $0 == .null ? nil : $0 } }
+    func nonNullMember(_ name: String) -> JSONValue? {
+        self[name].flatMap { $0 == .null ? nil : $0 }
+    }
 
     func stringOrEmpty(_ name: String) -> String { self[name]?.string ?? "" }
 
     func arrayOrEmpty(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
     /// Reads a small number that a node has validated, truncating any fraction as DynamoDB does.
-    func clampedInteger(_ name: String) -> Int? { self[name]?.real.map { Int(max(1, min($0, 1_000))) } }
+    func clampedInteger(_ name: String) -> Int? {
+        self[name]?.real.map { Int(max(1, min($0, 1_000))) }
+    }
 
     /// Returns an object with only the non-null members listed in the space-separated `names`.
     func selectingMembers(_ names: String) -> JSONValue {
@@ -46,7 +50,9 @@ extension JSONValue {
         return WallTime(nanoseconds: UInt64((bounded * 1_000_000).rounded()) * 1_000)
     }
 
-    static func nanoseconds(_ time: WallTime?) -> JSONValue { .integerOrNull(time?.nanoseconds) }
+    static func epochNanoseconds(_ time: WallTime?) -> JSONValue {
+        .integerOrNull(time?.nanoseconds)
+    }
 
     static func integerOrNull(_ count: UInt64?) -> JSONValue { count.map { .integer($0) } ?? .null }
 
@@ -79,7 +85,8 @@ enum ARN {
     static func formatResourceID(_ id: UInt64, isSystem: Bool = false) -> String {
         let hash = XXHash64.hash(Array(String(id).utf8)) & 0xF_FFFF
         let rest = isSystem ? 0 : (id % 1_000 + 1) << 20 | hash
-        return self.zeroPadded(id / 1_000, width: 14, radix: 10) + "-" + self.zeroPadded(rest, width: 8, radix: 16)
+        return self.zeroPadded(id / 1_000, width: 14, radix: 10) + "-"
+            + self.zeroPadded(rest, width: 8, radix: 16)
     }
 
     static func zeroPadded(_ value: UInt64, width count: Int, radix: Int) -> String {

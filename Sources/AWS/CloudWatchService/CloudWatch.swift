@@ -32,7 +32,9 @@ public struct CloudWatch: Sendable {
     // MARK: Alarms
 
     /// Creates or updates an alarm, which is first evaluated at the end of its next period.
-    public mutating func putAlarm(_ alarm: AlarmDefinition, at time: WallTime) throws(ServiceFailure) {
+    public mutating func putAlarm(_ alarm: AlarmDefinition, at time: WallTime)
+        throws(ServiceFailure)
+    {
         try self.registry.putAlarm(alarm, tags: [:], at: time)
     }
 
@@ -58,11 +60,11 @@ public struct CloudWatch: Sendable {
             self.store.evict(idleSince: time.epochSecond - MonitoringLimits.retention)
         }
         self.registry.evaluateDueAlarms(self.store, until: time.epochSecond - lag, at: time)
-        return self.drainChanges()
+        return self.drainAlarmChanges()
     }
 
     /// Returns the unreported state changes without evaluating any alarm.
-    public mutating func drainChanges() -> [AlarmChange] { self.registry.drainChanges() }
+    public mutating func drainAlarmChanges() -> [AlarmChange] { self.registry.drainAlarmChanges() }
 
     /// Records the outcome of an action in an alarm's history.
     public mutating func recordAction(

@@ -24,7 +24,9 @@ struct CachingResolver: Sendable {
         let region = router.resolve(name, from: origin)
         let span = region == nil ? router.settings.negativeTimeToLive : router.settings.timeToLive
         self.cache.removeAll { $0.until <= now }
-        self.cache.append(CachedRecord(name: name, origin: origin, region: region, until: now + span))
+        self.cache.append(
+            CachedRecord(name: name, origin: origin, region: region, until: now + span)
+        )
         return region
     }
 

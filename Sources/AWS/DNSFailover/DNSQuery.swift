@@ -22,7 +22,9 @@ public struct DNSQuery: Equatable, Sendable {
 
     /// Fails unless the question section has exactly one complete entry.
     init?(_ message: [UInt8]) {
-        guard message.count > Self.headerBytes, message.bigEndianUInt16(at: 4) == 1 else { return nil }
+        guard message.count > Self.headerBytes, message.bigEndianUInt16(at: 4) == 1 else {
+            return nil
+        }
         var offset = Self.headerBytes
         while message[offset] != 0 {
             // A larger length is a compression pointer, which is invalid in a message's first name.
@@ -42,8 +44,9 @@ public struct DNSQuery: Equatable, Sendable {
 
     /// Returns a query for a name's A record.
     public static func encodeQuery(for name: EndpointDNSName) -> [UInt8] {
-        [0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0] + .encodeDNSName(name.text) + .bigEndian(RecordType.address)
-            + .bigEndian(RecordType.internet)
+        [0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0] + .encodeDNSName(name.text)
+            + .bigEndianBytes(RecordType.address)
+            + .bigEndianBytes(RecordType.internet)
     }
 
     /// Returns the number of records in the answer section, or nil for an error or a malformed
@@ -56,7 +59,7 @@ public struct DNSQuery: Equatable, Sendable {
 
 /// The DNS wire encoding of numbers and names.
 extension [UInt8] {
-    static func bigEndian(_ value: some FixedWidthInteger) -> [UInt8] {
+    static func bigEndianBytes(_ value: some FixedWidthInteger) -> [UInt8] {
         stride(from: value.bitWidth - 8, through: 0, by: -8).map {
             UInt8(truncatingIfNeeded: value >> $0)
         }
@@ -66,5 +69,7 @@ extension [UInt8] {
         text.split(separator: ".").flatMap { [UInt8($0.utf8.count)] + $0.utf8 } + [0]
     }
 
-    func bigEndianUInt16(at offset: Int) -> UInt16 { UInt16(self[offset]) << 8 | UInt16(self[offset + 1]) }
+    func bigEndianUInt16(at offset: Int) -> UInt16 {
+        UInt16(self[offset]) << 8 | UInt16(self[offset + 1])
+    }
 }

@@ -18,7 +18,9 @@ extension FailoverRouter {
     public mutating func makeDNSReply(to message: [UInt8], from origin: String) -> [UInt8]? {
         guard message.count >= DNSQuery.headerBytes, message[2] & 0x80 == 0 else { return nil }
         let query = DNSQuery(message)
-        func encodeReply(_ status: DNSResponseCode, response: [UInt8] = [], authority: [UInt8] = []) -> [UInt8] {
+        func encodeReply(_ status: DNSResponseCode, response: [UInt8] = [], authority: [UInt8] = [])
+            -> [UInt8]
+        {
             let isAuthoritative = !response.isEmpty || !authority.isEmpty
             // Echo the opcode and the recursion-desired flag.
             let flags: UInt8 = 0x80 | message[2] & 0x79 | (isAuthoritative ? 0x04 : 0)
@@ -38,7 +40,9 @@ extension FailoverRouter {
         }
         for name in [EndpointDNSName.global] + self.members.map({ .regional($0.name) }) {
             let labels = name.text.split(separator: ".").map(String.init)
-            if labels == query.labels, let record = self.makeDNSRecord(type: query.type, name: name, origin: origin) {
+            if labels == query.labels,
+                let record = self.makeDNSRecord(type: query.type, name: name, origin: origin)
+            {
                 return encodeReply(.noError, response: record)
             }
             // A name that only has subdomains exists too, but has no data (RFC 8020).
@@ -50,7 +54,9 @@ extension FailoverRouter {
     }
 
     /// Returns the A record of a name, or a TXT record with the name of its region.
-    private mutating func makeDNSRecord(type: UInt16, name: EndpointDNSName, origin: String) -> [UInt8]? {
+    private mutating func makeDNSRecord(type: UInt16, name: EndpointDNSName, origin: String)
+        -> [UInt8]?
+    {
         guard type == DNSQuery.RecordType.address || type == DNSQuery.RecordType.text,
             let response = self.resolve(name, from: origin),
             let region = self.regions.first(where: { $0.name == response })
@@ -58,16 +64,30 @@ extension FailoverRouter {
         let text = [UInt8(response.utf8.count)] + response.utf8
         let data = type == DNSQuery.RecordType.text ? text : region.address
         let queryNamePointer: [UInt8] = [0xC0, UInt8(DNSQuery.headerBytes)]
-        return Self.encodeRecord(name: queryNamePointer, type: type, ttl: self.settings.timeToLive, data: data)
+        return Self.encodeRecord(
+            name: queryNamePointer,
+            type: type,
+            ttl: self.settings.timeToLive,
+            data: data
+        )
     }
 
     /// The zone's SOA record, which sets the TTL of negative responses (RFC 2308).
     private var authority: [UInt8] {
         let span = self.settings.negativeTimeToLive
-        var data: [UInt8] = .encodeDNSName("ns." + EndpointDNSName.zone) + .encodeDNSName("hostmaster." + EndpointDNSName.zone)
+        var data: [UInt8] =
+            .encodeDNSName("ns." + EndpointDNSName.zone)
+            + .encodeDNSName("hostmaster." + EndpointDNSName.zone)
         // The serial number and the timers for secondary servers match Route 53's.
-        for number in [1, 7_200, 900, 1_209_600, Self.ttlSeconds(span)] { data += .bigEndian(number) }
-        return Self.encodeRecord(name: .encodeDNSName(EndpointDNSName.zone), type: DNSQuery.RecordType.authority, ttl: span, data: data)
+        for number in [1, 7_200, 900, 1_209_600, Self.ttlSeconds(span)] {
+            data += .bigEndianBytes(number)
+        }
+        return Self.encodeRecord(
+            name: .encodeDNSName(EndpointDNSName.zone),
+            type: DNSQuery.RecordType.authority,
+            ttl: span,
+            data: data
+        )
     }
 
     private static func encodeRecord(
@@ -77,8 +97,8 @@ extension FailoverRouter {
         data: [UInt8]
     ) -> [UInt8] {
         let parts: [[UInt8]] = [
-            name, .bigEndian(type), .bigEndian(DNSQuery.RecordType.internet),
-            .bigEndian(Self.ttlSeconds(timeToLive)), .bigEndian(UInt16(data.count)), data,
+            name, .bigEndianBytes(type), .bigEndianBytes(DNSQuery.RecordType.internet),
+            .bigEndianBytes(Self.ttlSeconds(timeToLive)), .bigEndianBytes(UInt16(data.count)), data,
         ]
         return Array(parts.joined())
     }

@@ -6,7 +6,8 @@ extension FailoverRouter {
     public func statusJSON(now: Instant) -> JSONValue {
         let settings = self.settings
         return [
-            "name": .string(EndpointDNSName.global.text), "policy": .string(settings.policy.rawValue),
+            "name": .string(EndpointDNSName.global.text),
+            "policy": .string(settings.policy.rawValue),
             "intervalMs": Self.millisecondsJSON(settings.interval),
             "timeoutMs": Self.millisecondsJSON(settings.timeout),
             "threshold": .integer(settings.threshold),

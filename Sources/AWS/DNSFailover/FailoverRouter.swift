@@ -42,13 +42,17 @@ public struct FailoverRouter: Sendable {
     // MARK: Updates
 
     /// Applies new settings and regions, keeping the state of the regions that remain.
-    public mutating func reconfigure(_ settings: RoutingSettings, regions: [RoutedRegion], now: Instant)
-    {
+    public mutating func reconfigure(
+        _ settings: RoutingSettings,
+        regions: [RoutedRegion],
+        now: Instant
+    ) {
         precondition(!regions.isEmpty, "a router needs a region")
         self.settings = settings
         self.members = regions.map { region in
             var member =
-                self.regionState(named: region.name) ?? RegionState(region: region, health: RegionHealth(since: now))
+                self.regionState(named: region.name)
+                ?? RegionState(region: region, health: RegionHealth(since: now))
             member.region = region
             return member
         }
@@ -132,17 +136,23 @@ public struct FailoverRouter: Sendable {
         return region
     }
 
-    private func regionState(named name: String) -> RegionState? { self.members.first { $0.name == name } }
+    private func regionState(named name: String) -> RegionState? {
+        self.members.first { $0.name == name }
+    }
 
     // MARK: Policies
 
     /// The regions that the policy may choose for a client: one, unless they are weighted.
     private func candidateRegions(from origin: String) -> [RegionState] {
         let fit = self.members.filterOrKeepAll(\.isOn).filterOrKeepAll(\.health.isHealthy)
-        let (order, trips) = (self.settings.order, self.regionState(named: origin)?.region.roundTrips ?? [:])
+        let (order, trips) = (
+            self.settings.order, self.regionState(named: origin)?.region.roundTrips ?? [:]
+        )
         switch self.settings.policy {
-        case .latency: return fit.lowestCost { $0.name == origin ? 0 : (trips[$0.name] ?? 0) + 1 }
-        case .failover: return fit.lowestCost { order.firstIndex(of: $0.name) ?? order.count }
+        case .latency:
+            return fit.keepingLowestCost { $0.name == origin ? 0 : (trips[$0.name] ?? 0) + 1 }
+        case .failover:
+            return fit.keepingLowestCost { order.firstIndex(of: $0.name) ?? order.count }
         case .weighted: return fit.filterOrKeepAll { self.settings.weight(of: $0.name) > 0 }
         }
     }
@@ -165,13 +175,20 @@ public struct FailoverRouter: Sendable {
         let dependsOnOrigin = self.settings.policy == .latency
         for index in self.members.indices {
             let origin = self.members[index].name
-            let advertised = self.candidateRegions(from: origin).filter { !$0.hasEmptyRecord }.map(\.name)
+            let advertised = self.candidateRegions(from: origin).filter { !$0.hasEmptyRecord }.map(
+                \.name
+            )
             guard advertised != self.members[index].advertised else { continue }
             self.members[index].advertised = advertised
             guard dependsOnOrigin || index == 0 else { continue }
             let regions = advertised.joined(separator: ", ")
             self.logEvent(
-                RouteEvent(at: now, .responseChanged, regions, origin: dependsOnOrigin ? origin : nil)
+                RouteEvent(
+                    at: now,
+                    .responseChanged,
+                    regions,
+                    origin: dependsOnOrigin ? origin : nil
+                )
             )
         }
     }
@@ -189,7 +206,7 @@ extension [FailoverRouter.RegionState] {
     }
 
     /// Returns the first member with the lowest cost.
-    fileprivate func lowestCost<Cost: Comparable>(_ cost: (Element) -> Cost) -> Self {
+    fileprivate func keepingLowestCost<Cost: Comparable>(_ cost: (Element) -> Cost) -> Self {
         self.min { cost($0) < cost($1) }.map { [$0] } ?? []
     }
 }

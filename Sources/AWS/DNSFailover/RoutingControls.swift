@@ -2,7 +2,7 @@
 ///
 /// A safety rule requires at least one to stay on.
 public struct RoutingControls: Equatable, Sendable {
-    public enum Rejection: Error, Equatable, Sendable {
+    public enum UpdateError: Error, Equatable, Sendable {
         case unknownRegion(String)
         /// The change would violate the safety rule.
         case noneWouldBeOn
@@ -20,7 +20,7 @@ public struct RoutingControls: Equatable, Sendable {
         _ states: [(region: String, isOn: Bool)],
         among regions: [String],
         overridesRule: Bool
-    ) throws(Rejection) {
+    ) throws(UpdateError) {
         var off = self.off.filter(regions.contains)
         for (region, isOn) in states {
             guard regions.contains(region) else { throw .unknownRegion(region) }

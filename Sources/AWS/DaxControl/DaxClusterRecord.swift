@@ -6,12 +6,12 @@ import Primitives
 struct DaxClusterRecord: Sendable {
     struct Node: Sendable {
         /// An operation that is in progress until the node is serving.
-        enum PendingTask: String { case creating, rebooting }
+        enum PendingOperation: String { case creating, rebooting }
 
         var position: Int
         var zone: String
         var createdAt: JSONValue
-        var pendingTask: PendingTask?
+        var pendingTask: PendingOperation?
     }
 
     /// The name of the clusters that the topology declares, which API requests may not use.
@@ -51,7 +51,7 @@ struct DaxClusterRecord: Sendable {
     }
 
     /// Stores the settings shared by CreateCluster and UpdateCluster that have no effect in Atoll.
-    mutating func mergeDetails(_ input: DaxInput) throws(ServiceFailure) {
+    mutating func mergeOptionalSettings(_ input: DaxInput) throws(ServiceFailure) {
         for name in ["Description", "PreferredMaintenanceWindow"] {
             if let text = try input.readString(name) { self.details[name] = .string(text) }
         }
@@ -62,7 +62,8 @@ struct DaxClusterRecord: Sendable {
         }
         let former = self.details["NotificationConfiguration"]
         let topic = try input.readString("NotificationTopicArn") ?? former?["TopicArn"]?.string
-        let status = try input.readString("NotificationTopicStatus") ?? former?["TopicStatus"]?.string
+        let status =
+            try input.readString("NotificationTopicStatus") ?? former?["TopicStatus"]?.string
         guard topic != nil || status != nil else { return }
         var notification: JSONValue = ["TopicStatus": .string(status ?? "active")]
         notification["TopicArn"] = topic.map { .string($0) }
@@ -90,7 +91,8 @@ struct DaxClusterRecord: Sendable {
             let state = serving.contains(node.position) ? "available" : "unavailable"
             return [
                 "NodeId": .string(self.id(of: node)),
-                "Endpoint": Self.endpointJSON(port: port + 1 + node.position), "NodeCreateTime": node.createdAt,
+                "Endpoint": Self.endpointJSON(port: port + 1 + node.position),
+                "NodeCreateTime": node.createdAt,
                 "AvailabilityZone": .string(region + node.zone),
                 "NodeStatus": .string(node.pendingTask?.rawValue ?? state),
                 "ParameterGroupStatus": "in-sync",
@@ -145,7 +147,11 @@ extension DaxClusterRecord {
         let nodes = try input.readList("Nodes") ?? []
         self.nodes = (0..<DaxQuotas.nodesPerCluster).compactMap { position in
             nodes.first { $0["Place"]?.int == position }.map {
-                Node(position: position, zone: $0["Zone"]?.string ?? "a", createdAt: $0["Time"] ?? 0)
+                Node(
+                    position: position,
+                    zone: $0["Zone"]?.string ?? "a",
+                    createdAt: $0["Time"] ?? 0
+                )
             }
         }
         guard (0..<DaxQuotas.slots).contains(self.slot), !self.nodes.isEmpty, !self.isDeclared

@@ -15,7 +15,9 @@ struct DaxInput: ServiceInput {
         }
     }
 
-    func readString(_ name: String) throws(ServiceFailure) -> String? { try self.readString(name, length: 0...1_024) }
+    func readString(_ name: String) throws(ServiceFailure) -> String? {
+        try self.readString(name, length: 0...1_024)
+    }
 
     func requireString(_ name: String) throws(ServiceFailure) -> String {
         try self.require(name, try self.readString(name, length: 1...1_024))
@@ -31,13 +33,18 @@ struct DaxInput: ServiceInput {
         guard let list = try self.readList(name) else { return nil }
         let texts = list.compactMap(\.string).filter { $0.utf8.count <= 256 }
         guard texts.count == list.count else {
-            throw self.validationError(for: name, .wrongType("a list of strings of at most 256 bytes"))
+            throw self.validationError(
+                for: name,
+                .wrongType("a list of strings of at most 256 bytes")
+            )
         }
         return texts
     }
 
     /// Validates the name of a new resource and lowercases it, as DAX does.
-    func requireIdentifier(_ name: String, of what: String, max: Int) throws(ServiceFailure) -> String {
+    func requireIdentifier(_ name: String, of what: String, max: Int) throws(ServiceFailure)
+        -> String
+    {
         let text = try self.require(name, try self.readString(name, length: 1...max)).lowercased()
         let words = text.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
         let (letters, digits) = (UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(0x30)...0x39)
@@ -54,11 +61,14 @@ struct DaxInput: ServiceInput {
     }
 
     /// Sorts a list by key and returns the requested page under `name`.
-    func paginatedResponse(_ name: String, _ all: [(key: String, json: JSONValue)]) throws(ServiceFailure)
+    func paginatedResponse(_ name: String, _ all: [(key: String, json: JSONValue)])
+        throws(ServiceFailure)
         -> JSONValue
     {
         let size = try self.readInteger("MaxResults") ?? 100
-        guard (1...100).contains(size) else { throw .invalidDaxValue("MaxResults must be from 1 to 100.") }
+        guard (1...100).contains(size) else {
+            throw .invalidDaxValue("MaxResults must be from 1 to 100.")
+        }
         let (sorted, token) = (all.sorted { $0.key < $1.key }, try self.readString("NextToken"))
         guard let page = PaginatedList(of: sorted, after: token, size: size, key: \.key) else {
             throw .invalidDaxValue("The NextToken is not valid.")

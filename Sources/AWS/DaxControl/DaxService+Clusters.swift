@@ -8,26 +8,34 @@ extension DaxService {
         let name = try input.requireIdentifier("ClusterName", of: "Cluster ID", max: 20)
         var cluster = DaxClusterRecord(name: name, slot: self.hostState.freeSlot ?? 0, isNew: true)
         try Self.setImmutableDetails(input, into: &cluster)
-        try cluster.mergeDetails(input)
+        try cluster.mergeOptionalSettings(input)
         try cluster.mergeTags(try input.readList("Tags") ?? [])
         guard !self.clusters.contains(where: { $0.name == name }) else {
             throw ServiceFailure("ClusterAlreadyExistsFault", "Cluster \(name) already exists.")
         }
         guard !cluster.isDeclared else {
-            throw .invalidDaxValue("The name \(name) is kept for the topology's cluster; choose another.")
+            throw .invalidDaxValue(
+                "The name \(name) is kept for the topology's cluster; choose another."
+            )
         }
         try self.assignParameterGroup(input, into: &cluster)
         if let group = try input.readString("SubnetGroupName") {
             cluster.subnetGroup = self.subnetGroups[try self.subnetGroupIndex(group)].name
         }
-        guard self.desiredClusters.count + self.hostState.otherRegionClusters.count < DaxQuotas.clusters else {
+        guard
+            self.desiredClusters.count + self.hostState.otherRegionClusters.count
+                < DaxQuotas.clusters
+        else {
             throw ServiceFailure(
                 "ClusterQuotaForCustomerExceededFault",
                 "Atoll supports at most \(DaxQuotas.clusters) clusters in all regions; delete "
                     + "one."
             )
         }
-        let count = try input.require("ReplicationFactor", try input.readInteger("ReplicationFactor"))
+        let count = try input.require(
+            "ReplicationFactor",
+            try input.readInteger("ReplicationFactor")
+        )
         guard count >= 1 else { throw .invalidDaxValue("ReplicationFactor must be at least 1.") }
         try self.addNodes(to: &cluster, total: count, input: input)
         guard self.hostState.freeSlot != nil else {
@@ -46,9 +54,15 @@ extension DaxService {
     private static func setImmutableDetails(_ input: DaxInput, into cluster: inout DaxClusterRecord)
         throws(ServiceFailure)
     {
-        let (type, role) = (try input.requireString("NodeType"), try input.requireString("IamRoleArn"))
-        guard type.hasPrefix("dax.") else { throw .invalidDaxValue("The node type \(type) is not valid.") }
-        guard role.hasPrefix("arn:") else { throw .invalidDaxValue("ARNs must start with 'arn:': \(role)") }
+        let (type, role) = (
+            try input.requireString("NodeType"), try input.requireString("IamRoleArn")
+        )
+        guard type.hasPrefix("dax.") else {
+            throw .invalidDaxValue("The node type \(type) is not valid.")
+        }
+        guard role.hasPrefix("arn:") else {
+            throw .invalidDaxValue("ARNs must start with 'arn:': \(role)")
+        }
         guard try input.readString("ClusterEndpointEncryptionType") ?? "NONE" == "NONE" else {
             throw .invalidDaxValue(
                 "Atoll's DAX has no TLS: leave ClusterEndpointEncryptionType out, or set it to "
@@ -56,7 +70,9 @@ extension DaxService {
             )
         }
         guard try input.readString("NetworkType") ?? "ipv4" == "ipv4" else {
-            throw .invalidDaxValue("Atoll's DAX listens on 127.0.0.1 only: NetworkType must be ipv4.")
+            throw .invalidDaxValue(
+                "Atoll's DAX listens on 127.0.0.1 only: NetworkType must be ipv4."
+            )
         }
         cluster.details["NodeType"] = .string(type)
         cluster.details["IamRoleArn"] = .string(role)
@@ -86,7 +102,9 @@ extension DaxService {
             throw ServiceFailure("NodeQuotaForClusterExceededFault", message)
         }
         let added = count - cluster.nodes.count
-        let running = (self.desiredClusters + self.hostState.otherRegionClusters).reduce(0) { $0 + $1.nodes.count }
+        let running = (self.desiredClusters + self.hostState.otherRegionClusters).reduce(0) {
+            $0 + $1.nodes.count
+        }
         guard running + added <= DaxQuotas.nodes else {
             throw ServiceFailure(
                 "NodeQuotaForCustomerExceededFault",
@@ -103,7 +121,12 @@ extension DaxService {
             let usual = self.hostState.zones
             let zone = zones.isEmpty ? usual[position % usual.count] : zones[index]
             cluster.nodes.append(
-                .init(position: position, zone: zone, createdAt: .epochSeconds(self.now), pendingTask: .creating)
+                .init(
+                    position: position,
+                    zone: zone,
+                    createdAt: .epochSeconds(self.now),
+                    pendingTask: .creating
+                )
             )
         }
         cluster.nodes.sort { $0.position < $1.position }
@@ -117,7 +140,9 @@ extension DaxService {
             let zone = name.dropFirst(self.region.count)
             guard name.hasPrefix(self.region), (1...8).contains(zone.count),
                 zone.allSatisfy({ $0.isASCII && $0.isLowercase })
-            else { throw .invalidDaxValue("\(name) is not an availability zone of \(self.region).") }
+            else {
+                throw .invalidDaxValue("\(name) is not an availability zone of \(self.region).")
+            }
             zones.append(String(zone))
         }
         return zones
@@ -136,7 +161,7 @@ extension DaxService {
 
     mutating func updateCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         try self.modifyCluster(input) { service, cluster throws(ServiceFailure) in
-            try cluster.mergeDetails(input)
+            try cluster.mergeOptionalSettings(input)
             try service.assignParameterGroup(input, into: &cluster)
             return "Cluster modified"
         }
@@ -146,7 +171,9 @@ extension DaxService {
         let count = try Self.newReplicationFactor(input)
         return try self.modifyCluster(input) { service, cluster throws(ServiceFailure) in
             guard count > cluster.nodes.count else {
-                throw .invalidDaxValue("NewReplicationFactor must be more than \(cluster.nodes.count).")
+                throw .invalidDaxValue(
+                    "NewReplicationFactor must be more than \(cluster.nodes.count)."
+                )
             }
             try service.addNodes(to: &cluster, total: count, input: input)
             return "Replication factor increased to \(count)"
@@ -168,8 +195,11 @@ extension DaxService {
             let candidates = cluster.nodes.filter { zones.isEmpty || zones.contains($0.zone) }
             let named = try ids.map(cluster.position(ofNode:))
             let positions = Set(ids.isEmpty ? candidates.suffix(surplus).map(\.position) : named)
-            guard positions.count == surplus, positions.isSubset(of: candidates.map(\.position)) else {
-                throw .invalidDaxCombination("The zones or ids must name \(surplus) node(s) to remove.")
+            guard positions.count == surplus, positions.isSubset(of: candidates.map(\.position))
+            else {
+                throw .invalidDaxCombination(
+                    "The zones or ids must name \(surplus) node(s) to remove."
+                )
             }
             let leaving = cluster.nodes.filter { positions.contains($0.position) }
             removed = leaving.map { .string(cluster.id(of: $0)) }
@@ -202,15 +232,18 @@ extension DaxService {
 
     /// Deletes a cluster in any state, even if its nodes cannot start.
     mutating func deleteCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let cluster = self.clusters.remove(at: try self.clusterIndex(try input.requireString("ClusterName")))
-        try Self.checkNotFromTopology(cluster)
+        let cluster = self.clusters.remove(
+            at: try self.clusterIndex(try input.requireString("ClusterName"))
+        )
+        try Self.rejectIfDeclaredInTopology(cluster)
         self.logEvent("Cluster deleted", source: cluster.name)
         var output = self.clusterResponse(cluster)
         output["Cluster"]?["Status"] = "deleting"
         return output
     }
 
-    mutating func performTagOperation(_ operation: DaxOperation, _ input: DaxInput) throws(ServiceFailure)
+    mutating func performTagOperation(_ operation: DaxOperation, _ input: DaxInput)
+        throws(ServiceFailure)
         -> JSONValue
     {
         let arn = try input.requireString("ResourceName")
@@ -224,9 +257,11 @@ extension DaxService {
             let tags = JSONValue.tagList(self.clusters[index].tags).array ?? []
             return try input.paginatedResponse("Tags", tags.map { ($0["Key"]?.string ?? "", $0) })
         }
-        try Self.checkNotFromTopology(self.clusters[index])
+        try Self.rejectIfDeclaredInTopology(self.clusters[index])
         if operation == .tagResource {
-            try self.clusters[index].mergeTags(try input.require("Tags", try input.readList("Tags")))
+            try self.clusters[index].mergeTags(
+                try input.require("Tags", try input.readList("Tags"))
+            )
         } else {
             for key in try input.require("TagKeys", try input.readStrings("TagKeys"))
             where self.clusters[index].tags.removeValue(forKey: key) == nil {
@@ -252,7 +287,7 @@ extension DaxService {
     ) throws(ServiceFailure) -> JSONValue {
         let index = try self.clusterIndex(try input.requireString("ClusterName"))
         var cluster = self.clusters[index]
-        try Self.checkNotFromTopology(cluster)
+        try Self.rejectIfDeclaredInTopology(cluster)
         try Self.checkIsAvailable(cluster)
         let event = try body(self, &cluster)
         self.clusters[index] = cluster
@@ -260,7 +295,9 @@ extension DaxService {
         return self.clusterResponse(cluster)
     }
 
-    private static func checkNotFromTopology(_ cluster: DaxClusterRecord) throws(ServiceFailure) {
+    private static func rejectIfDeclaredInTopology(_ cluster: DaxClusterRecord)
+        throws(ServiceFailure)
+    {
         guard cluster.isDeclared else { return }
         throw ServiceFailure(
             "InvalidClusterStateFault",

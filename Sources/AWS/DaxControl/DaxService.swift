@@ -53,14 +53,16 @@ public struct DaxService: Sendable {
             return DaxClusterSpec(
                 name: cluster.name,
                 slot: cluster.slot,
-                nodes: cluster.nodes.map { DaxClusterSpec.Node(position: $0.position, zone: $0.zone) },
+                nodes: cluster.nodes.map {
+                    DaxClusterSpec.Node(position: $0.position, zone: $0.zone)
+                },
                 lifetimes: (group ?? .standard).lifetimes
             )
         }
     }
 
     /// Returns the nodes that the host must restart before it next reports its state.
-    public mutating func drainReboots() -> [(cluster: String, place: Int)] {
+    public mutating func drainPendingReboots() -> [(cluster: String, place: Int)] {
         defer { self.reboots = [] }
         return self.reboots
     }
@@ -73,7 +75,7 @@ public struct DaxService: Sendable {
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         (self.hostState, self.now) = (hostState, now)
-        self.syncTopologyCluster(hostState.declared)
+        self.syncClusterFromTopology(hostState.declared)
         self.completePendingTasks()
         guard let known = DaxOperation(rawValue: operation) else {
             throw ServiceFailure(
@@ -116,7 +118,7 @@ public struct DaxService: Sendable {
     }
 
     /// Mirrors the topology's cluster and its parameters as ordinary records.
-    private mutating func syncTopologyCluster(_ spec: DaxClusterSpec?) {
+    private mutating func syncClusterFromTopology(_ spec: DaxClusterSpec?) {
         let former = self.clusters.first(where: \.isDeclared)?.nodes ?? []
         self.clusters.removeAll(where: \.isDeclared)
         self.parameterGroups.removeAll { $0.name == ParameterGroup.declaredName }
@@ -127,7 +129,11 @@ public struct DaxService: Sendable {
         cluster.details["NodeType"] = "dax.local"
         cluster.nodes = spec.nodes.map { node in
             former.first { $0.position == node.position && $0.zone == node.zone }
-                ?? .init(position: node.position, zone: node.zone, createdAt: .epochSeconds(self.now))
+                ?? .init(
+                    position: node.position,
+                    zone: node.zone,
+                    createdAt: .epochSeconds(self.now)
+                )
         }
         self.parameterGroups.append(group)
         self.clusters.append(cluster)

@@ -71,7 +71,11 @@ extension ParameterGroup {
 extension DaxService {
     mutating func createParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let group = ParameterGroup(
-            name: try input.requireIdentifier("ParameterGroupName", of: "Parameter group", max: 255),
+            name: try input.requireIdentifier(
+                "ParameterGroupName",
+                of: "Parameter group",
+                max: 255
+            ),
             description: try input.readString("Description") ?? ""
         )
         guard !self.parameterGroups.contains(where: { $0.name == group.name }) else {
@@ -90,11 +94,16 @@ extension DaxService {
     mutating func updateParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let index = try self.unusedParameterGroupIndex(input)
         var group = self.parameterGroups[index]
-        let pairs = try input.require("ParameterNameValues", try input.readList("ParameterNameValues"))
+        let pairs = try input.require(
+            "ParameterNameValues",
+            try input.readList("ParameterNameValues")
+        )
         for pair in pairs.map({ DaxInput($0) }) {
             let name = try pair.requireString("ParameterName")
             guard let value = UInt64(try pair.requireString("ParameterValue")) else {
-                throw .invalidDaxValue("The value of \(name) must be a whole number of milliseconds.")
+                throw .invalidDaxValue(
+                    "The value of \(name) must be a whole number of milliseconds."
+                )
             }
             switch name {
             case "record-ttl-millis": group.itemMilliseconds = value
@@ -118,7 +127,9 @@ extension DaxService {
     }
 
     func describeParameterGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let indices = try (try input.readStrings("ParameterGroupNames") ?? []).map(self.parameterGroupIndex)
+        let indices = try (try input.readStrings("ParameterGroupNames") ?? []).map(
+            self.parameterGroupIndex
+        )
         let chosen = self.parameterGroups.enumerated().filter {
             indices.isEmpty || indices.contains($0.offset)
         }
@@ -128,7 +139,10 @@ extension DaxService {
     func describeParameters(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let index = try self.parameterGroupIndex(try input.requireString("ParameterGroupName"))
         let matchesSource = try input.readString("Source") ?? "user" == "user"
-        return try input.paginatedResponse("Parameters", matchesSource ? self.parameterGroups[index].parameters : [])
+        return try input.paginatedResponse(
+            "Parameters",
+            matchesSource ? self.parameterGroups[index].parameters : []
+        )
     }
 
     func parameterGroupIndex(_ name: String) throws(ServiceFailure) -> Int {
@@ -142,7 +156,9 @@ extension DaxService {
         let index = try self.parameterGroupIndex(try input.requireString("ParameterGroupName"))
         let group = self.parameterGroups[index]
         guard !group.isBuiltIn else {
-            throw .invalidDaxValue("Parameter group \(group.name) cannot be changed; create one of your own.")
+            throw .invalidDaxValue(
+                "Parameter group \(group.name) cannot be changed; create one of your own."
+            )
         }
         if let user = self.clusters.first(where: { $0.parameterGroup == group.name }) {
             throw .invalidGroupState(

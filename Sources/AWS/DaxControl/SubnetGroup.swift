@@ -62,7 +62,11 @@ extension DaxService {
     mutating func updateSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let index = try self.customSubnetGroupIndex(input)
         try self.subnetGroups[index].applyUpdate(input)
-        self.logEvent("Subnet group updated", source: self.subnetGroups[index].name, type: "SUBNET_GROUP")
+        self.logEvent(
+            "Subnet group updated",
+            source: self.subnetGroups[index].name,
+            type: "SUBNET_GROUP"
+        )
         return ["SubnetGroup": self.subnetGroupJSON(self.subnetGroups[index])]
     }
 
@@ -77,11 +81,16 @@ extension DaxService {
     }
 
     func describeSubnetGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let indices = try (try input.readStrings("SubnetGroupNames") ?? []).map(self.subnetGroupIndex)
+        let indices = try (try input.readStrings("SubnetGroupNames") ?? []).map(
+            self.subnetGroupIndex
+        )
         let chosen = self.subnetGroups.enumerated().filter {
             indices.isEmpty || indices.contains($0.offset)
         }
-        return try input.paginatedResponse("SubnetGroups", chosen.map { ($1.name, self.subnetGroupJSON($1)) })
+        return try input.paginatedResponse(
+            "SubnetGroups",
+            chosen.map { ($1.name, self.subnetGroupJSON($1)) }
+        )
     }
 
     func subnetGroupIndex(_ name: String) throws(ServiceFailure) -> Int {
@@ -92,7 +101,9 @@ extension DaxService {
 
     private func customSubnetGroupIndex(_ input: DaxInput) throws(ServiceFailure) -> Int {
         let index = try self.subnetGroupIndex(try input.requireString("SubnetGroupName"))
-        guard index > 0 else { throw .invalidDaxValue("The default subnet group cannot be changed.") }
+        guard index > 0 else {
+            throw .invalidDaxValue("The default subnet group cannot be changed.")
+        }
         return index
     }
 

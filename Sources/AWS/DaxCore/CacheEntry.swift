@@ -18,7 +18,9 @@ public struct CacheKey: Hashable, Sendable {
     }
 
     /// The key in its stored form; see ``Item/compacted``.
-    var compacted: CacheKey { self.isPage ? self : CacheKey(self.table, key: self.attributes.compacted) }
+    var compacted: CacheKey {
+        self.isPage ? self : CacheKey(self.table, key: self.attributes.compacted)
+    }
 
     /// The key attributes of an item.
     public var attributes: Item {

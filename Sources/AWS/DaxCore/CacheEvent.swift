@@ -24,7 +24,7 @@ public enum CacheEvent: Sendable {
 }
 
 /// An action that a cache node's host must perform, in order.
-public enum CacheEffect: Sendable {
+public enum CacheHostAction: Sendable {
     case respond(UInt64, CacheReply)
     /// Sends a request to a peer, or to the database if nil; the host completes it exactly once.
     case sendRequest(UInt64, Operation, of: Int?)

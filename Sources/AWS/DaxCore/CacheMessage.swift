@@ -5,7 +5,7 @@ public import Primitives
 
 /// A message between cache nodes, which is a heartbeat if it carries no change.
 public struct CacheMessage: Equatable, Sendable {
-    public enum Change: Equatable, Sendable {
+    public enum CacheMutation: Equatable, Sendable {
         case store(CacheKey, CacheEntry)
         case drop([CacheKey])
         /// Drops one table's entries, or all entries if nil.
@@ -26,14 +26,16 @@ public struct CacheMessage: Equatable, Sendable {
     public var sequence: UInt64
     /// A new primary's position at takeover, included until it has sent a change.
     var origin: ReplicationPosition?
-    public var change: Change?
+    public var change: CacheMutation?
 }
 
 /// The wire encoding, which is unversioned because all nodes run one binary and persist nothing.
 extension CacheMessage {
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 256)
-        writer.writeReplicationPosition(ReplicationPosition(term: self.term, primary: self.primary, sequence: self.sequence))
+        writer.writeReplicationPosition(
+            ReplicationPosition(term: self.term, primary: self.primary, sequence: self.sequence)
+        )
         writer.writeOptional(self.origin) { $0.writeReplicationPosition($1) }
         switch self.change {
         case nil: writer.writeU8(0)
@@ -75,7 +77,8 @@ extension CacheMessage {
 }
 
 extension ByteWriter {
-    fileprivate mutating func writeReplicationPosition(_ position: CacheMessage.ReplicationPosition) {
+    fileprivate mutating func writeReplicationPosition(_ position: CacheMessage.ReplicationPosition)
+    {
         self.writeVarint(position.term)
         self.writeOptional(position.primary) { $0.writeVarint(UInt64($1)) }
         self.writeVarint(position.sequence)
@@ -110,13 +113,17 @@ extension ByteWriter {
 
 extension ByteReader {
     /// Reads a varint that is small enough for later additions not to overflow.
-    fileprivate mutating func readBoundedVarint(below bound: UInt64 = 1 << 62) throws(DecodingError) -> UInt64 {
+    fileprivate mutating func readBoundedVarint(below bound: UInt64 = 1 << 62) throws(DecodingError)
+        -> UInt64
+    {
         let number = try self.readVarint()
         guard number < bound else { throw DecodingError(offset: self.offset) }
         return number
     }
 
-    fileprivate mutating func readReplicationPosition() throws(DecodingError) -> CacheMessage.ReplicationPosition {
+    fileprivate mutating func readReplicationPosition() throws(DecodingError)
+        -> CacheMessage.ReplicationPosition
+    {
         CacheMessage.ReplicationPosition(
             term: try self.readBoundedVarint(),
             primary: try self.readOptionalVarint().map { Int(clamping: $0) },
@@ -135,7 +142,9 @@ extension ByteReader {
         var version: ItemVersionInfo?
         if try self.readBool() {
             let timestamp =
-                try self.readBool() ? HybridTimestamp(time: try self.readU64(), region: RegionID(try self.readU8())) : nil
+                try self.readBool()
+                ? HybridTimestamp(time: try self.readU64(), region: RegionID(try self.readU8()))
+                : nil
             version = ItemVersionInfo(timestamp: timestamp, write: try self.readOptionalBytes())
         }
         guard key.isPage else {
@@ -147,7 +156,8 @@ extension ByteReader {
         }
         let items =
             try self.readBool()
-            ? try self.readList { (reader) throws(DecodingError) in try reader.readCachedItem() } : nil
+            ? try self.readList { (reader) throws(DecodingError) in try reader.readCachedItem() }
+            : nil
         var page = PageResponse(
             items: items,
             count: try self.readCounter(),

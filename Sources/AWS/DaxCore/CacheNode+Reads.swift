@@ -4,7 +4,11 @@ import Primitives
 
 /// Eventually consistent reads, served from the cache or fetched from the database into it.
 extension CacheNode {
-    mutating func handleGetItem(_ get: GetItemRequest, _ call: ClientCall, into effects: inout [CacheEffect]) {
+    mutating func handleGetItem(
+        _ get: GetItemRequest,
+        _ call: ClientCall,
+        into effects: inout [CacheHostAction]
+    ) {
         guard !get.consistentRead || self.bug == .cacheAnswersStrongReads,
             let projection = CacheProjection(
                 get.projection,
@@ -12,7 +16,7 @@ extension CacheNode {
                 get.bindings,
                 key: get.key
             )
-        else { return self.passThrough(call, tables: [get.table], into: &effects) }
+        else { return self.sendUncached(call, tables: [get.table], into: &effects) }
         let key = CacheKey(get.table, key: get.key)
         if let entry = self.lookUpEntry(key, for: call, into: &effects) {
             let response = GetItemResponse(
@@ -20,23 +24,37 @@ extension CacheNode {
                 consumed: .forCacheHit(table: get.table, requested: get.returnConsumedCapacity)
             )
             let source = CacheReply.Source.hit(age: call.now.since(entry.createdAt))
-            let reply = CacheReply(.success(.getItem(response)), version: entry.version, source: source)
+            let reply = CacheReply(
+                .success(.getItem(response)),
+                version: entry.version,
+                source: source
+            )
             return effects.append(.respond(call.id, reply))
         }
         var unprojected = GetItemRequest(table: get.table, key: get.key)
         unprojected.returnConsumedCapacity = get.returnConsumedCapacity
         unprojected.reportsVersions = true
-        self.fetchMisses([key], operation: .getItem(unprojected), purpose: .item(projection), call: call, into: &effects)
+        self.fetchMisses(
+            [key],
+            operation: .getItem(unprojected),
+            purpose: .item(projection),
+            call: call,
+            into: &effects
+        )
     }
 
     mutating func completeItemRead(
         _ projection: CacheProjection,
         completion: CompletedRequest,
         reply: inout CacheReply,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         guard case .getItem(var response) = reply.response else { return }
-        let entry = CacheEntry(.item(response.item), version: reply.version, createdAt: completion.sentAt)
+        let entry = CacheEntry(
+            .item(response.item),
+            version: reply.version,
+            createdAt: completion.sentAt
+        )
         self.fillCache(completion.keys[0], entry, now: completion.now, into: &effects)
         reply.source = .miss
         guard !projection.selectsAll else { return }
@@ -49,10 +67,10 @@ extension CacheNode {
     mutating func handleBatchGet(
         _ request: BatchGetItemRequest,
         _ call: ClientCall,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         guard let batch = CachedBatchRead(request, self.store, now: call.now) else {
-            return self.passThrough(call, tables: request.tables.map(\.table), into: &effects)
+            return self.sendUncached(call, tables: request.tables.map(\.table), into: &effects)
         }
         // A request that is forwarded to the primary is counted there.
         if batch.databaseRequest == nil || self.forwardingTarget(for: call) == nil {
@@ -64,14 +82,20 @@ extension CacheNode {
             let reply = CacheReply(.success(.batchGetItem(response)), source: source)
             return effects.append(.respond(call.id, reply))
         }
-        self.fetchMisses(batch.misses, operation: .batchGetItem(rest), purpose: .batch(batch), call: call, into: &effects)
+        self.fetchMisses(
+            batch.misses,
+            operation: .batchGetItem(rest),
+            purpose: .batch(batch),
+            call: call,
+            into: &effects
+        )
     }
 
     mutating func completeBatchRead(
         _ batch: CachedBatchRead,
         completion: CompletedRequest,
         reply: inout CacheReply,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         guard case .batchGetItem(let response) = reply.response else { return }
         let found = batch.fetchedItems(in: response)
@@ -85,7 +109,11 @@ extension CacheNode {
             )
         }
         for table in batch.request.tables where table.consistentRead == true {
-            self.replica.metrics.add(table.keys.count, to: \.passed, of: table.table)
+            self.replica.metrics.incrementCounter(
+                by: table.keys.count,
+                \.passed,
+                ofTable: table.table
+            )
         }
         reply.outcome = .success(.batchGetItem(batch.mergedResponse(response)))
         reply.source = completion.keys.isEmpty ? .pass : .miss
@@ -93,15 +121,17 @@ extension CacheNode {
 
     // MARK: Pages
 
-    mutating func handleQueryOrScan(_ call: ClientCall, into effects: inout [CacheEffect]) {
+    mutating func handleQueryOrScan(_ call: ClientCall, into effects: inout [CacheHostAction]) {
         let (table, isStrong, capacity) = call.request.operation.pageOptions
         guard !isStrong, self.store.settings.pageLifetime > 0 else {
-            return self.passThrough(call, tables: [table], into: &effects)
+            return self.sendUncached(call, tables: [table], into: &effects)
         }
         // Always request the consumed capacity, to measure what each hit saves.
         let counted = call.request.operation.withReturnConsumedCapacity(.total)
-        let key = CacheKey(table, isPage: true, RequestWriter.encodeRequest(counted).body)
-        if let entry = self.lookUpEntry(key, for: call, into: &effects), case .page(var page) = entry.content {
+        let key = CacheKey(table, isPage: true, UpstreamRequestEncoder.encodeRequest(counted).body)
+        if let entry = self.lookUpEntry(key, for: call, into: &effects),
+            case .page(var page) = entry.content
+        {
             page.consumed = .forCacheHit(table: table, requested: capacity)
             let source = CacheReply.Source.hit(age: call.now.since(entry.createdAt))
             return effects.append(
@@ -109,14 +139,20 @@ extension CacheNode {
             )
         }
         let operation = capacity == .none ? counted : call.request.operation
-        self.fetchMisses([key], operation: operation, purpose: .page(tellsCapacity: capacity != .none), call: call, into: &effects)
+        self.fetchMisses(
+            [key],
+            operation: operation,
+            purpose: .page(returnsCapacity: capacity != .none),
+            call: call,
+            into: &effects
+        )
     }
 
     mutating func completePageRead(
         returnsCapacity: Bool,
         completion: CompletedRequest,
         reply: inout CacheReply,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         guard case .page(var page) = reply.response else { return }
         var kept = page
@@ -139,7 +175,11 @@ extension CacheNode {
 
     // MARK: Hits and misses
 
-    private mutating func lookUpEntry(_ key: CacheKey, for call: ClientCall, into effects: inout [CacheEffect])
+    private mutating func lookUpEntry(
+        _ key: CacheKey,
+        for call: ClientCall,
+        into effects: inout [CacheHostAction]
+    )
         -> CacheEntry?
     {
         guard let entry = self.replica.store.getAndPromote(key, now: call.now) else { return nil }
@@ -154,14 +194,14 @@ extension CacheNode {
     private mutating func fetchMisses(
         _ keys: [CacheKey],
         operation: Operation,
-        purpose: PendingTask.Purpose,
+        purpose: InFlightRequest.RequestKind,
         call: ClientCall,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         if let position = self.forwardingTarget(for: call) {
             return self.forward(call, to: position, into: &effects)
         }
-        var task = PendingTask(purpose: purpose, request: call.id, sentAt: call.now)
+        var task = InFlightRequest(purpose: purpose, request: call.id, sentAt: call.now)
         task.tickets = keys.map { self.replica.inFlight.beginRequest($0, isWrite: false) }
         self.sendRequest(operation, task: task, into: &effects)
     }
@@ -171,20 +211,24 @@ extension CacheNode {
         _ requested: (key: CacheKey, isCurrent: Bool),
         _ entry: CacheEntry,
         now: Instant,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         let key = requested.key
-        self.replica.metrics.add(1, to: key.isPage ? \.pageMisses : \.itemMisses, of: key.table)
+        self.replica.metrics.incrementCounter(
+            by: 1,
+            key.isPage ? \.pageMisses : \.itemMisses,
+            ofTable: key.table
+        )
         let isWanted = requested.isCurrent && self.store.entry(key, now: now) == nil
         guard self.isPrimary, isWanted || self.bug == .cacheFillOverwritesWrite else { return }
-        self.replica.publish(.store(key, entry), into: &effects)
+        self.replica.applyAndBroadcast(.store(key, entry), into: &effects)
     }
 }
 
 extension ConsumedCapacity {
     /// Returns zero consumed capacity if the request asks for capacity.
     static func forCacheHit(table: String, requested: ReturnConsumedCapacity) -> ConsumedCapacity? {
-        Capacity.consumedIfRequested(requested, table: table, halfUnits: 0)
+        Capacity.consumedCapacityIfRequested(requested, table: table, halfUnits: 0)
     }
 }
 

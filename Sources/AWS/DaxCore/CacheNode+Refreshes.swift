@@ -12,7 +12,7 @@ extension CacheNode {
         after completion: CompletedRequest,
         isSingle: Bool,
         thenRespond: (id: UInt64, reply: CacheReply)?,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         var keys: [CacheKey] = []
         for (key, _) in completion.keys where !self.hasWriteInFlight(key) {
@@ -26,7 +26,7 @@ extension CacheNode {
         get.consistentRead = true
         let gets = keys.map { TransactGet(table: $0.table, key: $0.attributes) }
         let operation: Operation = isSingle ? .getItem(get) : .transactGetItems(.init(gets: gets))
-        var task = PendingTask(
+        var task = InFlightRequest(
             purpose: .refresh(then: thenRespond?.reply),
             request: thenRespond?.id,
             sentAt: completion.now
@@ -36,7 +36,11 @@ extension CacheNode {
         self.sendRequest(operation.withItemVersionReporting(), task: task, into: &effects)
     }
 
-    mutating func completeRefresh(_ completion: CompletedRequest, _ reply: CacheReply, into effects: inout [CacheEffect]) {
+    mutating func completeRefresh(
+        _ completion: CompletedRequest,
+        _ reply: CacheReply,
+        into effects: inout [CacheHostAction]
+    ) {
         self.refreshes -= 1
         var read: [(item: Item?, note: ItemVersionInfo?)] = []
         if case .getItem(let response) = reply.response { read = [(response.item, reply.version)] }
@@ -51,9 +55,18 @@ extension CacheNode {
                 self.keysToRefresh.insert(requested.key)
                 continue
             }
-            let entry = CacheEntry(.item(found.item), version: found.note, createdAt: completion.sentAt)
-            self.replica.publish(.store(requested.key, entry), into: &effects)
+            let entry = CacheEntry(
+                .item(found.item),
+                version: found.note,
+                createdAt: completion.sentAt
+            )
+            self.replica.applyAndBroadcast(.store(requested.key, entry), into: &effects)
         }
-        self.refreshWrittenKeys(after: completion, isSingle: completion.keys.count == 1, thenRespond: nil, into: &effects)
+        self.refreshWrittenKeys(
+            after: completion,
+            isSingle: completion.keys.count == 1,
+            thenRespond: nil,
+            into: &effects
+        )
     }
 }

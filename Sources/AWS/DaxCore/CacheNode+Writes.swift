@@ -6,7 +6,7 @@ import Primitives
 ///
 /// Writes never update the query cache.
 extension CacheNode {
-    mutating func writeThrough(_ call: ClientCall, into effects: inout [CacheEffect]) {
+    mutating func writeThrough(_ call: ClientCall, into effects: inout [CacheHostAction]) {
         if let position = self.forwardingTarget(for: call) {
             return self.forward(call, to: position, into: &effects)
         }
@@ -19,7 +19,7 @@ extension CacheNode {
         // Invalidate the peers first, so that none serves the old value if this node crashes
         // mid-write.
         self.replica.broadcast(.drop(keys), into: &effects)
-        var task = PendingTask(
+        var task = InFlightRequest(
             purpose: .write(call.request.operation),
             request: call.id,
             sentAt: call.now
@@ -29,26 +29,39 @@ extension CacheNode {
     }
 
     /// Invalidates keys that the primary may have written without publishing the change.
-    mutating func invalidateWrittenKeys(_ request: CacheRequest, into effects: inout [CacheEffect]) {
+    mutating func invalidateWrittenKeys(
+        _ request: CacheRequest,
+        into effects: inout [CacheHostAction]
+    ) {
         let keys = request.writtenKeys
         for key in keys { self.replica.inFlight.invalidate(key) }
-        if !keys.isEmpty { self.replica.publish(.drop(keys), into: &effects) }
+        if !keys.isEmpty { self.replica.applyAndBroadcast(.drop(keys), into: &effects) }
     }
 
     mutating func completeWrite(
         _ operation: Operation,
         completion: CompletedRequest,
         databaseReply: CacheReply,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         var reply = databaseReply
         var invalidated: [CacheKey] = []
         for (write, requested) in zip(operation.writes, completion.keys) {
-            guard let outcome = self.writeOutcome(of: write, in: operation, databaseReply) else { continue }
-            if databaseReply.response != nil { self.replica.metrics.add(1, to: \.writes, of: write.table) }
-            if case .known(let item) = outcome, requested.isCurrent || self.bug == .cacheLastAnswerWins {
-                let entry = CacheEntry(.item(item), version: databaseReply.version, createdAt: completion.sentAt)
-                self.replica.publish(.store(requested.key, entry), into: &effects)
+            guard let outcome = self.writeOutcome(of: write, in: operation, databaseReply) else {
+                continue
+            }
+            if databaseReply.response != nil {
+                self.replica.metrics.incrementCounter(by: 1, \.writes, ofTable: write.table)
+            }
+            if case .known(let item) = outcome,
+                requested.isCurrent || self.bug == .cacheLastAnswerWins
+            {
+                let entry = CacheEntry(
+                    .item(item),
+                    version: databaseReply.version,
+                    createdAt: completion.sentAt
+                )
+                self.replica.applyAndBroadcast(.store(requested.key, entry), into: &effects)
                 self.keysToRefresh.remove(requested.key)
             } else {
                 invalidated.append(requested.key)
@@ -61,12 +74,19 @@ extension CacheNode {
             response.attributes = nil
             reply.outcome = .success(.itemChanged(response))
         }
-        if !invalidated.isEmpty { self.replica.publish(.drop(invalidated), into: &effects) }
+        if !invalidated.isEmpty {
+            self.replica.applyAndBroadcast(.drop(invalidated), into: &effects)
+        }
         var waiting: (id: UInt64, reply: CacheReply)? = completion.request.map { ($0, reply) }
         let isSingle = if case .write = operation { true } else { false }
         // As in DAX, a transaction gets its response before the refresh. So does a batch.
         if !isSingle, let (id, reply) = waiting.take() { effects.append(.respond(id, reply)) }
-        self.refreshWrittenKeys(after: completion, isSingle: isSingle, thenRespond: waiting, into: &effects)
+        self.refreshWrittenKeys(
+            after: completion,
+            isSingle: isSingle,
+            thenRespond: waiting,
+            into: &effects
+        )
     }
 
     private enum WriteOutcome {
@@ -76,7 +96,9 @@ extension CacheNode {
     }
 
     /// Returns a write's effect on its item, or nil if it definitely changed nothing.
-    private func writeOutcome(of write: ItemWrite, in operation: Operation, _ reply: CacheReply) -> WriteOutcome? {
+    private func writeOutcome(of write: ItemWrite, in operation: Operation, _ reply: CacheReply)
+        -> WriteOutcome?
+    {
         if case .failure(let error) = reply.outcome {
             if self.bug == .cacheStoresRefusedWrite, error.kind == .conditionalCheckFailed,
                 write.isPut

@@ -7,33 +7,36 @@ public import Primitives
 /// the database itself and caches nothing.
 public struct CacheNode: Sendable {
     /// An outgoing request in flight, with the state needed to handle its response.
-    struct PendingTask {
-        enum Purpose {
+    struct InFlightRequest {
+        enum RequestKind {
             case forwarded(CacheRequest, to: Int)
             case passed(tables: [String])
             case item(CacheProjection)
             case batch(CachedBatchRead)
-            case page(tellsCapacity: Bool)
+            case page(returnsCapacity: Bool)
             case write(Operation)
             /// A refresh read, with the write's reply if that must wait for it.
             case refresh(then: CacheReply?)
         }
 
-        var purpose: Purpose
+        var purpose: RequestKind
         var request: UInt64?
-        var tickets: [InFlightKeyMonitor.RequestTicket] = []
+        var tickets: [WriteOverlapDetector.TrackedRequest] = []
         var sentAt: Instant
     }
 
     var replica: ReplicatedCacheStore
-    private var pendingTasks: [UInt64: PendingTask] = [:]
+    private var pendingTasks: [UInt64: InFlightRequest] = [:]
     private var nextTaskID: UInt64 = 0
     /// The keys that need a strongly consistent read once their writes complete.
     var keysToRefresh: Set<CacheKey> = []
     var refreshes = 0
 
     public init(position: Int, members: [Int], settings: CacheSettings, now: Instant) {
-        self.replica = ReplicatedCacheStore(CachePrimaryElection(position: position, members: members, now: now), settings)
+        self.replica = ReplicatedCacheStore(
+            CachePrimaryElection(position: position, members: members, now: now),
+            settings
+        )
     }
 
     public var store: CacheStore { self.replica.store }
@@ -47,34 +50,45 @@ public struct CacheNode: Sendable {
     var bug: InjectedBug? { self.replica.store.settings.bug }
 
     /// Returns whether this node has a write of the item in flight.
-    public func hasWriteInFlight(_ key: CacheKey) -> Bool { self.replica.inFlight.hasWriteInFlight(key) }
+    public func hasWriteInFlight(_ key: CacheKey) -> Bool {
+        self.replica.inFlight.hasWriteInFlight(key)
+    }
 
-    public mutating func step(_ event: CacheEvent, now: Instant, into effects: inout [CacheEffect])
-    {
+    public mutating func step(
+        _ event: CacheEvent,
+        now: Instant,
+        into effects: inout [CacheHostAction]
+    ) {
         let primary = self.primary
         switch event {
-        case .request(let id, let request): self.handleRequest(id, request, now: now, into: &effects)
-        case .response(let taskID, let reply): self.completeTask(taskID, response: reply, now: now, into: &effects)
-        case .undelivered(let taskID): self.completeTask(taskID, response: nil, now: now, into: &effects)
+        case .request(let id, let request):
+            self.handleRequest(id, request, now: now, into: &effects)
+        case .response(let taskID, let reply):
+            self.completeTask(taskID, response: reply, now: now, into: &effects)
+        case .undelivered(let taskID):
+            self.completeTask(taskID, response: nil, now: now, into: &effects)
         case .message(let message, let sender):
             self.replica.receive(message, from: sender, now: now, into: &effects)
-        case .disconnected(let position): self.replica.updateElection(into: &effects) { $0.markDead(position) }
-        case .members(let positions): self.replica.updateElection(into: &effects) { $0.members = positions }
+        case .disconnected(let position):
+            self.replica.updateElection(into: &effects) { $0.markDead(position) }
+        case .members(let positions):
+            self.replica.updateElection(into: &effects) { $0.members = positions }
         case .tick:
             self.replica.updateElection(into: &effects) { $0.tick(now: now) }
             self.replica.broadcast(nil, into: &effects)
             self.replica.store.sweepExpired(now: now)
-        case .flush(let table): self.replica.publish(.flush(table), into: &effects)
+        case .flush(let table): self.replica.applyAndBroadcast(.flush(table), into: &effects)
         case .settings(let settings): self.replica.store.settings = settings
         }
-        if self.primary != primary { self.retryOrFailForwarded(now: now, into: &effects) }
+        if self.primary != primary { self.retryOrFailForwardedRequests(now: now, into: &effects) }
     }
 
     /// Scans all entries and describes each violated invariant.
     public func checkInvariants() -> [String] {
         let hasLeakedKeys =
             self.pendingTasks.isEmpty
-            && (!self.replica.inFlight.isEmpty || self.refreshes != 0 || !self.keysToRefresh.isEmpty)
+            && (!self.replica.inFlight.isEmpty || self.refreshes != 0
+                || !self.keysToRefresh.isEmpty)
         return self.store.checkInvariants() + (hasLeakedKeys ? ["a key is watched for nobody"] : [])
     }
 
@@ -82,7 +96,7 @@ public struct CacheNode: Sendable {
         _ id: UInt64,
         _ request: CacheRequest,
         now: Instant,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         let call = ClientCall(id: id, request: request, now: now)
         switch request.operation {
@@ -90,9 +104,10 @@ public struct CacheNode: Sendable {
         case .batchGetItem(let batch): self.handleBatchGet(batch, call, into: &effects)
         case .query, .scan: self.handleQueryOrScan(call, into: &effects)
         case .write, .batchWriteItem, .transactWriteItems: self.writeThrough(call, into: &effects)
-        case .transactGetItems(let read): self.passThrough(call, tables: read.gets.map(\.table), into: &effects)
+        case .transactGetItems(let read):
+            self.sendUncached(call, tables: read.gets.map(\.table), into: &effects)
         case .statement, .table, .stream, .load, .immediate, .searchVectors:
-            self.passThrough(call, tables: [], into: &effects)
+            self.sendUncached(call, tables: [], into: &effects)
         }
     }
 
@@ -106,8 +121,16 @@ public struct CacheNode: Sendable {
     // MARK: Outgoing requests
 
     /// Sends a request to the database without caching the response.
-    mutating func passThrough(_ call: ClientCall, tables: [String], into effects: inout [CacheEffect]) {
-        let task = PendingTask(purpose: .passed(tables: tables), request: call.id, sentAt: call.now)
+    mutating func sendUncached(
+        _ call: ClientCall,
+        tables: [String],
+        into effects: inout [CacheHostAction]
+    ) {
+        let task = InFlightRequest(
+            purpose: .passed(tables: tables),
+            request: call.id,
+            sentAt: call.now
+        )
         self.sendRequest(call.request.operation, task: task, into: &effects)
     }
 
@@ -116,9 +139,13 @@ public struct CacheNode: Sendable {
         call.request.isForwarded || self.isPrimary ? nil : self.primary
     }
 
-    mutating func forward(_ call: ClientCall, to position: Int, into effects: inout [CacheEffect]) {
+    mutating func forward(
+        _ call: ClientCall,
+        to position: Int,
+        into effects: inout [CacheHostAction]
+    ) {
         self.replica.metrics.forwarded += 1
-        let task = PendingTask(
+        let task = InFlightRequest(
             purpose: .forwarded(call.request, to: position),
             request: call.id,
             sentAt: call.now
@@ -129,8 +156,8 @@ public struct CacheNode: Sendable {
     mutating func sendRequest(
         _ operation: Operation,
         to position: Int? = nil,
-        task: PendingTask,
-        into effects: inout [CacheEffect]
+        task: InFlightRequest,
+        into effects: inout [CacheHostAction]
     ) {
         self.pendingTasks[self.nextTaskID] = task
         effects.append(.sendRequest(self.nextTaskID, operation, of: position))
@@ -144,15 +171,24 @@ public struct CacheNode: Sendable {
 
     /// Stops waiting for a former primary: reads are retried, and writes to a dead one fail as
     /// unknown.
-    private mutating func retryOrFailForwarded(now: Instant, into effects: inout [CacheEffect]) {
+    private mutating func retryOrFailForwardedRequests(
+        now: Instant,
+        into effects: inout [CacheHostAction]
+    ) {
         for taskID in self.pendingTasks.keys.sorted() {
-            guard case .forwarded(let request, let position) = self.pendingTasks[taskID]?.purpose else {
+            guard case .forwarded(let request, let position) = self.pendingTasks[taskID]?.purpose
+            else {
                 continue
             }
             if request.operation.isRead {
                 self.completeTask(taskID, response: nil, now: now, into: &effects)
             } else if !self.liveNodes.contains(position) {
-                self.completeTask(taskID, response: CacheReply(.failure(Self.primaryLost)), now: now, into: &effects)
+                self.completeTask(
+                    taskID,
+                    response: CacheReply(.failure(Self.primaryLost)),
+                    now: now,
+                    into: &effects
+                )
             }
         }
     }
@@ -162,12 +198,19 @@ public struct CacheNode: Sendable {
         _ taskID: UInt64,
         response: CacheReply?,
         now: Instant,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
         guard let task = self.pendingTasks.removeValue(forKey: taskID) else { return }
         var reply = response ?? CacheReply(.failure(.cacheUnreachable))
-        let keys = task.tickets.map { (key: $0.key, isCurrent: self.replica.inFlight.endRequest($0)) }
-        let completion = CompletedRequest(keys: keys, request: task.request, sentAt: task.sentAt, now: now)
+        let keys = task.tickets.map {
+            (key: $0.key, isCurrent: self.replica.inFlight.endRequest($0))
+        }
+        let completion = CompletedRequest(
+            keys: keys,
+            request: task.request,
+            sentAt: task.sentAt,
+            now: now
+        )
         switch task.purpose {
         case .forwarded(var request, _):
             if response == nil, let id = task.request {
@@ -177,17 +220,35 @@ public struct CacheNode: Sendable {
             if reply.isOutcomeUnknown { self.invalidateWrittenKeys(request, into: &effects) }
         case .passed(let tables):
             for table in tables where reply.response != nil {
-                self.replica.metrics.add(1, to: \.passed, of: table)
+                self.replica.metrics.incrementCounter(by: 1, \.passed, ofTable: table)
             }
-        case .item(let projection): self.completeItemRead(projection, completion: completion, reply: &reply, into: &effects)
-        case .batch(let batch): self.completeBatchRead(batch, completion: completion, reply: &reply, into: &effects)
-        case .page(let returnsCapacity): self.completePageRead(returnsCapacity: returnsCapacity, completion: completion, reply: &reply, into: &effects)
+        case .item(let projection):
+            self.completeItemRead(projection, completion: completion, reply: &reply, into: &effects)
+        case .batch(let batch):
+            self.completeBatchRead(batch, completion: completion, reply: &reply, into: &effects)
+        case .page(let returnsCapacity):
+            self.completePageRead(
+                returnsCapacity: returnsCapacity,
+                completion: completion,
+                reply: &reply,
+                into: &effects
+            )
         case .write(let operation):
             if response == nil {
-                self.refreshWrittenKeys(after: completion, isSingle: keys.count == 1, thenRespond: nil, into: &effects)
+                self.refreshWrittenKeys(
+                    after: completion,
+                    isSingle: keys.count == 1,
+                    thenRespond: nil,
+                    into: &effects
+                )
                 break
             }
-            return self.completeWrite(operation, completion: completion, databaseReply: reply, into: &effects)
+            return self.completeWrite(
+                operation,
+                completion: completion,
+                databaseReply: reply,
+                into: &effects
+            )
         case .refresh(let waiting):
             self.completeRefresh(completion, reply, into: &effects)
             reply = waiting ?? reply

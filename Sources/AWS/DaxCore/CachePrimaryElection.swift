@@ -14,7 +14,9 @@ struct CachePrimaryElection: Sendable {
     let position: Int
     var members: [Int] {
         didSet {
-            for other in self.peers.indices where !self.members.contains(other) { self.markDead(other) }
+            for other in self.peers.indices where !self.members.contains(other) {
+                self.markDead(other)
+            }
         }
     }
     private(set) var term: UInt64 = 0

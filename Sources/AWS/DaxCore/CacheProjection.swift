@@ -14,7 +14,9 @@ struct CacheProjection: Sendable {
             return
         }
         do throws(ExpressionError) {
-            var substitutions = try ExpressionPlaceholders(ExpressionBindings(names: bindings.names))
+            var substitutions = try ExpressionPlaceholders(
+                ExpressionBindings(names: bindings.names)
+            )
             self.expression = try ProjectionExpression(parsing: text, &substitutions)
             try substitutions.requireAllUsed()
             for name in key.entries.map(\.name) {

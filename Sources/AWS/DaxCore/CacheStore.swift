@@ -48,7 +48,9 @@ public struct CacheStore: Sendable {
     }
 
     /// The entries that are served, the most recently used first.
-    public func mostRecentEntries(limit countMax: Int, withPages: Bool = true, now: Instant) -> [StoredEntry] {
+    public func mostRecentEntries(limit countMax: Int, withPages: Bool = true, now: Instant)
+        -> [StoredEntry]
+    {
         var found: [StoredEntry] = []
         var slot = self.slots[0].older
         while slot != 0, found.count < countMax {
@@ -91,7 +93,7 @@ public struct CacheStore: Sendable {
     }
 
     /// Drops one table's entries, or all entries if `table` is nil.
-    mutating func flush(_ table: String?) {
+    mutating func removeEntries(ofTable table: String?) {
         for slot in self.slots.indices {
             guard let stored = self.slots[slot].stored else { continue }
             if table == nil || stored.key.table == table { self.remove(slot) }
@@ -115,7 +117,10 @@ public struct CacheStore: Sendable {
     }
 
     private func isLive(_ slot: Int, now: Instant) -> Bool {
-        let end = self.expiry(of: self.slots[slot].stored!.key, createdAt: self.slots[slot].stored!.entry.createdAt)
+        let end = self.expiry(
+            of: self.slots[slot].stored!.key,
+            createdAt: self.slots[slot].stored!.entry.createdAt
+        )
         return end.map { now < $0 } ?? true
     }
 

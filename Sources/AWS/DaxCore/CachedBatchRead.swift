@@ -94,10 +94,13 @@ struct CachedBatchRead: Sendable {
             let read = response.results.first { $0.table == name }?.items ?? []
             let items = part.items + read.map { part.projection?.apply(to: $0) ?? $0 }
             merged.results.append(BatchGetResult(table: name, items: items))
-            table.keys = part.unprocessed + (response.unprocessed.first { $0.table == name }?.keys ?? [])
+            table.keys =
+                part.unprocessed + (response.unprocessed.first { $0.table == name }?.keys ?? [])
             if !table.keys.isEmpty { merged.unprocessed.append(table) }
             let consumed = response.consumed.first { $0.table == name }
-            if let consumed = consumed ?? .forCacheHit(table: name, requested: self.request.returnConsumedCapacity) {
+            if let consumed = consumed
+                ?? .forCacheHit(table: name, requested: self.request.returnConsumedCapacity)
+            {
                 merged.consumed.append(consumed)
             }
         }

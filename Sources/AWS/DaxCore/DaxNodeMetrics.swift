@@ -35,7 +35,11 @@ public struct DaxNodeMetrics: Sendable {
     public internal(set) var emptied = 0
     private var tableIndices: [String: Int] = [:]
 
-    mutating func add(_ count: Int, to metric: WritableKeyPath<TableCounters, Int>, of table: String) {
+    mutating func incrementCounter(
+        by count: Int,
+        _ metric: WritableKeyPath<TableCounters, Int>,
+        ofTable table: String
+    ) {
         let index = self.tableIndex(of: table)
         self.tables[index][keyPath: metric] += count
     }

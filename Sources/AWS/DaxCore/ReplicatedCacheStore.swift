@@ -9,7 +9,7 @@ struct ReplicatedCacheStore: Sendable {
     private typealias Position = CacheMessage.ReplicationPosition
 
     var store: CacheStore
-    var inFlight = InFlightKeyMonitor()
+    var inFlight = WriteOverlapDetector()
     var metrics = DaxNodeMetrics()
     private(set) var election: CachePrimaryElection
     private var position = Position()
@@ -22,14 +22,20 @@ struct ReplicatedCacheStore: Sendable {
     }
 
     /// Applies a change locally and sends it to all peers.
-    mutating func publish(_ change: CacheMessage.Change, into effects: inout [CacheEffect]) {
+    mutating func applyAndBroadcast(
+        _ change: CacheMessage.CacheMutation,
+        into effects: inout [CacheHostAction]
+    ) {
         let change = self.election.isPrimary ? change : Self.asInvalidation(change)
         self.apply(change)
         self.broadcast(change, into: &effects)
     }
 
     /// Sends a change, or a heartbeat if nil, to all peers without applying it locally.
-    mutating func broadcast(_ change: CacheMessage.Change?, into effects: inout [CacheEffect]) {
+    mutating func broadcast(
+        _ change: CacheMessage.CacheMutation?,
+        into effects: inout [CacheHostAction]
+    ) {
         let message = CacheMessage(
             term: self.election.term,
             primary: self.election.primary,
@@ -47,14 +53,16 @@ struct ReplicatedCacheStore: Sendable {
         _ message: CacheMessage,
         from sender: Int,
         now: Instant,
-        into effects: inout [CacheEffect]
+        into effects: inout [CacheHostAction]
     ) {
-        guard sender != self.election.position, self.election.members.contains(sender) else { return }
+        guard sender != self.election.position, self.election.members.contains(sender) else {
+            return
+        }
         self.updateElection(into: &effects) { $0.receive(message, from: sender, now: now) }
         let isFollowed = self.election.primary == sender && self.election.term == message.term
         if isFollowed {
             let next = Position(term: message.term, primary: sender, sequence: message.sequence)
-            self.advancePosition(to: next, from: message.origin)
+            self.advanceReplicationPosition(to: next, from: message.origin)
         }
         guard let change = message.change else { return }
         if isFollowed {
@@ -70,7 +78,10 @@ struct ReplicatedCacheStore: Sendable {
     }
 
     /// Updates the election and handles any change of term or primary.
-    mutating func updateElection(into effects: inout [CacheEffect], _ update: (inout CachePrimaryElection) -> Void) {
+    mutating func updateElection(
+        into effects: inout [CacheHostAction],
+        _ update: (inout CachePrimaryElection) -> Void
+    ) {
         let before = (self.election.term, self.election.primary)
         update(&self.election)
         self.election.takeOverIfEligible()
@@ -79,7 +90,7 @@ struct ReplicatedCacheStore: Sendable {
         if self.election.isPrimary {
             self.origin = self.position
             let next = Position(term: self.election.term, primary: self.election.position)
-            self.advancePosition(to: next, from: self.origin)
+            self.advanceReplicationPosition(to: next, from: self.origin)
         }
         self.broadcast(nil, into: &effects)
     }
@@ -87,27 +98,29 @@ struct ReplicatedCacheStore: Sendable {
     /// Moves to a position in the change stream, clearing the cache if there is a gap.
     ///
     /// Entries survive a failover only if this node was at exactly the new primary's position.
-    private mutating func advancePosition(to next: Position, from origin: Position?) {
+    private mutating func advanceReplicationPosition(to next: Position, from origin: Position?) {
         let beginsNextTerm = next.term == self.position.term + 1 && origin == self.position
         defer { self.position = next }
         guard next != self.position, !beginsNextTerm, self.store.bytes > 0,
             self.store.settings.bug != .cacheMissesGap
         else { return }
-        self.store.flush(nil)
+        self.store.removeEntries(ofTable: nil)
         self.metrics.emptied += 1
     }
 
-    private mutating func apply(_ change: CacheMessage.Change) {
+    private mutating func apply(_ change: CacheMessage.CacheMutation) {
         switch change {
         case .store(let key, let entry): self.store.store(entry, at: key)
         case .drop(let keys): for key in keys { self.store.drop(key) }
         case .flush(let table):
-            self.store.flush(table)
+            self.store.removeEntries(ofTable: table)
             self.inFlight.invalidateAll()
         }
     }
 
-    private static func asInvalidation(_ change: CacheMessage.Change) -> CacheMessage.Change {
+    private static func asInvalidation(_ change: CacheMessage.CacheMutation)
+        -> CacheMessage.CacheMutation
+    {
         if case .store(let key, _) = change { .drop([key]) } else { change }
     }
 }

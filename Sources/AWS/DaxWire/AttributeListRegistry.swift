@@ -34,13 +34,13 @@ public final class AttributeListRegistry {
             guard known.elementsEqual(list) else { throw .tooManyLists }
             return number
         }
-        guard self.add(Array(list), as: number) else { throw .tooManyLists }
+        guard self.storeList(Array(list), as: number) else { throw .tooManyLists }
         self.unsaved.append(number)
         return number
     }
 
     /// The lines of the lists that were made here since the last call.
-    public func drainUnsaved() -> [UInt8] {
+    public func drainUnsavedLists() -> [UInt8] {
         defer { self.unsaved = [] }
         return self.unsaved.flatMap { Base64.encoded(self.lists[$0] ?? []) + [UInt8(ascii: "\n")] }
     }
@@ -53,7 +53,7 @@ public final class AttributeListRegistry {
                 (try? Self.nameCount(of: list)) != nil
             else { continue }
             let number = list.withUnsafeBytes(Self.hash)
-            if self.lists[number] == nil { _ = self.add(list, as: number) }
+            if self.lists[number] == nil { _ = self.storeList(list, as: number) }
             if self.hasUnsaved { saved.insert(number) }
         }
         self.unsaved.removeAll(where: saved.contains)
@@ -71,7 +71,7 @@ public final class AttributeListRegistry {
         }
     }
 
-    private func add(_ list: [UInt8], as number: Int) -> Bool {
+    private func storeList(_ list: [UInt8], as number: Int) -> Bool {
         guard self.lists.count < Self.countMax, self.bytes + list.count <= Self.bytesMax else {
             return false
         }

@@ -7,9 +7,9 @@ public enum DaxRequest {
     case keySchema(table: String)
     /// The complete response to an attribute list request.
     case immediateResponse([UInt8])
-    case call(DaxCall)
+    case call(DaxItemRequest)
 
-    /// Parses a message delimited by ``DaxFramer``.
+    /// Parses a message delimited by ``DaxMessageFramer``.
     ///
     /// - Throws: `requestedResourceNotFound` if `schema` lacks a table, or `unknownList`. In both
     ///   cases the host may load the missing data and retry.
@@ -45,14 +45,16 @@ public enum DaxRequest {
             )
             return .immediateResponse(response.bytes)
         default:
-            var reader = DaxCallReader(cursor, lists)
+            var reader = DaxItemRequestReader(cursor, lists)
             let operation = try reader.readOperation(method, schema)
-            return .call(DaxCall(operation: operation, parts: reader.parts))
+            return .call(DaxItemRequest(operation: operation, parts: reader.parts))
         }
     }
 
     /// Returns all tables of an item operation, so that their key schemas can be fetched together.
-    public static func tableNames(in message: UnsafeRawBufferPointer) throws(ServiceError) -> [String] {
+    public static func tableNames(in message: UnsafeRawBufferPointer) throws(ServiceError)
+        -> [String]
+    {
         var cursor = CBORCursor(message)
         let method = try DaxMethod(&cursor)
         let isBatch = method == .batchGetItem || method == .batchWriteItem
@@ -64,7 +66,9 @@ public enum DaxRequest {
         while cursor.hasNext(&count) {
             let table = try cursor.readTableName(isBatch ? .text : .bytes)
             if !tables.contains(table) { tables.append(table) }
-            guard tables.count <= DaxCallReader.keysMax else { throw DaxCallReader.tooManyItems(method) }
+            guard tables.count <= DaxItemRequestReader.keysMax else {
+                throw DaxItemRequestReader.tooManyItems(method)
+            }
             if isBatch { try cursor.skip() }
         }
         return tables
@@ -72,7 +76,7 @@ public enum DaxRequest {
 }
 
 /// An item operation, with the request details needed to encode its response.
-public struct DaxCall: Sendable {
+public struct DaxItemRequest: Sendable {
     struct TableContext: Sendable {
         var table: String
         var schema: KeySchema
@@ -101,7 +105,7 @@ extension CBORCursor {
             }
         }
         guard isGood, (3...255).contains(name.count) else {
-            throw .singleViolation(
+            throw .singleValidationError(
                 "Value at 'tableName' failed to satisfy constraint: Member must satisfy regular "
                     + "expression pattern: [a-zA-Z0-9_.-]{3,255}"
             )

@@ -28,7 +28,9 @@ extension EmulatorLeniencyRule {
                 let units =
                     request["ProvisionedThroughput"]
                     ?? ["ReadCapacityUnits": 1_000, "WriteCapacityUnits": 1_000]
-                request.editGlobalIndexes { $0 = $0.addingMembers(["ProvisionedThroughput": units]) }
+                request.editGlobalIndexes {
+                    $0 = $0.addingMembers(["ProvisionedThroughput": units])
+                }
             }
         ),
         EmulatorLeniencyRule(

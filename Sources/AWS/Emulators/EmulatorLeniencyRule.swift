@@ -2,14 +2,14 @@ public import JSON
 
 /// A kind of request that an emulator accepts although DynamoDB rejects it.
 public struct EmulatorLeniencyRule: Sendable {
-    public enum RepairResult: Sendable {
+    public enum RewriteResult: Sendable {
         /// Send this equivalent request instead.
         case resend(JSONValue)
         /// Return this response, because the request changes nothing.
         case respond(JSONValue)
     }
 
-    enum RequestRepair {
+    enum RequestRewrite {
         /// Edits the request, given DynamoDB's message. The rule applies if the request changes.
         case edit(@Sendable (_ request: inout JSONValue, _ message: String) -> Void)
         /// Returns this member of the request as the response.
@@ -18,19 +18,19 @@ public struct EmulatorLeniencyRule: Sendable {
 
     public let name: String
     /// The emulators that accept the request, each with the evidence for that.
-    let sources: [Emulator: String]
+    let sources: [ThirdPartyEmulator: String]
     let operations: Set<String>
     /// The rule applies only if DynamoDB's message contains one of these.
     let messages: [String]
-    let repair: RequestRepair
+    let repair: RequestRewrite
 
     /// Finds the rule for a request that a node has rejected with `message`.
     public static func findMatch(
-        for emulator: Emulator,
+        for emulator: ThirdPartyEmulator,
         operation: String,
         request: JSONValue,
         message: String
-    ) -> (rule: EmulatorLeniencyRule, remedy: RepairResult)? {
+    ) -> (rule: EmulatorLeniencyRule, remedy: RewriteResult)? {
         for rule in self.all
         where rule.sources[emulator] != nil && rule.operations.contains(operation)
             && rule.messages.contains(where: message.hasSubstring)

@@ -18,7 +18,11 @@ public struct IndexStatusDelayer {
     public init() {}
 
     /// Returns the response with transient statuses, or nil if it has none to report.
-    public mutating func applyTransientStatuses(to response: JSONValue, request: JSONValue, now: Nanoseconds)
+    public mutating func applyTransientStatuses(
+        to response: JSONValue,
+        request: JSONValue,
+        now: Nanoseconds
+    )
         -> JSONValue?
     {
         self.transitions.removeAll { $0.end <= now }

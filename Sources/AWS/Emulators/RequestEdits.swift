@@ -25,7 +25,8 @@ extension JSONValue {
 
     /// Changes only a table with an index, because DynamoDB Local rejects the others too.
     mutating func removeUnusedAttributeDefs() {
-        let indexes = self.arrayMember("GlobalSecondaryIndexes") + self.arrayMember("LocalSecondaryIndexes")
+        let indexes =
+            self.arrayMember("GlobalSecondaryIndexes") + self.arrayMember("LocalSecondaryIndexes")
         guard !indexes.isEmpty, let all = self["AttributeDefinitions"]?.array else { return }
         let keys = (indexes + [self]).flatMap { $0.arrayMember("KeySchema") }
         let used = Set(keys.map { $0["AttributeName"]?.string })

@@ -49,7 +49,10 @@ struct FISInput: ServiceInput {
     }
 
     func requireString(_ name: String, max: Int) throws(ServiceFailure) -> String {
-        try self.require(name, try self.readString(name, max: max).flatMap { $0.isEmpty ? nil : $0 })
+        try self.require(
+            name,
+            try self.readString(name, max: max).flatMap { $0.isEmpty ? nil : $0 }
+        )
     }
 
     /// Reads one of the allowed values, defaulting to the first.
@@ -78,14 +81,18 @@ struct FISInput: ServiceInput {
     }
 
     /// The members of an object whose names the user chooses.
-    func readMapEntries(_ name: String, nameMax: Int = 64) throws(ServiceFailure) -> [JSONValue.Member] {
+    func readMapEntries(_ name: String, nameMax: Int = 64) throws(ServiceFailure) -> [JSONValue
+        .Member]
+    {
         let entries = try self.readObject(name).json.members ?? []
         for entry in entries { try Self.checkLength(of: entry.name, name: name, max: nameMax) }
         return entries
     }
 
     /// An object of strings.
-    func readStringMap(_ name: String, nameMax: Int = 64, max: Int) throws(ServiceFailure) -> FISInput {
+    func readStringMap(_ name: String, nameMax: Int = 64, max: Int) throws(ServiceFailure)
+        -> FISInput
+    {
         for entry in try self.readMapEntries(name, nameMax: nameMax) {
             guard let text = entry.value.string else {
                 throw .invalid("\(entry.name) in \(name) must be a string.")

@@ -6,7 +6,7 @@ enum FISPagination {
     static func renderPage<Key: Comparable & LosslessStringConvertible>(
         _ items: [(key: Key, json: JSONValue)],
         as name: String,
-        _ call: ServiceCall
+        _ call: AWSServiceRequest
     ) throws(ServiceFailure) -> JSONValue {
         let size = Int(call.queryValue("maxResults") ?? "\(FISQuotas.pageMax)")
         guard let size, (1...FISQuotas.pageMax).contains(size) else {

@@ -8,9 +8,9 @@ public import Primitives
 /// several times a second until ``isIdle``, and executes the returned effects.
 public struct FaultInjector: Sendable {
     let region: String
-    var templates: [FISRecord] = []
+    var templates: [FISStoredResource] = []
     /// The experiment records, oldest first.
-    var experiments: [FISRecord] = []
+    var experiments: [FISStoredResource] = []
     /// The experiments that have not ended.
     var active: [Experiment] = []
     /// The safety lever, which blocks all experiments while engaged.
@@ -19,15 +19,19 @@ public struct FaultInjector: Sendable {
     public internal(set) var revision = 0
     private var random: SplitMix64
     private var recordCount = 0
-    private var effects: [FISEffect] = []
+    private var effects: [FISHostAction] = []
 
     /// Creates the service, restoring ``saved`` state if there is any.
     public init(region: String, seed: UInt64, saved: JSONValue? = nil, at now: WallTime) {
         self.region = region
         self.random = SplitMix64(seed: seed)
         guard let saved else { return }
-        self.templates = (saved["templates"]?.array ?? []).compactMap(FISRecord.init(saved:))
-        self.experiments = (saved["experiments"]?.array ?? []).compactMap(FISRecord.init(saved:))
+        self.templates = (saved["templates"]?.array ?? []).compactMap(
+            FISStoredResource.init(saved:)
+        )
+        self.experiments = (saved["experiments"]?.array ?? []).compactMap(
+            FISStoredResource.init(saved:)
+        )
         self.recordCount = (self.templates + self.experiments).map(\.number).max() ?? 0
         self.lever = (saved["engaged"]?.bool ?? false, saved["reason"]?.string ?? self.lever.reason)
         for (index, record) in self.experiments.enumerated() where record.status?.isFinal != true {
@@ -53,32 +57,52 @@ public struct FaultInjector: Sendable {
     /// Advances all experiments and returns the effects to execute.
     ///
     /// `alarms` holds the state of each existing alarm in ``watchedAlarms``.
-    public mutating func advance(to now: WallTime, alarms: [String: String]) -> [FISEffect] {
-        for id in self.active.map(\.id) { self.updateExperiment(id) { $0.advance(to: now, alarms: alarms) } }
+    public mutating func advance(to now: WallTime, alarms: [String: String]) -> [FISHostAction] {
+        for id in self.active.map(\.id) {
+            self.updateExperiment(id) { $0.advance(to: now, alarms: alarms) }
+        }
         defer { self.effects = [] }
         return self.effects
     }
 
     // MARK: Results of effects
 
-    public mutating func resolveTargets(in inventory: FISTargetInventory, for experiment: String, at now: WallTime) {
+    public mutating func resolveTargets(
+        in inventory: FISTargetInventory,
+        for experiment: String,
+        at now: WallTime
+    ) {
         var random = SplitMix64(seed: self.random.next())
         self.updateExperiment(experiment) { $0.resolveTargets(in: inventory, &random, at: now) }
     }
 
     /// Fails an experiment whose target inventory could not be fetched.
-    public mutating func failTargetResolution(_ experiment: String, because reason: String, at now: WallTime) {
+    public mutating func failTargetResolution(
+        _ experiment: String,
+        because reason: String,
+        at now: WallTime
+    ) {
         let reason = "Error resolving targets: \(reason)."
-        self.updateExperiment(experiment) { $0.fail(reason: reason, code: "TargetResolutionError", in: "targets", at: now) }
+        self.updateExperiment(experiment) {
+            $0.fail(reason: reason, code: "TargetResolutionError", in: "targets", at: now)
+        }
     }
 
     /// Returns whether a queued fault still needs to be injected.
-    public func needsInjection(_ action: ActionID) -> Bool {
-        self.active.contains { $0.id == action.experiment && $0.needsInjection(action.name) }
+    public func needsInjection(_ action: FISActionID) -> Bool {
+        self.active.contains {
+            $0.id == action.experiment && $0.isFaultPending(forAction: action.name)
+        }
     }
 
-    public mutating func handleFaultUpdate(_ update: FISFaultUpdate, of action: ActionID, at now: WallTime) {
-        self.updateExperiment(action.experiment) { $0.handleFaultUpdate(update, of: action.name, at: now) }
+    public mutating func handleFaultUpdate(
+        _ update: FISFaultStateChange,
+        of action: FISActionID,
+        at now: WallTime
+    ) {
+        self.updateExperiment(action.experiment) {
+            $0.handleFaultUpdate(update, of: action.name, at: now)
+        }
     }
 
     public mutating func stopAll(because reason: String, at now: WallTime) {
@@ -99,7 +123,8 @@ public struct FaultInjector: Sendable {
         if experiment.state.status.isFinal { self.active.remove(at: index) }
         var record = self.experiments[recordIndex]
         experiment.writeState(into: &record.json)
-        record.resolved = record.resolved ?? experiment.resolved?.map { self.resolvedTargetJSON($0, $1) }
+        record.resolved =
+            record.resolved ?? experiment.resolved?.map { self.resolvedTargetJSON($0, $1) }
         guard record != self.experiments[recordIndex] else { return }
         self.experiments[recordIndex] = record
         self.revision += 1
@@ -129,7 +154,7 @@ public struct FaultInjector: Sendable {
         members: JSONValue,
         token: String,
         at now: WallTime
-    ) -> FISRecord {
+    ) -> FISStoredResource {
         var id = prefix
         for _ in 0..<14 {
             id.append(Self.letters[Int(self.random.next(below: UInt64(Self.letters.count)))])
@@ -140,6 +165,6 @@ public struct FaultInjector: Sendable {
             "id": .string(id), "arn": .string(self.makeARN("\(kind)/\(id)")),
             "creationTime": .epochSeconds(now),
         ]
-        return FISRecord(token: token, number: self.recordCount, own.addingMembers(members))
+        return FISStoredResource(token: token, number: self.recordCount, own.addingMembers(members))
     }
 }

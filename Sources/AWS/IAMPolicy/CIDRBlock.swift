@@ -35,7 +35,10 @@ struct CIDRBlock: Sendable {
     private static func parseIPv6(_ text: Text) -> UInt128? {
         let gap = text.indices.first { text[$0...].starts(with: "::".utf8) }
         guard let head = Self.parseIPv6Groups(text[..<(gap ?? text.endIndex)], isLast: gap == nil),
-            let tail = Self.parseIPv6Groups(text[(gap.map { $0 + 2 } ?? text.endIndex)...], isLast: true)
+            let tail = Self.parseIPv6Groups(
+                text[(gap.map { $0 + 2 } ?? text.endIndex)...],
+                isLast: true
+            )
         else { return nil }
         let missing = 8 - head.count - tail.count
         guard gap == nil ? missing == 0 : missing > 0 else { return nil }

@@ -10,7 +10,12 @@ final class CandidateStatement: Sendable {
 
     /// Fails if the statement cannot apply in any request context; the context itself is never
     /// read.
-    init?(_ index: Int, of policy: Policy, as type: PolicyDecision.PolicyType, _ scope: PolicyEvaluationScope) {
+    init?(
+        _ index: Int,
+        of policy: Policy,
+        as type: PolicyDecision.PolicyType,
+        _ scope: PolicyEvaluationScope
+    ) {
         let statement = policy.statements[index]
         guard statement.matchesAction(in: scope) else { return nil }
         let isResourceMatched = statement.resources.allSatisfy(\.needsNoContext)

@@ -18,7 +18,9 @@ final class Condition: Sendable {
         values: PolicyElement,
         hasVariables: Bool
     ) throws(PolicyError) {
-        guard !key.isEmpty else { throw values.makeError("needs a key, such as dynamodb:LeadingKeys") }
+        guard !key.isEmpty else {
+            throw values.makeError("needs a key, such as dynamodb:LeadingKeys")
+        }
         let elements = try values.asNonEmptyList()
         self.test = test
         self.key = ContextKey(key)
@@ -46,7 +48,10 @@ final class Condition: Sendable {
         guard self.operands.contains(where: { $0.template?.hasVariables == true }) else {
             return self
         }
-        return Condition(self, operands: self.operands.compactMap { $0.partiallyEvaluated(in: scope) })
+        return Condition(
+            self,
+            operands: self.operands.compactMap { $0.partiallyEvaluated(in: scope) }
+        )
     }
 
     func isSatisfied(in scope: PolicyEvaluationScope) -> Bool {
@@ -70,7 +75,9 @@ final class Condition: Sendable {
     /// Describes the request's and the policy's values, with variables substituted.
     func explanation(in scope: PolicyEvaluationScope, verdict: String) -> String {
         let values = scope.values(of: self.key)
-        scope.budget.spend(values.reduce(0) { $0 + PolicyEvaluationBudget.comparison + $1.utf8.count })
+        scope.budget.spend(
+            values.reduce(0) { $0 + PolicyEvaluationBudget.comparison + $1.utf8.count }
+        )
         let given = values.isEmpty ? "no such key" : "[\(values.joined(separator: ", "))]"
         let listed = zip(self.operands, self.operandsWritten).map { operand, written in
             operand.template?.displayText(in: scope) ?? written

@@ -3,7 +3,7 @@
 /// Keys and their tag names are case-insensitive.
 public struct ContextKey: Equatable, Sendable {
     /// The keys that the principal and the query determine.
-    enum BuiltIn: String {
+    enum BuiltInKey: String {
         case username = "aws:username"
         case userID = "aws:userid"
         case principalARN = "aws:principalarn"
@@ -17,7 +17,7 @@ public struct ContextKey: Equatable, Sendable {
     public let name: String
     /// The part of a tag key after the `/`, in its original case.
     public let tag: String?
-    let builtIn: BuiltIn?
+    let builtIn: BuiltInKey?
 
     public init(_ text: String) {
         let head = text.utf8.prefix { $0 != UInt8(ascii: "/") }
@@ -30,7 +30,7 @@ public struct ContextKey: Equatable, Sendable {
             self.name = text.lowercased()
             self.tag = nil
         }
-        self.builtIn = BuiltIn(rawValue: self.name)
+        self.builtIn = BuiltInKey(rawValue: self.name)
     }
 
     /// Returns whether this key refers to the given tag.

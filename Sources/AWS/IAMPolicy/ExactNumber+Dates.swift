@@ -10,7 +10,13 @@ extension ExactNumber {
             self.init(text)
             return
         }
-        guard let day = Self.parseEpochDay(year: year, from: &cursor, isYearOnly: text.utf8.count == 4) else {
+        guard
+            let day = Self.parseEpochDay(
+                year: year,
+                from: &cursor,
+                isYearOnly: text.utf8.count == 4
+            )
+        else {
             return nil
         }
         var nanoseconds = Int128(day) * 86_400_000_000_000
@@ -23,11 +29,16 @@ extension ExactNumber {
     }
 
     /// Days since 1970.
-    private static func parseEpochDay(year: Int, from cursor: inout PolicyValueScanner, isYearOnly: Bool) -> Int? {
+    private static func parseEpochDay(
+        year: Int,
+        from cursor: inout PolicyValueScanner,
+        isYearOnly: Bool
+    ) -> Int? {
         let isLeap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
         let lengths = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
         guard let month = isYearOnly ? 1 : cursor.readNumber(digits: 2, in: 1...12),
-            let day = cursor.consume("-") ? cursor.readNumber(digits: 2, in: 1...lengths[month - 1]) : 1
+            let day = cursor.consume("-")
+                ? cursor.readNumber(digits: 2, in: 1...lengths[month - 1]) : 1
         else { return nil }
         let leapDays = (year + 3) / 4 - (year + 99) / 100 + (year + 399) / 400
         let daysBefore1970 = 719_528
@@ -47,7 +58,8 @@ extension ExactNumber {
         }
         if !cursor.consume("Z"), !cursor.isAtEnd {
             let isEast = cursor.consume("+")
-            guard isEast || cursor.consume("-"), let zone = Self.parseHoursAndMinutes(&cursor) else { return nil }
+            guard isEast || cursor.consume("-"), let zone = Self.parseHoursAndMinutes(&cursor)
+            else { return nil }
             minutes += isEast ? -zone : zone
         }
         return (minutes * 60 + seconds) * 1_000_000_000 + fraction

@@ -23,16 +23,29 @@ enum IAMConditionOperand: Sendable {
         case .text(let rule):
             let isPattern = rule == .like || rule == .arn
             self = .text(
-                try PolicyPatternTemplate(text, at: element, wildcards: isPattern, variables: hasVariables),
+                try PolicyPatternTemplate(
+                    text,
+                    at: element,
+                    wildcards: isPattern,
+                    variables: hasVariables
+                ),
                 rule
             )
         case .bool where hasVariables && text.hasPrefix("${"):
-            let template = try PolicyPatternTemplate(text, at: element, wildcards: false, variables: true)
+            let template = try PolicyPatternTemplate(
+                text,
+                at: element,
+                wildcards: false,
+                variables: true
+            )
             self = .text(template, .ignoringCase)
         case .bool, .absence:
             self = .boolean(try requireParsed(Bool(text.lowercased()), "true or false"))
         case .number(let order):
-            self = .number(try requireParsed(ExactNumber(text), "a number, such as 10 or 2.5"), order)
+            self = .number(
+                try requireParsed(ExactNumber(text), "a number, such as 10 or 2.5"),
+                order
+            )
         case .date(let order):
             let wanted = "a date, such as 2020-01-01T00:00:00Z, or seconds since 1970"
             self = .date(try requireParsed(ExactNumber(date: text), wanted), order)
@@ -60,7 +73,8 @@ enum IAMConditionOperand: Sendable {
     /// Compares a request value with the operand; a value of the wrong type never matches.
     func matches(_ value: String, in scope: PolicyEvaluationScope) -> Bool {
         guard case .text(let template, let rule) = self else {
-            return Self.chargeConversionCost(value.utf8.count, in: scope) && self.matches(converting: value)
+            return Self.chargeConversionCost(value.utf8.count, in: scope)
+                && self.matchesParsedValue(of: value)
         }
         guard let pattern = template.expandedPattern(in: scope) else { return false }
         switch rule {
@@ -72,13 +86,14 @@ enum IAMConditionOperand: Sendable {
         }
     }
 
-    /// Charges for converting `decodeBase64` bytes and returns whether the budget allows it.
-    private static func chargeConversionCost(_ bytes: Int, in scope: PolicyEvaluationScope) -> Bool {
+    /// Charges for converting `bytes` bytes and returns whether the budget allows it.
+    private static func chargeConversionCost(_ bytes: Int, in scope: PolicyEvaluationScope) -> Bool
+    {
         scope.budget.spend(PolicyEvaluationBudget.conversion + 8 * bytes)
         return !scope.budget.isOverdrawn
     }
 
-    private func matches(converting value: String) -> Bool {
+    private func matchesParsedValue(of value: String) -> Bool {
         switch self {
         case .text:
             return false

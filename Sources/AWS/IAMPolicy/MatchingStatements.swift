@@ -4,7 +4,7 @@
 /// unchanged. It then decides each request by evaluating the remaining conditions.
 public final class MatchingStatements: Sendable {
     /// The applicable Allow statement of each policy type.
-    private struct Grants {
+    private struct AllowStatements {
         var identity: CandidateStatement?
         /// The first resource statement with the closest match to the caller.
         var resource: CandidateStatement?
@@ -33,22 +33,22 @@ public final class MatchingStatements: Sendable {
 
     /// The cost of building the list, which also bounds its size.
     public let steps: Int
-    private let subject: PrincipalQuery
+    private let subject: PrincipalAccessRequest
     private let isSameAccount: Bool
     private let hasSessionPolicies: Bool
     /// The candidates from identity, resource, boundary and session policies, in that order.
     private let candidates: [CandidateStatement]
 
-    public var query: PolicyQuery { self.subject.query }
+    public var query: IAMAccessRequest { self.subject.query }
 
     public init(
-        _ query: PolicyQuery,
+        _ query: IAMAccessRequest,
         for principal: Principal,
-        _ permissions: Permissions,
+        _ permissions: PrincipalPolicies,
         resourcePolicy: Policy?
     ) {
-        let permissions = permissions.effective(for: principal)
-        let subject = PrincipalQuery(query, for: principal, permissions)
+        let permissions = permissions.effectivePolicies(for: principal)
+        let subject = PrincipalAccessRequest(query, for: principal, permissions)
         let scope = PolicyEvaluationScope(subject, context: StaticRequestContext([]))
         var candidates: [CandidateStatement] = []
         func addCandidates(_ policy: Policy, as type: PolicyDecision.PolicyType) {
@@ -86,7 +86,7 @@ public final class MatchingStatements: Sendable {
     }
 
     private func evaluateCandidates(in scope: PolicyEvaluationScope) -> PolicyDecision.Outcome {
-        var grants = Grants()
+        var grants = AllowStatements()
         for candidate in self.candidates where !scope.budget.isOverdrawn {
             let type = candidate.reference.type
             let addsNothing = grants[type].map { $0.matchLevel >= candidate.matchLevel } ?? false
@@ -97,7 +97,7 @@ public final class MatchingStatements: Sendable {
         return self.combineGrants(grants)
     }
 
-    private func combineGrants(_ grants: Grants) -> PolicyDecision.Outcome {
+    private func combineGrants(_ grants: AllowStatements) -> PolicyDecision.Outcome {
         let (isSameAccount, resource) = (self.isSameAccount, grants.resource)
         if self.subject.principal.kind == .root {
             if isSameAccount { return .allowed(by: nil) }

@@ -49,7 +49,7 @@ public struct PolicyDecision: Equatable, Sendable {
     }
 
     /// The text of AccessDeniedException; nil when allowed.
-    public func rejectionMessage(of principal: Principal, _ query: PolicyQuery) -> String? {
+    public func rejectionMessage(of principal: Principal, _ query: IAMAccessRequest) -> String? {
         let cause: String
         switch self.outcome {
         case .allowed:

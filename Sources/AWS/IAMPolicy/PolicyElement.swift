@@ -26,7 +26,9 @@ struct PolicyElement {
 
     /// Returns whichever of a pair such as `Action` and `NotAction` is present, requiring exactly
     /// one.
-    func negatableMember(_ name: String) throws(PolicyError) -> (element: PolicyElement, isNegated: Bool) {
+    func negatableMember(_ name: String) throws(PolicyError) -> (
+        element: PolicyElement, isNegated: Bool
+    ) {
         switch (self[name], self["Not" + name]) {
         case (let element?, nil): return (element, false)
         case (nil, let element?): return (element, true)
@@ -47,7 +49,9 @@ struct PolicyElement {
 
     func expectMembers(among known: [String]) throws(PolicyError) {
         for (name, element) in try self.members() where !known.contains(where: name.equalsBytes) {
-            throw element.makeError("unknown element; expected one of \(known.joined(separator: ", "))")
+            throw element.makeError(
+                "unknown element; expected one of \(known.joined(separator: ", "))"
+            )
         }
     }
 
@@ -73,6 +77,9 @@ struct PolicyElement {
     }
 
     private func childElement(of member: JSONValue.Member) -> PolicyElement {
-        PolicyElement(member.value, at: self.path.isEmpty ? member.name : "\(self.path).\(member.name)")
+        PolicyElement(
+            member.value,
+            at: self.path.isEmpty ? member.name : "\(self.path).\(member.name)"
+        )
     }
 }

@@ -1,16 +1,16 @@
 /// A principal and its query, which form the context-independent part of a request.
-final class PrincipalQuery: Sendable {
-    let query: PolicyQuery
+final class PrincipalAccessRequest: Sendable {
+    let query: IAMAccessRequest
     let principal: Principal
     let hasBoundary: Bool
 
-    init(_ query: PolicyQuery, for principal: Principal, _ permissions: Permissions) {
+    init(_ query: IAMAccessRequest, for principal: Principal, _ permissions: PrincipalPolicies) {
         self.query = query
         self.principal = principal
         self.hasBoundary = permissions.boundary != nil
     }
 
-    fileprivate func builtInValue(of builtIn: ContextKey.BuiltIn, key: ContextKey) -> String? {
+    fileprivate func builtInValue(of builtIn: ContextKey.BuiltInKey, key: ContextKey) -> String? {
         switch builtIn {
         case .username: return self.principal.kind == .user ? self.principal.name : nil
         case .userID: return self.principal.id
@@ -33,7 +33,7 @@ final class PrincipalQuery: Sendable {
 /// Principal keys are always resolved here, even if absent, so a context cannot impersonate another
 /// principal.
 final class PolicyEvaluationScope {
-    let subject: PrincipalQuery
+    let subject: PrincipalAccessRequest
     @exclusivity(unchecked) var budget: PolicyEvaluationBudget
     private let context: any RequestContext
     @exclusivity(unchecked) private var lookupCount = 0
@@ -43,7 +43,11 @@ final class PolicyEvaluationScope {
     /// The number of initial lookups that skip the cache, which would cost more than it saves.
     private static let uncachedLookupsMax = 4
 
-    init(_ subject: PrincipalQuery, context: any RequestContext, _ budget: PolicyEvaluationBudget = PolicyEvaluationBudget()) {
+    init(
+        _ subject: PrincipalAccessRequest,
+        context: any RequestContext,
+        _ budget: PolicyEvaluationBudget = PolicyEvaluationBudget()
+    ) {
         self.subject = subject
         self.context = context
         self.budget = budget
@@ -53,7 +57,9 @@ final class PolicyEvaluationScope {
     func values(of key: ContextKey) -> [String] {
         guard !self.budget.isOverdrawn else { return [] }
         if let builtIn = key.builtIn {
-            self.budget.spend(PolicyEvaluationBudget.conversion * (1 + self.subject.principal.tags.count))
+            self.budget.spend(
+                PolicyEvaluationBudget.conversion * (1 + self.subject.principal.tags.count)
+            )
             return self.subject.builtInValue(of: builtIn, key: key).map { [$0] } ?? []
         }
         self.lookupCount += 1

@@ -6,27 +6,34 @@
 /// one that a same-account resource makes directly to the caller.
 public enum PolicyEvaluator {
     public static func authorize(
-        _ query: PolicyQuery,
+        _ query: IAMAccessRequest,
         for principal: Principal,
-        _ permissions: Permissions,
+        _ permissions: PrincipalPolicies,
         resourcePolicy: Policy?,
         context: some RequestContext
     ) -> PolicyDecision {
         var budget = PolicyEvaluationBudget()
-        return MatchingStatements(query, for: principal, permissions, resourcePolicy: resourcePolicy)
-            .authorize(context: context, &budget)
+        return MatchingStatements(
+            query,
+            for: principal,
+            permissions,
+            resourcePolicy: resourcePolicy
+        )
+        .authorize(context: context, &budget)
     }
 }
 
-extension Permissions {
+extension PrincipalPolicies {
     /// Returns the permissions that apply to a principal; no policy can be attached to a root.
-    func effective(for principal: Principal) -> Permissions {
-        principal.kind == .root ? Permissions(identity: []) : self
+    func effectivePolicies(for principal: Principal) -> PrincipalPolicies {
+        principal.kind == .root ? PrincipalPolicies(identity: []) : self
     }
 }
 
 extension Policy {
-    func location(ofStatement index: Int, as type: PolicyDecision.PolicyType) -> PolicyDecision.StatementLocation {
+    func location(ofStatement index: Int, as type: PolicyDecision.PolicyType)
+        -> PolicyDecision.StatementLocation
+    {
         PolicyDecision.StatementLocation(
             type: type,
             policy: self.name,

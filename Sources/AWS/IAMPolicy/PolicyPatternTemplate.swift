@@ -19,17 +19,24 @@ struct PolicyPatternTemplate: Sendable {
     /// Whether the principal and the query determine all variables.
     var needsNoContext: Bool { self.variables.allSatisfy { $0.key.builtIn != nil } }
 
-    init(_ text: String, at element: PolicyElement, wildcards: Bool, variables: Bool) throws(PolicyError)
+    init(_ text: String, at element: PolicyElement, wildcards: Bool, variables: Bool)
+        throws(PolicyError)
     {
         self.written = text
         var rest = Array(text.utf8)[...]
         while let byte = rest.popFirst() {
             guard variables, byte == UInt8(ascii: "$"), rest.first == UInt8(ascii: "{") else {
-                self.append(wildcards ? PolicyWildcardPattern.token(of: byte) : PolicyWildcardPattern.Token(byte))
+                self.append(
+                    wildcards
+                        ? PolicyWildcardPattern.patternToken(of: byte)
+                        : PolicyWildcardPattern.Token(byte)
+                )
                 continue
             }
             guard let end = Self.findClosingBrace(in: rest) else {
-                throw element.makeError("a variable is not closed; write ${key}, or ${$} for a dollar")
+                throw element.makeError(
+                    "a variable is not closed; write ${key}, or ${$} for a dollar"
+                )
             }
             let inside = rest[..<end].dropFirst()
             rest = rest[end...].dropFirst()

@@ -14,7 +14,7 @@ struct PolicyWildcardPattern: Sendable {
 
     var tokens: [Token] = []
 
-    static func token(of byte: UInt8) -> Token {
+    static func patternToken(of byte: UInt8) -> Token {
         switch byte {
         case UInt8(ascii: "*"): Self.anyRun
         case UInt8(ascii: "?"): Self.anyCharacter
@@ -33,8 +33,15 @@ struct PolicyWildcardPattern: Sendable {
         text.withBytes { self.tokens.append(contentsOf: $0.lazy.map { Token($0) }) }
     }
 
-    func matches(_ text: Bytes, lowercasing: Bool = false, _ budget: inout PolicyEvaluationBudget) -> Bool {
-        self.matchesTokens(in: self.tokens.indices, against: text, lowercasing: lowercasing, budget: &budget)
+    func matches(_ text: Bytes, lowercasing: Bool = false, _ budget: inout PolicyEvaluationBudget)
+        -> Bool
+    {
+        self.matchesTokens(
+            in: self.tokens.indices,
+            against: text,
+            lowercasing: lowercasing,
+            budget: &budget
+        )
     }
 
     /// Matches each of an ARN's six parts separately, so that no wildcard spans two parts.
@@ -50,10 +57,15 @@ struct PolicyWildcardPattern: Sendable {
             var end = start
             while end < self.tokens.count, self.tokens[end] != Self.colon { end += 1 }
             guard end < self.tokens.count else {
-                return self.tokens.last == Self.anyRun && self.matchesTokens(in: start..<end, against: rest, budget: &budget)
+                return self.tokens.last == Self.anyRun
+                    && self.matchesTokens(in: start..<end, against: rest, budget: &budget)
             }
             guard let colon = rest.firstIndex(of: UInt8(ascii: ":")),
-                self.matchesTokens(in: start..<end, against: Bytes(rebasing: rest[..<colon]), budget: &budget)
+                self.matchesTokens(
+                    in: start..<end,
+                    against: Bytes(rebasing: rest[..<colon]),
+                    budget: &budget
+                )
             else { return false }
             start = end + 1
             rest = Bytes(rebasing: rest[(colon + 1)...])

@@ -29,7 +29,9 @@ struct PrincipalMatcher: Sendable {
             return
         }
         guard element.value.members?.isEmpty == false else {
-            throw element.makeError("must be \"*\" or an object, such as {\"AWS\": \"111122223333\"}")
+            throw element.makeError(
+                "must be \"*\" or an object, such as {\"AWS\": \"111122223333\"}"
+            )
         }
         try element.expectMembers(among: ["AWS", "Service", "Federated", "CanonicalUser"])
         for (kind, names) in try element.members() {
@@ -57,15 +59,21 @@ struct PrincipalMatcher: Sendable {
         return isSpared ? nil : .caller
     }
 
-    private func containsARN(_ arn: String) -> Bool { self.arns.contains { $0.equalsBytes(of: arn) } }
+    private func containsARN(_ arn: String) -> Bool {
+        self.arns.contains { $0.equalsBytes(of: arn) }
+    }
 
-    private mutating func addPrincipal(_ text: String, at element: PolicyElement) throws(PolicyError) {
+    private mutating func addPrincipal(_ text: String, at element: PolicyElement)
+        throws(PolicyError)
+    {
         if text == "*" {
             self.isEveryone = true
             return
         }
         guard !text.utf8.contains(where: "*?".utf8.contains) else {
-            throw element.makeError("a wildcard cannot be part of a principal; name it, or write \"*\"")
+            throw element.makeError(
+                "a wildcard cannot be part of a principal; name it, or write \"*\""
+            )
         }
         if Self.isAccountID(text[...]) { return self.accounts.append(text) }
         let parts = text.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)

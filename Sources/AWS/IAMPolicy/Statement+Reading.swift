@@ -15,7 +15,8 @@ extension Statement {
         self.excludesActions = actions.isNegated
 
         let resources = try element.negatableMember("Resource")
-        self.resources = try resources.element.asNonEmptyList().map { (resource) throws(PolicyError) in
+        self.resources = try resources.element.asNonEmptyList().map {
+            (resource) throws(PolicyError) in
             try Self.parseResource(resource, hasVariables: hasVariables)
         }
         self.excludesResources = resources.isNegated
@@ -33,7 +34,9 @@ extension Statement {
     }
 
     /// Parses a Sid, treating the empty string that tools write by default as absent.
-    private static func parseSid(_ element: PolicyElement?, kind: Policy.Kind) throws(PolicyError) -> String? {
+    private static func parseSid(_ element: PolicyElement?, kind: Policy.Kind) throws(PolicyError)
+        -> String?
+    {
         guard let element else { return nil }
         let sid = try element.asString()
         guard kind == .resource || sid.utf8.allSatisfy(\.isAlphanumeric) else {
@@ -66,7 +69,9 @@ extension Statement {
         }
     }
 
-    private static func parseAction(_ element: PolicyElement) throws(PolicyError) -> PolicyWildcardPattern {
+    private static func parseAction(_ element: PolicyElement) throws(PolicyError)
+        -> PolicyWildcardPattern
+    {
         let text = try element.asString()
         let parts = text.utf8.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
         let isAction =
@@ -78,7 +83,9 @@ extension Statement {
                 "must be \"*\" or a service and an action, such as \"dynamodb:Get*\""
             )
         }
-        return PolicyWildcardPattern(tokens: text.utf8.map { PolicyWildcardPattern.token(of: $0.lowercased) })
+        return PolicyWildcardPattern(
+            tokens: text.utf8.map { PolicyWildcardPattern.patternToken(of: $0.lowercased) }
+        )
     }
 
     private static func parseResource(
@@ -96,12 +103,20 @@ extension Statement {
         if colons < PolicyWildcardPattern.arnColons, text.utf8.last != UInt8(ascii: "*") {
             text += text.utf8.last == UInt8(ascii: ":") ? "*" : ":*"
         }
-        let template = try PolicyPatternTemplate(text, at: element, wildcards: true, variables: hasVariables)
+        let template = try PolicyPatternTemplate(
+            text,
+            at: element,
+            wildcards: true,
+            variables: hasVariables
+        )
         let head = template.head.tokens
         guard
             !template.hasVariables
-                || head.count(where: { $0 == PolicyWildcardPattern.colon }) >= PolicyWildcardPattern.arnColons
-        else { throw element.makeError("a variable may appear only after the fifth colon of an ARN") }
+                || head.count(where: { $0 == PolicyWildcardPattern.colon })
+                    >= PolicyWildcardPattern.arnColons
+        else {
+            throw element.makeError("a variable may appear only after the fifth colon of an ARN")
+        }
         return template
     }
 }

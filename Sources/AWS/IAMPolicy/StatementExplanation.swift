@@ -13,15 +13,20 @@ extension PolicyEvaluator {
     ///
     /// The list is truncated if it exceeds a ``PolicyEvaluationBudget``.
     public static func explain(
-        _ query: PolicyQuery,
+        _ query: IAMAccessRequest,
         for principal: Principal,
-        _ permissions: Permissions,
+        _ permissions: PrincipalPolicies,
         resourcePolicy: Policy?,
         context: some RequestContext
     ) -> [StatementExplanation] {
-        let permissions = permissions.effective(for: principal)
-        let scope = PolicyEvaluationScope(PrincipalQuery(query, for: principal, permissions), context: context)
-        var explanations = permissions.identity.flatMap { $0.explainStatements(as: .identity, scope) }
+        let permissions = permissions.effectivePolicies(for: principal)
+        let scope = PolicyEvaluationScope(
+            PrincipalAccessRequest(query, for: principal, permissions),
+            context: context
+        )
+        var explanations = permissions.identity.flatMap {
+            $0.explainStatements(as: .identity, scope)
+        }
         explanations += resourcePolicy?.explainStatements(as: .resource, scope) ?? []
         explanations += permissions.boundary?.explainStatements(as: .boundary, scope) ?? []
         explanations += permissions.session.flatMap { $0.explainStatements(as: .session, scope) }

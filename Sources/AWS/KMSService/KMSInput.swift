@@ -24,19 +24,24 @@ struct KMSInput: ServiceInput {
     func validationError(for name: String, _ violation: InputViolation) -> ServiceFailure {
         switch violation {
         case .absent: .constraintViolation(value: nil, path: name, rule: "not be null")
-        case .wrongType(let kind): ServiceFailure("SerializationException", "\(name) must be \(kind).")
-        case .length(let text, let rule): .constraintViolation(value: String(text.prefix(100)), path: name, rule: rule)
+        case .wrongType(let kind):
+            ServiceFailure("SerializationException", "\(name) must be \(kind).")
+        case .length(let text, let rule):
+            .constraintViolation(value: String(text.prefix(100)), path: name, rule: rule)
         }
     }
 
-    func requireString(_ name: String, _ length: ClosedRange<Int> = 1...2_048) throws(ServiceFailure)
+    func requireString(_ name: String, _ length: ClosedRange<Int> = 1...2_048)
+        throws(ServiceFailure)
         -> String
     {
         try self.require(name, try self.readString(name, length: length))
     }
 
     func readInteger(_ name: String, in range: ClosedRange<Int>) throws(ServiceFailure) -> Int? {
-        guard let number = try self.readMember(name, as: "an integer", { $0.int }) else { return nil }
+        guard let number = try self.readMember(name, as: "an integer", { $0.int }) else {
+            return nil
+        }
         guard range.contains(number) else {
             let rule = "have value between \(range.lowerBound) and \(range.upperBound)"
             throw .constraintViolation(value: String(number), path: name, rule: rule)
@@ -49,7 +54,8 @@ struct KMSInput: ServiceInput {
     }
 
     /// Returns a page of a list operation; `all` must be sorted by its `key` member.
-    func paginatedResponse(_ name: String, _ all: [JSONValue], by key: String) throws(ServiceFailure)
+    func paginatedResponse(_ name: String, _ all: [JSONValue], by key: String)
+        throws(ServiceFailure)
         -> JSONValue
     {
         let size = try self.readInteger("Limit", in: 1...1_000) ?? 100

@@ -21,9 +21,12 @@ struct KMSKeyRecord: Equatable, Sendable {
     var policy: String?
 
     /// The reason why the key is unusable, or nil if it is enabled.
-    var unavailabilityCause: KMSKeyOutage.Cause? { self.loss?.until == nil ? self.loss?.cause : nil }
+    var unavailabilityCause: KMSKeyOutage.Cause? {
+        self.loss?.until == nil ? self.loss?.cause : nil
+    }
 
-    /// Makes the key unusable, or usable if `unavailabilityCause` is nil; an ongoing outage keeps its start time.
+    /// Makes the key unusable, or usable if `unavailabilityCause` is nil; an ongoing outage keeps
+    /// its start time.
     mutating func setUnavailable(_ cause: KMSKeyOutage.Cause?, at now: WallTime) {
         switch (self.unavailabilityCause, cause) {
         case (nil, nil): break
@@ -38,9 +41,11 @@ struct KMSKeyRecord: Equatable, Sendable {
         var json: JSONValue = [
             "AWSAccountId": .string(EmulatedAccount.id), "KeyId": .string(self.id),
             "Arn": .string(KMSKeyARN.makeARN(self.id, in: region)),
-            "CreationDate": .epochSeconds(self.createdAt), "Enabled": .bool(self.unavailabilityCause == nil),
+            "CreationDate": .epochSeconds(self.createdAt),
+            "Enabled": .bool(self.unavailabilityCause == nil),
             "Description": .string(self.description), "KeyUsage": "ENCRYPT_DECRYPT",
-            "KeyState": .string(self.unavailabilityCause?.rawValue ?? "Enabled"), "Origin": "AWS_KMS",
+            "KeyState": .string(self.unavailabilityCause?.rawValue ?? "Enabled"),
+            "Origin": "AWS_KMS",
             "KeyManager": self.isManaged ? "AWS" : "CUSTOMER", "MultiRegion": false,
             "KeySpec": "SYMMETRIC_DEFAULT", "CustomerMasterKeySpec": "SYMMETRIC_DEFAULT",
             "EncryptionAlgorithms": ["SYMMETRIC_DEFAULT"],

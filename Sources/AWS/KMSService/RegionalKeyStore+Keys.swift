@@ -23,7 +23,8 @@ extension RegionalKeyStore {
         }
         if self.keys.count >= KMSQuotas.keys {
             // Reuse a deleted key's slot. Its tables were archived long ago.
-            guard let oldest = self.keys.firstIndex(where: { $0.unavailabilityCause == .deleted }) else {
+            guard let oldest = self.keys.firstIndex(where: { $0.unavailabilityCause == .deleted })
+            else {
                 throw .limitExceeded(KMSQuotas.keys, "keys in a region")
             }
             self.keys.remove(at: oldest)
@@ -74,7 +75,8 @@ extension RegionalKeyStore {
         return ["KeyId": .string(arn)]
     }
 
-    mutating func handleRotationRequest(_ operation: String, _ input: KMSInput) throws(ServiceFailure) -> JSONValue
+    mutating func handleRotationRequest(_ operation: String, _ input: KMSInput)
+        throws(ServiceFailure) -> JSONValue
     {
         let days = try input.readInteger("RotationPeriodInDays", in: 90...2_560) ?? 365
         let name = try input.requireString("KeyId")
@@ -104,10 +106,13 @@ extension RegionalKeyStore {
         let name = try input.requireString("KeyId")
         guard operation == "UntagResource" else {
             let index = try self.keyIndex(of: name)
-            return try self.keys[index].addTags(try input.require("Tags", try input.readList("Tags")))
+            return try self.keys[index].addTags(
+                try input.require("Tags", try input.readList("Tags"))
+            )
         }
         let index = try self.keyIndex(of: name, rejecting: [])
-        for tag in try input.require("TagKeys", try input.readList("TagKeys")).compactMap(\.string) {
+        for tag in try input.require("TagKeys", try input.readList("TagKeys")).compactMap(\.string)
+        {
             self.keys[index].tags[tag] = nil
         }
     }

@@ -46,7 +46,10 @@ extension RegionalKeyStore {
         }
         let stored = self.keys.reduce(0) { $0 + ($1.policy?.utf8.count ?? 0) }
         guard stored + text.utf8.count <= KMSQuotas.policyBytesPerRegion else {
-            throw .limitExceeded(KMSQuotas.policyBytesPerRegion, "bytes of key policies in a region")
+            throw .limitExceeded(
+                KMSQuotas.policyBytesPerRegion,
+                "bytes of key policies in a region"
+            )
         }
         let statements = try Self.parseStatements(of: text)
         guard mayLockOut == true || statements.contains(where: Self.mayAllowPutKeyPolicy) else {
@@ -58,7 +61,9 @@ extension RegionalKeyStore {
     }
 
     private static func checkPolicyName(_ input: KMSInput) throws(ServiceFailure) {
-        guard let name = try input.readString("PolicyName", length: 1...128), name != Self.policyName else {
+        guard let name = try input.readString("PolicyName", length: 1...128),
+            name != Self.policyName
+        else {
             return
         }
         throw ServiceFailure("NotFoundException", "No such policy exists. Use the name default.")

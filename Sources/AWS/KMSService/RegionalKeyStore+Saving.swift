@@ -16,8 +16,10 @@ extension RegionalKeyStore {
             func savedEntries(_ name: String) -> [JSONValue] { member.value[name]?.array ?? [] }
             var region = RegionalKeyStore(region: member.name)
             region.keys = savedEntries("keys").prefix(KMSQuotas.keys).compactMap(KMSKeyRecord.init)
-            region.aliases = savedEntries("aliases").prefix(KMSQuotas.aliases).compactMap(AliasRecord.init)
-            region.archivals = savedEntries("archivals").compactMap(TableArchival.init)
+            region.aliases = savedEntries("aliases").prefix(KMSQuotas.aliases).compactMap(
+                AliasRecord.init
+            )
+            region.archivals = savedEntries("archivals").compactMap(TableArchivalRecord.init)
             return region
         }
     }
@@ -54,12 +56,18 @@ extension KMSKeyRecord {
     }
 
     fileprivate init?(saved: JSONValue) {
-        guard let id = saved["id"]?.string, let time = saved.wallTime(named: "createdAt") else { return nil }
+        guard let id = saved["id"]?.string, let time = saved.wallTime(named: "createdAt") else {
+            return nil
+        }
         self.init(id: id, createdAt: time, description: saved["description"]?.string ?? "")
         if let cause = saved["cause"]?.string.flatMap(KMSKeyOutage.Cause.init),
             let since = saved.wallTime(named: "lostAt")
         {
-            self.loss = KMSKeyOutage(cause, since: since, until: saved.wallTime(named: "regainedAt"))
+            self.loss = KMSKeyOutage(
+                cause,
+                since: since,
+                until: saved.wallTime(named: "regainedAt")
+            )
         }
         self.deletionAt = saved.wallTime(named: "deletionAt")
         self.policy = saved["policy"]?.string
@@ -80,13 +88,14 @@ extension AliasRecord {
 
     fileprivate init?(saved: JSONValue) {
         guard let name = saved["name"]?.string, let key = saved["key"]?.string,
-            let createdAt = saved.wallTime(named: "createdAt"), let updatedAt = saved.wallTime(named: "updatedAt")
+            let createdAt = saved.wallTime(named: "createdAt"),
+            let updatedAt = saved.wallTime(named: "updatedAt")
         else { return nil }
         self.init(name: name, key: key, createdAt: createdAt, updatedAt: updatedAt)
     }
 }
 
-extension TableArchival {
+extension TableArchivalRecord {
     fileprivate var saved: JSONValue {
         [
             "table": .string(self.table), "tableId": .string(self.tableID),

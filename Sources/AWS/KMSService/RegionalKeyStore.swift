@@ -12,7 +12,7 @@ public struct RegionalKeyStore: Equatable, Sendable {
     var keys: [KMSKeyRecord] = []
     var aliases: [AliasRecord] = []
     /// The table archivals, which the host maintains because only it can list tables.
-    public var archivals: [TableArchival] = []
+    public var archivals: [TableArchivalRecord] = []
 
     public init(region: String) { self.region = region }
 
@@ -25,7 +25,12 @@ public struct RegionalKeyStore: Equatable, Sendable {
     ) throws(ServiceFailure) -> JSONValue {
         var next = self
         next.deleteDueKeys(at: now)
-        let output = try next.performOperation(operation, input: KMSInput(json), timeScale: time, now: now)
+        let output = try next.performOperation(
+            operation,
+            input: KMSInput(json),
+            timeScale: time,
+            now: now
+        )
         self = next
         return output
     }
@@ -36,7 +41,8 @@ public struct RegionalKeyStore: Equatable, Sendable {
     @discardableResult
     public mutating func deleteDueKeys(at now: WallTime) -> [String] {
         var deleted: [String] = []
-        for (index, key) in self.keys.enumerated() where key.unavailabilityCause == .pendingDeletion {
+        for (index, key) in self.keys.enumerated() where key.unavailabilityCause == .pendingDeletion
+        {
             guard let due = key.deletionAt, due <= now else { continue }
             self.keys[index] = KMSKeyRecord(id: key.id, createdAt: key.createdAt, loss: key.loss)
             self.keys[index].setUnavailable(.deleted, at: now)
@@ -50,7 +56,9 @@ public struct RegionalKeyStore: Equatable, Sendable {
     public func keysDueForArchival(_ time: TimeScale, at now: WallTime) -> [String: WallTime] {
         var found: [String: WallTime] = [:]
         for key in self.keys
-        where key.unavailabilityCause != nil && key.loss?.passedDeadline(of: .keyArchival, scale: time, at: now) != nil {
+        where key.unavailabilityCause != nil
+            && key.loss?.deadlineIfExpired(of: .keyArchival, scale: time, at: now) != nil
+        {
             found[self.makeARN(key.id)] = key.loss?.since
         }
         return found
@@ -61,7 +69,9 @@ public struct RegionalKeyStore: Equatable, Sendable {
             book.keys.insert(self.makeARN(key.id))
             book.losses[self.makeARN(key.id)] = key.loss
         }
-        for alias in self.aliases { book.aliases[self.makeARN(alias.name)] = self.makeARN(alias.key) }
+        for alias in self.aliases {
+            book.aliases[self.makeARN(alias.name)] = self.makeARN(alias.key)
+        }
         book.archivals[self.region] = self.archivals
     }
 
@@ -95,7 +105,8 @@ public struct RegionalKeyStore: Equatable, Sendable {
             let key = try self.requireKey(try input.requireString("KeyId"))
             return try input.paginatedResponse("Tags", key.tagList, by: "TagKey")
         case "CreateAlias", "UpdateAlias": try self.setAlias(operation, input, at: now)
-        case "DeleteAlias": self.aliases.remove(at: try self.aliasIndex(try Self.parseAliasName(input)))
+        case "DeleteAlias":
+            self.aliases.remove(at: try self.aliasIndex(try Self.parseAliasName(input)))
         case "ListAliases": return try self.listAliases(input)
         default:
             throw .unsupportedOperation(
@@ -123,11 +134,16 @@ public struct RegionalKeyStore: Equatable, Sendable {
         return AliasRecord(name: KMSKeyARN.managedAlias, key: key, createdAt: time, updatedAt: time)
     }
 
-    var existingKeys: [KMSKeyRecord] { self.keys.filter { $0.unavailabilityCause != .deleted } + [self.managed] }
+    var existingKeys: [KMSKeyRecord] {
+        self.keys.filter { $0.unavailabilityCause != .deleted } + [self.managed]
+    }
 
-    func requireKey(_ name: String, mayBeAlias: Bool = false) throws(ServiceFailure) -> KMSKeyRecord {
+    func requireKey(_ name: String, mayBeAlias: Bool = false) throws(ServiceFailure) -> KMSKeyRecord
+    {
         var arn = self.makeARN(name)
-        guard KMSKeyARN.region(of: arn) == self.region else { throw ServiceFailure(.wrongRegion(arn)) }
+        guard KMSKeyARN.region(of: arn) == self.region else {
+            throw ServiceFailure(.wrongRegion(arn))
+        }
         if KMSKeyARN.isAlias(arn) {
             guard mayBeAlias else {
                 let text = "Key Aliases are not supported for this operation."

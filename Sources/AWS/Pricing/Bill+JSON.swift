@@ -24,7 +24,8 @@ extension TableBill {
         }
         let breakEvens = self.breakEvens.map { point -> JSONValue in
             [
-                "plan": .string(point.plan.rawValue), "utilisation": .roundedNumber(point.utilisation),
+                "plan": .string(point.plan.rawValue),
+                "utilisation": .roundedNumber(point.utilisation),
                 "cheaperFrom": .roundedNumber(point.threshold),
                 "cheaperFromUnitsPerSecond": point.rate?.json ?? .null,
                 "isCheaper": .bool(point.isCheaper), "isExceeded": .bool(point.isExceeded),
@@ -34,12 +35,13 @@ extension TableBill {
             "table": .string(self.name), "plan": .string(self.plan.rawValue),
             "total": self.total.json, "lines": .array(self.lines.map(\.json)),
             "alternatives": .array(alternatives), "breakEven": .array(breakEvens),
-            "infrequentAccessFromGB": self.infrequentAccessBreakEven.map { .roundedNumber($0) } ?? .null,
+            "infrequentAccessFromGB": self.infrequentAccessBreakEven.map { .roundedNumber($0) }
+                ?? .null,
         ]
     }
 }
 
-extension CacheBill {
+extension DaxCostComparison {
     fileprivate var json: JSONValue {
         [
             "region": .string(self.region), "isAssumed": .bool(self.isAssumed),

@@ -22,7 +22,7 @@ public struct Bill: Sendable {
     /// The table bills, sorted by name.
     public let tables: [TableBill]
     /// The DAX estimates for regions that have a cache or reads, sorted by region.
-    public let caches: [CacheBill]
+    public let caches: [DaxCostComparison]
 
     public init(_ observation: UsageObservation, _ prices: PriceList) {
         self.observation = observation
@@ -39,7 +39,7 @@ public struct Bill: Sendable {
         self.tables = tables.sorted { $0.key < $1.key }.map { TableBill($0.value, month) }
         let read = observation.uses.filter { $0.traffic.units.reads > 0 }
         let regions = Set(read.map(\.resource.name.region) + observation.caches.map(\.region))
-        self.caches = regions.sorted().map { CacheBill(in: $0, observation, month) }
+        self.caches = regions.sorted().map { DaxCostComparison(in: $0, observation, month) }
     }
 
     public var total: CostAmount {
@@ -48,7 +48,7 @@ public struct Bill: Sendable {
 }
 
 /// How a table's throughput is paid for.
-public enum CapacityPlan: String, CaseIterable, Sendable {
+public enum CapacityBillingOption: String, CaseIterable, Sendable {
     case onDemand
     /// Just enough for the observed peak, all month.
     case provisionedForPeak
@@ -87,9 +87,14 @@ struct MonthlyCostModel {
     }
 
     /// Returns the provisioned capacity under a plan, or nil for on-demand mode.
-    func provisionedCapacity(of usage: UsageObservation.ResourceUsage, _ plan: CapacityPlan) -> Throughput? {
+    func provisionedCapacity(
+        of usage: UsageObservation.ResourceUsage,
+        _ plan: CapacityBillingOption
+    ) -> Throughput? {
         // Round up, tolerating floating-point sums that are slightly above an integer.
-        func roundedUpUnits(_ peak: Double) -> Double { max(1, (peak * self.scaleFactor - 1e-6).rounded(.up)) }
+        func roundedUpUnits(_ peak: Double) -> Double {
+            max(1, (peak * self.scaleFactor - 1e-6).rounded(.up))
+        }
         switch plan {
         case .onDemand: return nil
         case .provisionedAsSet: return usage.resource.provisioned
@@ -106,12 +111,18 @@ struct MonthlyCostModel {
         }
     }
 
-    func makeLineItem(for usage: UsageObservation.ResourceUsage, plan: CapacityPlan, tableClass: StorageClass) -> Bill.LineItem {
+    func makeLineItem(
+        for usage: UsageObservation.ResourceUsage,
+        plan: CapacityBillingOption,
+        tableClass: StorageClass
+    ) -> Bill.LineItem {
         let resource = usage.resource
         let region = resource.name.region
         var line = Bill.LineItem(resource: resource)
         var (reads, writes) =
-            self.provisionedCapacity(of: usage, plan).map { self.provisionedCost($0, resource, tableClass) }
+            self.provisionedCapacity(of: usage, plan).map {
+                self.provisionedCost($0, resource, tableClass)
+            }
             ?? self.onDemandCost(self.averageRate(of: usage), resource, tableClass)
         if !self.hasNoData {
             (line.average, line.peak) = (self.averageRate(of: usage), usage.peak * self.scaleFactor)
@@ -140,15 +151,32 @@ struct MonthlyCostModel {
         -> (reads: CostAmount, writes: CostAmount)
     {
         let write: BillingDimension = resource.isReplicated ? .replicatedWrites : .writes
-        return self.cost(of: rate * (Self.seconds / 1e6), read: .reads, write: write, resource: resource, tableClass: tableClass)
+        return self.cost(
+            of: rate * (Self.seconds / 1e6),
+            read: .reads,
+            write: write,
+            resource: resource,
+            tableClass: tableClass
+        )
     }
 
-    private func provisionedCost(_ units: Throughput, _ resource: BilledResource, _ tableClass: StorageClass)
+    private func provisionedCost(
+        _ units: Throughput,
+        _ resource: BilledResource,
+        _ tableClass: StorageClass
+    )
         -> (reads: CostAmount, writes: CostAmount)
     {
-        let write: BillingDimension = resource.isReplicated ? .replicatedWriteCapacity : .writeCapacity
+        let write: BillingDimension =
+            resource.isReplicated ? .replicatedWriteCapacity : .writeCapacity
         let hours = Self.hours * resource.billedFraction
-        return self.cost(of: units * hours, read: .readCapacity, write: write, resource: resource, tableClass: tableClass)
+        return self.cost(
+            of: units * hours,
+            read: .readCapacity,
+            write: write,
+            resource: resource,
+            tableClass: tableClass
+        )
     }
 
     private func cost(

@@ -26,5 +26,7 @@ public struct CostAmount: Equatable, Sendable {
 }
 
 extension Sequence {
-    func sum(_ amount: (Element) -> CostAmount) -> CostAmount { self.reduce(.zero) { $0 + amount($1) } }
+    func sum(_ amount: (Element) -> CostAmount) -> CostAmount {
+        self.reduce(.zero) { $0 + amount($1) }
+    }
 }

@@ -55,7 +55,9 @@ extension PriceList {
         _ tableClass: StorageClass?,
         in region: String
     ) throws(PriceFileError) {
-        let known = BillingDimension.allCases.filter { $0.dependsOnTableClass == (tableClass != nil) }
+        let known = BillingDimension.allCases.filter {
+            $0.dependsOnTableClass == (tableClass != nil)
+        }
         guard let charge = known.first(where: { $0.rawValue == member.name }) else {
             let classes = tableClass == nil ? StorageClass.allCases.map(\.rawValue) : []
             let names = (classes + known.map(\.rawValue)).joined(separator: ", ")
@@ -77,7 +79,8 @@ extension PriceList {
 
     // MARK: The AWS Price List
 
-    /// Usage types without region and class, and how many of their units a ``BillingDimension`` is for.
+    /// Usage types without region and class, and how many of their units a ``BillingDimension`` is
+    /// for.
     private static let usageTypes: [Substring: (charge: BillingDimension, units: Double)] = [
         "ReadRequestUnits": (.reads, 1e6), "WriteRequestUnits": (.writes, 1e6),
         "ReplWriteRequestUnits": (.replicatedWrites, 1e6),
@@ -98,7 +101,9 @@ extension PriceList {
         for product in json["products"]?.members ?? [] {
             let attributes = product.value["attributes"]
             guard let region = attributes?["regionCode"]?.string,
-                let (type, tableClass) = Self.parseUsageType(attributes?["usagetype"]?.string ?? ""),
+                let (type, tableClass) = Self.parseUsageType(
+                    attributes?["usagetype"]?.string ?? ""
+                ),
                 let dollars = termsBySKU[product.name].flatMap(Self.lastTierPrice)
             else { continue }
             self.prices[PriceKey(type.charge, tableClass, in: region)] =
@@ -107,7 +112,9 @@ extension PriceList {
     }
 
     /// Reads `EUC1-IA-ReadRequestUnits`; us-east-1 has no prefix.
-    private static func parseUsageType(_ type: String) -> ((charge: BillingDimension, units: Double), StorageClass)? {
+    private static func parseUsageType(_ type: String) -> (
+        (charge: BillingDimension, units: Double), StorageClass
+    )? {
         let withoutRegion = type.drop { $0 != "-" }.dropFirst()
         for name in [type[...], withoutRegion] {
             let isInfrequent = name.hasPrefix("IA-")

@@ -3,7 +3,7 @@
 /// Replicas and indexes share the table's capacity mode.
 public struct TableBill: Sendable {
     public struct AlternativePlan: Sendable {
-        public var plan: CapacityPlan
+        public var plan: CapacityBillingOption
         public var tableClass: StorageClass
         public var total: CostAmount
     }
@@ -11,8 +11,8 @@ public struct TableBill: Sendable {
     /// The utilization above which provisioned capacity is cheaper than on-demand mode.
     ///
     /// Reads, writes, regions and indexes are weighted by their prices.
-    public struct BreakEven: Sendable {
-        public var plan: CapacityPlan
+    public struct BreakEvenUtilization: Sendable {
+        public var plan: CapacityBillingOption
         /// The share of the capacity that is used on average.
         public var utilisation: Double
         /// The utilization above which the plan is cheaper.
@@ -27,10 +27,10 @@ public struct TableBill: Sendable {
 
     /// The costs under the current settings, by region, with each table before its indexes.
     public let lines: [Bill.LineItem]
-    public let plan: CapacityPlan
+    public let plan: CapacityBillingOption
     public let alternatives: [AlternativePlan]
     /// The break-even points of the provisioned plans whose prices are all known.
-    public let breakEvens: [BreakEven]
+    public let breakEvens: [BreakEvenUtilization]
     /// The gigabytes per region above which Standard-IA is cheaper, in the current capacity mode.
     public let infrequentAccessBreakEven: Double?
 
@@ -40,28 +40,35 @@ public struct TableBill: Sendable {
     init(_ uses: [UsageObservation.ResourceUsage], _ month: MonthlyCostModel) {
         let uses = uses.sorted { $0.resource.name < $1.resource.name }
         let isProvisioned = uses.contains { $0.resource.provisioned != nil }
-        let plans = CapacityPlan.allCases.filter { isProvisioned || $0 != .provisionedAsSet }
-        let plan: CapacityPlan = isProvisioned ? .provisionedAsSet : .onDemand
+        let plans = CapacityBillingOption.allCases.filter {
+            isProvisioned || $0 != .provisionedAsSet
+        }
+        let plan: CapacityBillingOption = isProvisioned ? .provisionedAsSet : .onDemand
         self.plan = plan
-        self.lines = uses.map { month.makeLineItem(for: $0, plan: plan, tableClass: $0.resource.tableClass) }
+        self.lines = uses.map {
+            month.makeLineItem(for: $0, plan: plan, tableClass: $0.resource.tableClass)
+        }
         self.alternatives = StorageClass.allCases.flatMap { tableClass in
             plans.map { plan in
-                let total = uses.sum { month.makeLineItem(for: $0, plan: plan, tableClass: tableClass).total }
+                let total = uses.sum {
+                    month.makeLineItem(for: $0, plan: plan, tableClass: tableClass).total
+                }
                 return AlternativePlan(plan: plan, tableClass: tableClass, total: total)
             }
         }
-        self.breakEvens = plans.compactMap { BreakEven($0, uses, month) }
+        self.breakEvens = plans.compactMap { BreakEvenUtilization($0, uses, month) }
         self.infrequentAccessBreakEven = Self.infrequentAccessBreakEven(plan, uses, month)
     }
 
     private static func infrequentAccessBreakEven(
-        _ plan: CapacityPlan,
+        _ plan: CapacityBillingOption,
         _ uses: [UsageObservation.ResourceUsage],
         _ month: MonthlyCostModel
     ) -> Double? {
         let regions = Set(uses.map(\.resource.name.region)).sorted()
         let (throughput, gigabyte) = (
-            StorageClass.allCases.map { kind in uses.sum { month.makeLineItem(for: $0, plan: plan, tableClass: kind).throughput }
+            StorageClass.allCases.map { kind in
+                uses.sum { month.makeLineItem(for: $0, plan: plan, tableClass: kind).throughput }
             },
             StorageClass.allCases.map { kind in
                 regions.sum { month.prices.cost(of: 1, .storage, kind, in: $0) }
@@ -73,8 +80,12 @@ public struct TableBill: Sendable {
     }
 }
 
-extension TableBill.BreakEven {
-    fileprivate init?(_ plan: CapacityPlan, _ uses: [UsageObservation.ResourceUsage], _ month: MonthlyCostModel) {
+extension TableBill.BreakEvenUtilization {
+    fileprivate init?(
+        _ plan: CapacityBillingOption,
+        _ uses: [UsageObservation.ResourceUsage],
+        _ month: MonthlyCostModel
+    ) {
         var (fixed, used, full) = (CostAmount.zero, CostAmount.zero, CostAmount.zero)
         var average = Throughput.zero
         var isExceeded = false
@@ -86,8 +97,11 @@ extension TableBill.BreakEven {
             let allowed = capacity * use.resource.billedFraction
             let (reads, writes) = month.onDemandCost(allowed, use.resource, tableClass)
             full = full + reads + writes
-            fixed = fixed + month.makeLineItem(for: use, plan: plan, tableClass: tableClass).throughput
-            used = used + month.makeLineItem(for: use, plan: .onDemand, tableClass: tableClass).throughput
+            fixed =
+                fixed + month.makeLineItem(for: use, plan: plan, tableClass: tableClass).throughput
+            used =
+                used
+                + month.makeLineItem(for: use, plan: .onDemand, tableClass: tableClass).throughput
             average = average + month.averageRate(of: use)
             if needed.reads > capacity.reads || needed.writes > capacity.writes {
                 isExceeded = true

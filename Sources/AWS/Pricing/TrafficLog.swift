@@ -39,7 +39,12 @@ public struct TrafficLog: Sendable {
     ///
     /// - Returns: Whether the traffic was recorded.
     @discardableResult
-    public mutating func add(_ traffic: BillableTraffic, of name: BilledResource.Name, from: Double, to: Double)
+    public mutating func add(
+        _ traffic: BillableTraffic,
+        of name: BilledResource.Name,
+        from: Double,
+        to: Double
+    )
         -> Bool
     {
         guard traffic != .none, from < to else { return false }
@@ -97,7 +102,9 @@ public struct TrafficLog: Sendable {
     /// Returns the usage of resources within a period.
     ///
     /// Peaks are averaged over a minute or a tenth of the period, whichever is shorter.
-    public func summarizeUsage(of resources: [BilledResource], within time: Range<Double>) -> UsageObservation {
+    public func summarizeUsage(of resources: [BilledResource], within time: Range<Double>)
+        -> UsageObservation
+    {
         let seconds = time.upperBound - time.lowerBound
         let slots = max(1, Int(min(Self.peakSeconds, seconds / 10) / self.width))
         let peakSeconds = min(seconds, Double(slots) * self.width)
@@ -110,7 +117,9 @@ public struct TrafficLog: Sendable {
                 return part
             }
             let total = parts.reduce(BillableTraffic.none) { $0 + $1.traffic }
-            guard seconds > 0 else { return UsageObservation.ResourceUsage(resource, total, peak: .zero) }
+            guard seconds > 0 else {
+                return UsageObservation.ResourceUsage(resource, total, peak: .zero)
+            }
             var peak = Self.peakWindowTotal(parts, slots: slots) * (1 / peakSeconds)
             // The first and last slots are partial, so keep the peak from falling below the
             // average.

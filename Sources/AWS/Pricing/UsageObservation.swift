@@ -51,8 +51,10 @@ public struct UsageObservation: Equatable, Sendable {
 extension UsageObservation {
     public var json: JSONValue {
         [
-            "seconds": .roundedNumber(self.seconds), "peakSeconds": .roundedNumber(self.peakSeconds),
-            "standsFor": .roundedNumber(self.scaleFactor), "gaps": .array(self.gaps.map { .string($0) }),
+            "seconds": .roundedNumber(self.seconds),
+            "peakSeconds": .roundedNumber(self.peakSeconds),
+            "standsFor": .roundedNumber(self.scaleFactor),
+            "gaps": .array(self.gaps.map { .string($0) }),
             "resources": .array(self.uses.map(\.json)),
             "caches": .array(
                 self.caches.map { ["region": .string($0.region), "nodes": .integer($0.nodes)] }
@@ -62,10 +64,15 @@ extension UsageObservation {
 
     /// Parses an observation, or fails if the JSON is invalid.
     public init?(_ json: JSONValue) {
-        guard let seconds = json["seconds"]?.quantity, let peakSeconds = json["peakSeconds"]?.quantity,
+        guard let seconds = json["seconds"]?.quantity,
+            let peakSeconds = json["peakSeconds"]?.quantity,
             let scaleFactor = json["standsFor"]?.quantity, let resources = json["resources"]?.array
         else { return nil }
-        self.init(seconds: seconds, peakSeconds: peakSeconds, resources.compactMap { ResourceUsage($0) })
+        self.init(
+            seconds: seconds,
+            peakSeconds: peakSeconds,
+            resources.compactMap { ResourceUsage($0) }
+        )
         self.scaleFactor = scaleFactor
         self.gaps = json["gaps"]?.array?.compactMap(\.string) ?? []
         self.caches = (json["caches"]?.array ?? []).compactMap { cache in
@@ -86,7 +93,8 @@ extension UsageObservation.ResourceUsage {
             "index": resource.name.index.map { .string($0) } ?? .null,
             "provisioned": resource.provisioned?.json ?? .null,
             "class": .string(resource.tableClass.rawValue), "isGlobal": .bool(resource.isGlobal),
-            "isDeleted": .bool(resource.isDeleted), "presence": .roundedNumber(resource.billedFraction),
+            "isDeleted": .bool(resource.isDeleted),
+            "presence": .roundedNumber(resource.billedFraction),
             "bytes": resource.size.map { .roundedNumber($0.bytes) } ?? .null,
             "items": resource.size.map { .roundedNumber($0.items) } ?? .null,
             "units": self.traffic.units.json, "peak": self.peak.json,
@@ -100,7 +108,9 @@ extension UsageObservation.ResourceUsage {
             let tableClass = json["class"]?.string.flatMap({ StorageClass(rawValue: $0) }),
             let units = Throughput(json["units"]), let peak = Throughput(json["peak"])
         else { return nil }
-        var resource = BilledResource(.init(table: table, region: region, index: json["index"]?.string))
+        var resource = BilledResource(
+            .init(table: table, region: region, index: json["index"]?.string)
+        )
         resource.provisioned = Throughput(json["provisioned"])
         resource.tableClass = tableClass
         resource.isGlobal = json["isGlobal"] == true
@@ -119,7 +129,9 @@ extension UsageObservation.ResourceUsage {
 }
 
 extension Throughput {
-    var json: JSONValue { ["reads": .roundedNumber(self.reads), "writes": .roundedNumber(self.writes)] }
+    var json: JSONValue {
+        ["reads": .roundedNumber(self.reads), "writes": .roundedNumber(self.writes)]
+    }
 
     fileprivate init?(_ json: JSONValue?) {
         guard let reads = json?["reads"]?.quantity, let writes = json?["writes"]?.quantity else {

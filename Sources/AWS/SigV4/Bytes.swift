@@ -5,13 +5,15 @@ extension ArraySlice<UInt8> {
     var text: String { String(decoding: self.prefix(200), as: UTF8.self) }
 
     func isEqual(to other: ArraySlice<UInt8>) -> Bool {
-        other.withUnsafeBytes { other in self.withUnsafeBytes { $0.matches(other, at: 0..<$0.count) } }
+        other.withUnsafeBytes { other in
+            self.withUnsafeBytes { $0.matches(other, at: 0..<$0.count) }
+        }
     }
 }
 
 extension UnsafeRawBufferPointer {
     /// Returns the index of the first occurrence of a byte in a range, or the range's end.
-    func find(_ scalar: Unicode.Scalar, in range: Range<Int>) -> Int {
+    func firstIndexOrEnd(of scalar: Unicode.Scalar, in range: Range<Int>) -> Int {
         guard let base = self.baseAddress, !range.isEmpty,
             let found = memchr(base + range.lowerBound, Int32(scalar.value), range.count)
         else { return range.upperBound }
@@ -65,7 +67,9 @@ struct SigningBuffer: ~Copyable {
     deinit { self.storage.deallocate() }
 
     /// The contents, which are valid until the next mutation.
-    var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: self.storage[..<self.count]) }
+    var bytes: UnsafeRawBufferPointer {
+        UnsafeRawBufferPointer(rebasing: self.storage[..<self.count])
+    }
 
     mutating func clear() { self.count = 0 }
 

@@ -43,7 +43,8 @@ public struct ChunkedBody {
             return rest.startIndex..<rest.startIndex + count
         }
         let digits = rest.prefix(8).prefix { Unicode.Scalar($0).properties.isASCIIHexDigit }
-        guard let size = Int(digits.text, radix: 16), readField(digits.count, before: self.signaturePrefix) != nil,
+        guard let size = Int(digits.text, radix: 16),
+            readField(digits.count, before: self.signaturePrefix) != nil,
             let signature = readField(64, before: [0x0D, 0x0A]),
             let data = readField(size, before: [0x0D, 0x0A])
         else { return nil }

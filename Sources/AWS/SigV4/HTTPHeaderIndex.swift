@@ -13,9 +13,11 @@ public struct HTTPHeaderIndex {
         bytes.withUnsafeBytes { bytes in
             var start = request.headers.lowerBound
             while start < request.headers.upperBound {
-                let end = bytes.find("\r", in: start..<request.headers.upperBound)
-                let colon = bytes.find(":", in: start..<end)
-                self.lines.append((start..<colon, bytes.rangeWithoutWhitespace(min(colon + 1, end)..<end)))
+                let end = bytes.firstIndexOrEnd(of: "\r", in: start..<request.headers.upperBound)
+                let colon = bytes.firstIndexOrEnd(of: ":", in: start..<end)
+                self.lines.append(
+                    (start..<colon, bytes.rangeWithoutWhitespace(min(colon + 1, end)..<end))
+                )
                 start = end + 2
             }
         }
@@ -29,7 +31,9 @@ public struct HTTPHeaderIndex {
         }
     }
 
-    func valueRange(of name: UnsafeRawBufferPointer, in bytes: UnsafeRawBufferPointer) -> Range<Int>? {
+    func valueRange(of name: UnsafeRawBufferPointer, in bytes: UnsafeRawBufferPointer) -> Range<
+        Int
+    >? {
         self.lines.last { bytes.matchesHeaderName(name, at: $0.name) }?.value
     }
 }

@@ -11,7 +11,7 @@ public struct SignatureVerifier: ~Copyable {
     ///
     /// The claim must already satisfy its ``SignatureRequirements``.
     public mutating func verify(
-        _ claim: SignatureClaim,
+        _ claim: UnverifiedSignature,
         by secret: SigningSecret,
         of request: HTTPRequest,
         _ bytes: [UInt8],
@@ -23,7 +23,11 @@ public struct SignatureVerifier: ~Copyable {
             self.text.clear()
             self.appendCanonicalTarget(of: request, bytes, isPresigned: claim.isPresigned)
             let names = claimed.slice(claim.signedHeaders)
-            guard bytes.withUnsafeBytes({ self.appendCanonicalHeaders(named: names, from: headers, in: $0) }) else {
+            guard
+                bytes.withUnsafeBytes({
+                    self.appendCanonicalHeaders(named: names, from: headers, in: $0)
+                })
+            else {
                 return false
             }
             // Ignore `x-amz-content-sha256`, because only S3 allows an unsigned body.
@@ -35,7 +39,9 @@ public struct SignatureVerifier: ~Copyable {
             var canonical = SHA256()
             canonical.add(self.text.bytes)
 
-            let scope = claimed.find("/", in: claim.credential) + 1..<claim.credential.upperBound
+            let scope =
+                claimed.firstIndexOrEnd(of: "/", in: claim.credential)
+                + 1..<claim.credential.upperBound
             self.text.clear()
             self.text.add("AWS4-HMAC-SHA256\n")
             self.text.add(claimed.slice(claim.date))
@@ -48,7 +54,7 @@ public struct SignatureVerifier: ~Copyable {
         }
         guard isSigned else { throw .mismatch }
         if let chunked { try self.verifyChunks(chunked, bytes, after: claim, by: secret) }
-        try secret.check(token: claim.bytes[claim.token], now: now)
+        try secret.validateSessionToken(claim.bytes[claim.token], now: now)
     }
 
     /// Verifies the chunk signatures, which are chained so that no chunk can be reordered or
@@ -56,7 +62,7 @@ public struct SignatureVerifier: ~Copyable {
     private mutating func verifyChunks(
         _ body: ChunkedBody,
         _ bytes: [UInt8],
-        after claim: SignatureClaim,
+        after claim: UnverifiedSignature,
         by secret: SigningSecret
     ) throws(SignatureError) {
         let scope = claim.bytes[claim.credential].drop { $0 != UInt8(ascii: "/") }.dropFirst()
@@ -73,12 +79,18 @@ public struct SignatureVerifier: ~Copyable {
             self.text.add(SHA256.hash(bytes[chunk.data]))
             former = bytes[chunk.signature]
             let signature = secret.signature(of: self.text.bytes, scope: scope)
-            guard signature.withHexDigits({ constantTimeEquals($0, former) }) else { throw .mismatch }
+            guard signature.withHexDigits({ constantTimeEquals($0, former) }) else {
+                throw .mismatch
+            }
         }
     }
 
     /// Appends the method, path and query lines of the canonical request.
-    private mutating func appendCanonicalTarget(of request: HTTPRequest, _ bytes: [UInt8], isPresigned: Bool) {
+    private mutating func appendCanonicalTarget(
+        of request: HTTPRequest,
+        _ bytes: [UInt8],
+        isPresigned: Bool
+    ) {
         bytes.withUnsafeBytes {
             self.text.add($0.slice(request.head.lowerBound..<request.target.lowerBound - 1))
         }
@@ -117,7 +129,7 @@ public struct SignatureVerifier: ~Copyable {
         var former = names.slice(0..<0)
         var start = 0
         while start < names.count {
-            let name = names.slice(start..<names.find(";", in: start..<names.count))
+            let name = names.slice(start..<names.firstIndexOrEnd(of: ";", in: start..<names.count))
             guard former.lexicographicallyPrecedes(name) else { return false }
             self.text.add(name)
             self.text.add(":")
@@ -141,7 +153,10 @@ public struct SignatureVerifier: ~Copyable {
     private mutating func appendHeaderValue(_ value: Range<Int>, in bytes: UnsafeRawBufferPointer) {
         var rest = value
         while true {
-            let blank = min(bytes.find(" ", in: rest), bytes.find("\t", in: rest))
+            let blank = min(
+                bytes.firstIndexOrEnd(of: " ", in: rest),
+                bytes.firstIndexOrEnd(of: "\t", in: rest)
+            )
             self.text.add(bytes.slice(rest.lowerBound..<blank))
             guard blank < rest.upperBound else { return }
             self.text.add(" ")

@@ -31,8 +31,10 @@ public final class SigningSecret {
         return key.authenticationCode(of: text)
     }
 
-    func check(token: ArraySlice<UInt8>, now: WallTime) throws(SignatureError) {
-        guard self.token.withUnsafeBytes({ constantTimeEquals($0, token) }) else { throw .unknownKey }
+    func validateSessionToken(_ token: ArraySlice<UInt8>, now: WallTime) throws(SignatureError) {
+        guard self.token.withUnsafeBytes({ constantTimeEquals($0, token) }) else {
+            throw .unknownKey
+        }
         if let expiresAt = self.expiresAt, now >= expiresAt { throw .expiredToken }
     }
 }

@@ -64,7 +64,10 @@ public struct MultiplexedFrameReader {
     /// Passes each complete frame to `handle`.
     ///
     /// - Returns: false if a frame is malformed or `handle` rejects it; the connection must close.
-    public mutating func readFrames(_ bytes: UnsafeRawBufferPointer, _ handle: (MultiplexedFrame) -> Bool)
+    public mutating func readFrames(
+        _ bytes: UnsafeRawBufferPointer,
+        _ handle: (MultiplexedFrame) -> Bool
+    )
         -> Bool
     {
         if self.partial.isEmpty {
@@ -75,14 +78,18 @@ public struct MultiplexedFrameReader {
             return true
         }
         self.partial.append(contentsOf: bytes)
-        guard let end = self.partial.withUnsafeBytes({ self.parseCompleteFrames($0, handle) }) else { return false }
+        guard let end = self.partial.withUnsafeBytes({ self.parseCompleteFrames($0, handle) })
+        else { return false }
         if end > 0 { self.partial.removeFirst(end) }
         if self.partial.isEmpty, self.partial.capacity > Self.keptCapacity { self.partial = [] }
         return true
     }
 
     /// Returns the offset after the last complete frame, or nil on an error.
-    private func parseCompleteFrames(_ bytes: UnsafeRawBufferPointer, _ handle: (MultiplexedFrame) -> Bool) -> Int? {
+    private func parseCompleteFrames(
+        _ bytes: UnsafeRawBufferPointer,
+        _ handle: (MultiplexedFrame) -> Bool
+    ) -> Int? {
         var start = 0
         while bytes.count - start >= MultiplexedFrame.headerBytes {
             func readUInt16(_ offset: Int) -> Int {
@@ -91,7 +98,8 @@ public struct MultiplexedFrameReader {
             let (length, slot) = (readUInt16(0) | readUInt16(2) << 16, readUInt16(4))
             let prefix = start + MultiplexedFrame.headerBytes
             let (payload, end) = (prefix + readUInt16(8), start + length)
-            guard payload <= end, length <= self.frameBytesMax, slot < MultiplexedFrame.slotsMax else {
+            guard payload <= end, length <= self.frameBytesMax, slot < MultiplexedFrame.slotsMax
+            else {
                 return nil
             }
             guard end <= bytes.count else { break }

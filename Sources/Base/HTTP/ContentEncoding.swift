@@ -19,7 +19,9 @@ public enum ContentEncoding: Equatable, Sendable {
     ///
     /// The highest weight wins. On a tie, the first named coding wins, and named codings beat `*`.
     /// As in DynamoDB, the weight of `identity` is ignored.
-    public static func negotiate(_ bytes: [UInt8], acceptEncoding value: Range<Int>) -> ContentEncoding? {
+    public static func negotiate(_ bytes: [UInt8], acceptEncoding value: Range<Int>)
+        -> ContentEncoding?
+    {
         var named: [(encoding: ContentEncoding, weight: Double)] = []
         var anyWeight: Double?
         HTTPSyntax.forEachListElement(bytes, in: value) { element in

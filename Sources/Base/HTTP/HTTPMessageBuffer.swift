@@ -5,7 +5,7 @@ import Primitives
 enum BodyFraming: Equatable, Sendable {
     case length(Int)
     case chunked
-    /// A response that ends when the connection does (``ResponseParser/last()``).
+    /// A response that ends when the connection does (``ResponseParser/finishAtEOF()``).
     case untilClose
 }
 
@@ -31,10 +31,13 @@ struct MessageFraming: Sendable {
         case 10 where HTTPSyntax.equalsIgnoringCase(bytes, name, "connection"):
             HTTPSyntax.forEachListElement(bytes, in: value) { element in
                 if HTTPSyntax.equalsIgnoringCase(bytes, element, "close") { self.closes = true }
-                if HTTPSyntax.equalsIgnoringCase(bytes, element, "keep-alive") { self.requestsKeepAlive = true }
+                if HTTPSyntax.equalsIgnoringCase(bytes, element, "keep-alive") {
+                    self.requestsKeepAlive = true
+                }
             }
         case 14 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-length"):
-            guard self.contentLength == nil, let length = HTTPSyntax.parseDecimal(bytes, in: value) else {
+            guard self.contentLength == nil, let length = HTTPSyntax.parseDecimal(bytes, in: value)
+            else {
                 throw .badContentLength
             }
             self.contentLength = length
@@ -137,7 +140,9 @@ struct HTTPMessageBuffer: Sendable {
     /// The next line without its CR LF, or nil until it is complete.
     ///
     /// `budget` bounds the bytes from `cursor` to the line's end.
-    mutating func readLine(bytesMax: Int, orThrow excess: HTTPError) throws(HTTPError) -> Range<Int>? {
+    mutating func readLine(bytesMax: Int, orThrow excess: HTTPError) throws(HTTPError) -> Range<
+        Int
+    >? {
         let index = self.bytes.withUnsafeBytes {
             Self.endOfLine($0, from: max(self.scanned, self.cursor))
         }
@@ -196,7 +201,10 @@ struct HTTPMessageBuffer: Sendable {
             switch self.chunkState {
             case .size:
                 guard
-                    let line = try self.readLine(bytesMax: self.limits.chunkLineBytesMax, orThrow: .badChunk)
+                    let line = try self.readLine(
+                        bytesMax: self.limits.chunkLineBytesMax,
+                        orThrow: .badChunk
+                    )
                 else { return false }
                 let size = try self.parseChunkSize(line)
                 self.chunkState = size == 0 ? .trailers : .data(left: size)
@@ -210,7 +218,9 @@ struct HTTPMessageBuffer: Sendable {
                 }
                 self.chunkState = .dataEnd
             case .dataEnd:
-                guard let line = try self.readLine(bytesMax: 3, orThrow: .badChunk) else { return false }
+                guard let line = try self.readLine(bytesMax: 3, orThrow: .badChunk) else {
+                    return false
+                }
                 guard line.isEmpty else { throw .badChunk }
                 self.chunkState = .size
             case .trailers: return try self.readTrailers()
@@ -264,7 +274,9 @@ struct HTTPMessageBuffer: Sendable {
         while true {
             let before = self.cursor
             let budget = self.limits.headBytesMax - self.trailerBytes
-            guard let line = try self.readLine(bytesMax: budget, orThrow: .headTooLarge) else { return false }
+            guard let line = try self.readLine(bytesMax: budget, orThrow: .headTooLarge) else {
+                return false
+            }
             if line.isEmpty { return true }
             self.trailerBytes += self.cursor - before
             self.trailers += 1

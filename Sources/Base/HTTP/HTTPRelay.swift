@@ -17,7 +17,7 @@ extension RequestParser {
         HopByHopHeaders.copyEndToEndHeaders(bytes, request.headers, to: &out)
         if requestsVersions { out.append(contentsOf: "x-atoll-history: 1\r\n".utf8) }
         out.append(contentsOf: "Content-Length: ".utf8)
-        DecimalText.append(request.body.count, to: &out)
+        DecimalTextWriter.append(request.body.count, to: &out)
         out.append(contentsOf: "\r\n\r\n".utf8)
         out.append(contentsOf: bytes[request.body])
     }
@@ -26,7 +26,11 @@ extension RequestParser {
 extension ResponseParser {
     /// Appends `response` as a gateway passes it on: its status line, its headers but for those of
     /// this connection, and its body with a Content-Length.
-    public func appendProxiedResponse(_ response: HTTPResponse, keepsAlive: Bool, to out: inout [UInt8]) {
+    public func appendProxiedResponse(
+        _ response: HTTPResponse,
+        keepsAlive: Bool,
+        to out: inout [UInt8]
+    ) {
         let bytes = self.bytes
         out.append(contentsOf: "HTTP/1.1".utf8)
         let rest = response.statusLine.lowerBound + 8..<response.statusLine.upperBound
@@ -37,7 +41,7 @@ extension ResponseParser {
             contentsOf: keepsAlive ? "Connection: keep-alive".utf8 : "Connection: close".utf8
         )
         out.append(contentsOf: "\r\nContent-Length: ".utf8)
-        DecimalText.append(response.body.count, to: &out)
+        DecimalTextWriter.append(response.body.count, to: &out)
         out.append(contentsOf: "\r\n\r\n".utf8)
         out.append(contentsOf: bytes[response.body])
     }
@@ -48,7 +52,8 @@ enum HopByHopHeaders {
     /// Appends the header lines of `headers` that a relay passes on.
     ///
     /// Content-Length is left out as well: the relay writes its own.
-    static func copyEndToEndHeaders(_ bytes: [UInt8], _ headers: Range<Int>, to out: inout [UInt8]) {
+    static func copyEndToEndHeaders(_ bytes: [UInt8], _ headers: Range<Int>, to out: inout [UInt8])
+    {
         var start = headers.lowerBound
         var runStart = start
         while start < headers.upperBound {

@@ -120,7 +120,7 @@ struct RequestHeadParser: Sendable {
     }
 
     private static func parseMethod(_ bytes: [UInt8], in range: Range<Int>) -> HTTPMethod {
-        // Methods are case-sensitive, and `matches` folds letters to lower case.
+        // Methods are case-sensitive, and `equalsIgnoringCase` folds letters to lower case.
         for index in range where bytes[index] | 0x20 == bytes[index] { return .other }
         if HTTPSyntax.equalsIgnoringCase(bytes, range, "post") { return .post }
         if HTTPSyntax.equalsIgnoringCase(bytes, range, "get") { return .get }
@@ -143,13 +143,15 @@ struct RequestHeadParser: Sendable {
             self.hosts += 1
             self.request.host = value
             self.request.hasHost = true
-        case 6 where HTTPSyntax.equalsIgnoringCase(bytes, name, "origin"): self.request.origin = value
+        case 6 where HTTPSyntax.equalsIgnoringCase(bytes, name, "origin"):
+            self.request.origin = value
         case 6 where HTTPSyntax.equalsIgnoringCase(bytes, name, "expect"):
             guard HTTPSyntax.equalsIgnoringCase(bytes, value, "100-continue") else {
                 throw .unknownExpectation
             }
             self.expectsContinue = true
-        case 3 where HTTPSyntax.equalsIgnoringCase(bytes, name, "via"): self.request.isRelayed = true
+        case 3 where HTTPSyntax.equalsIgnoringCase(bytes, name, "via"):
+            self.request.isRelayed = true
         case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-type"):
             self.request.contentType = value
         case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "x-amz-target"):
@@ -210,7 +212,9 @@ struct RequestHeadParser: Sendable {
             if value[index] == UInt8(ascii: "/") { slashes.append(index..<index + 1) }
             guard value[index] == UInt8(ascii: "%"), index + 2 < value.endIndex else { continue }
             let code = index + 1..<index + 3
-            if HTTPSyntax.equalsIgnoringCase(bytes, code, "2f") { slashes.append(index..<code.upperBound) }
+            if HTTPSyntax.equalsIgnoringCase(bytes, code, "2f") {
+                slashes.append(index..<code.upperBound)
+            }
         }
         guard slashes.count >= 4 else { return }
         slashes.removeFirst(slashes.count - 4)

@@ -90,7 +90,8 @@ public struct ResponseParser: Sendable {
         return try? self.next()
     }
 
-    private mutating func parseNextResponse(isHeadResponse: Bool) throws(HTTPError) -> HTTPResponse? {
+    private mutating func parseNextResponse(isHeadResponse: Bool) throws(HTTPError) -> HTTPResponse?
+    {
         while true {
             switch self.phase {
             case .taken: self.discardResponse()

@@ -72,7 +72,7 @@ public struct ResponseWriter: Sendable {
         to out: inout [UInt8]
     ) {
         Self.appendLiteral("HTTP/1.1 ", to: &out)
-        DecimalText.append(head.status, to: &out)
+        DecimalTextWriter.append(head.status, to: &out)
         out.append(0x20)
         Self.appendLiteral(Self.reasonPhrase(for: head.status), to: &out)
         Self.appendLiteral("\r\nServer: Atoll\r\nConnection: ", to: &out)
@@ -80,7 +80,7 @@ public struct ResponseWriter: Sendable {
         Self.appendLiteral("\r\nx-amzn-RequestId: ", to: &out)
         self.appendRequestID(to: &out)
         Self.appendLiteral("\r\nx-amz-crc32: ", to: &out)
-        DecimalText.append(UInt(CRC32.checksum(body)), to: &out)
+        DecimalTextWriter.append(UInt(CRC32.checksum(body)), to: &out)
         out.append(contentsOf: fields)
         if head.contentType != .none {
             Self.appendLiteral("\r\nContent-Type: ", to: &out)
@@ -91,7 +91,7 @@ public struct ResponseWriter: Sendable {
             out.append(contentsOf: self.date)
         }
         Self.appendLiteral("\r\nContent-Length: ", to: &out)
-        DecimalText.append(body.count, to: &out)
+        DecimalTextWriter.append(body.count, to: &out)
         Self.appendLiteral("\r\n\r\n", to: &out)
         if !head.isHead { out.append(contentsOf: body) }
     }

@@ -25,7 +25,11 @@ public enum HTTPSyntax {
     ///
     /// Only for literals of letters and hyphens, or other bytes that have bit 5 set, and for texts
     /// without control bytes: with that bit a capital is a small letter.
-    public static func equalsIgnoringCase(_ bytes: [UInt8], _ range: Range<Int>, _ literal: StaticString)
+    public static func equalsIgnoringCase(
+        _ bytes: [UInt8],
+        _ range: Range<Int>,
+        _ literal: StaticString
+    )
         -> Bool
     {
         guard range.count == literal.utf8CodeUnitCount else { return false }
@@ -34,7 +38,11 @@ public enum HTTPSyntax {
             let text = UnsafeRawBufferPointer(rebasing: bytes[range])
             var index = 0
             while index + 8 <= text.count {
-                guard SWARWord(text, at: index).equalsIgnoringCase(SWARWord(small, at: index)) else {
+                guard
+                    EightByteMatcher(text, at: index).equalsIgnoringCase(
+                        EightByteMatcher(small, at: index)
+                    )
+                else {
                     return false
                 }
                 index += 8
@@ -84,7 +92,9 @@ public enum HTTPSyntax {
 
     /// Where the colon of a header line is; nil when the name is no token or the value holds a
     /// control byte.
-    private static func findHeaderColon(_ bytes: UnsafeRawBufferPointer, in line: Range<Int>) -> Int? {
+    private static func findHeaderColon(_ bytes: UnsafeRawBufferPointer, in line: Range<Int>)
+        -> Int?
+    {
         let text = UnsafeRawBufferPointer(rebasing: bytes[line])
         var colon = 0
         while colon < text.count, self.isToken(text[colon]) { colon += 1 }
@@ -96,11 +106,11 @@ public enum HTTPSyntax {
 
     /// Whether all bytes may stand in a header's value.
     ///
-    /// Many bytes a step, see ``SWARWord``: values are most of a request's head.
+    /// Many bytes a step, see ``EightByteMatcher``: values are most of a request's head.
     private static func isFieldContent(_ text: UnsafeRawBufferPointer) -> Bool {
-        var index = SIMDBlockScan.skipBlocks(text, from: 0) { atoll_is_field_content($0) }
+        var index = SIMDTextScanner.skipBlocks(text, from: 0) { atoll_is_field_content($0) }
         while index + 8 <= text.count {
-            let word = SWARWord(text, at: index)
+            let word = EightByteMatcher(text, at: index)
             if word.matchBytes(below: 0x20) | word.matchBytes(equalTo: 0x7F) != 0 {
                 // Unless it is a tab, which is rare.
                 for index in index..<index + 8 where !self.isFieldContent(text[index]) {

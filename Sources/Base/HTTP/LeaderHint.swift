@@ -28,7 +28,8 @@ public struct LeaderHint: Equatable, Sendable {
     /// Returns nil for malformed bytes, and ignores fields that a later version appends.
     public init?(decoding bytes: [UInt8]) {
         var reader = ByteReader(bytes)
-        guard let table = try? reader.readSizedBytes(), let attribute = try? reader.readSizedBytes(),
+        guard let table = try? reader.readSizedBytes(),
+            let attribute = try? reader.readSizedBytes(),
             let first = try? reader.readU64(), let last = try? reader.readU64(), first <= last,
             let node = try? reader.readString()
         else { return nil }

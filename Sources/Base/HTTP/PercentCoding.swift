@@ -21,7 +21,9 @@ public enum PercentCoding {
     }
 
     /// Each `name=value` of a query or of a form, decoded.
-    public static func parseQueryParameters(in bytes: ArraySlice<UInt8>) -> [(name: String, value: String)] {
+    public static func parseQueryParameters(in bytes: ArraySlice<UInt8>) -> [(
+        name: String, value: String
+    )] {
         bytes.split(separator: UInt8(ascii: "&")).map { pair in
             let name = pair.prefix { $0 != UInt8(ascii: "=") }
             return (self.decoded(name), self.decoded(pair.dropFirst(name.count + 1)))

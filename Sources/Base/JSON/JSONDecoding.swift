@@ -73,7 +73,7 @@ private struct JSONObjectDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol
 
     func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
         let member = self.object[key.stringValue]
-        guard member != nil || type is any OmittedWhenNil.Type else {
+        guard member != nil || type is any OmitIfNilMarker.Type else {
             throw JSONDecodingError("is missing", at: key.stringValue)
         }
         do throws(JSONDecodingError) {

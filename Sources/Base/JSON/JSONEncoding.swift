@@ -2,7 +2,7 @@ extension JSONValue {
     /// Encodes a value as a tree.
     ///
     /// Members keep their declared order, and a dictionary's keys are sorted. A nil property
-    /// becomes `null`, unless it is marked ``Omitted``.
+    /// becomes `null`, unless it is marked ``OmitIfNil``.
     public init(encoding value: some Encodable) {
         if let scalar = value as? any JSONScalar {
             self = scalar.json
@@ -74,7 +74,7 @@ private struct JSONObjectEncoder<Key: CodingKey>: KeyedEncodingContainerProtocol
 
     func encode(_ value: some Encodable, forKey key: Key) {
         let json = JSONValue(encoding: value)
-        if json == .null, value is any OmittedWhenNil { return }
+        if json == .null, value is any OmitIfNilMarker { return }
         self.encoder.members?.append(JSONValue.Member(key.stringValue, json))
     }
 

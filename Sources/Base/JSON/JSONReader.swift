@@ -78,8 +78,12 @@ public struct JSONReader {
         }
     }
 
-    public mutating func beginObject() throws(JSONError) { try self.beginContainer(UInt8(ascii: "{")) }
-    public mutating func beginArray() throws(JSONError) { try self.beginContainer(UInt8(ascii: "[")) }
+    public mutating func beginObject() throws(JSONError) {
+        try self.beginContainer(UInt8(ascii: "{"))
+    }
+    public mutating func beginArray() throws(JSONError) {
+        try self.beginContainer(UInt8(ascii: "["))
+    }
 
     /// The name of the next member, or nil when the object ended.
     public mutating func nextName() throws(JSONError) -> JSONStringSpan? {
@@ -121,7 +125,8 @@ public struct JSONReader {
         let start = self.offset
         guard start + 6 <= self.input.count, self.input[start] == UInt8(ascii: "{"),
             self.input[start + 1] == quote, self.input[start + 3] == quote,
-            self.input[start + 4] == UInt8(ascii: ":"), Self.isUnescapedASCII(self.input[start + 2]),
+            self.input[start + 4] == UInt8(ascii: ":"),
+            Self.isUnescapedASCII(self.input[start + 2]),
             self.input[start + 5] > 0x20, self.input[start + 5] != UInt8(ascii: "n")
         else { return nil }
         try self.beginContainer(UInt8(ascii: "{"))
@@ -267,17 +272,18 @@ public struct JSONReader {
     /// The first byte from `start` on that is a quote, an escape, a control or not ASCII; the end
     /// of the input when there is none.
     ///
-    /// Many bytes a step, see ``SWARWord``.
+    /// Many bytes a step, see ``EightByteMatcher``.
     @inline(__always)
     private func endOfUnescapedASCII(from start: Int) -> Int {
         let raw = UnsafeRawBufferPointer(self.input)
-        var index = SIMDBlockScan.skipBlocks(raw, from: start) { atoll_is_plain_ascii($0) }
+        var index = SIMDTextScanner.skipBlocks(raw, from: start) { atoll_is_plain_ascii($0) }
         while index + 8 <= raw.count {
-            let word = SWARWord(raw, at: index)
+            let word = EightByteMatcher(raw, at: index)
             let special =
-                word.notASCII | word.matchBytes(below: 0x20) | word.matchBytes(equalTo: UInt8(ascii: "\""))
+                word.notASCII | word.matchBytes(below: 0x20)
+                | word.matchBytes(equalTo: UInt8(ascii: "\""))
                 | word.matchBytes(equalTo: UInt8(ascii: "\\"))
-            if special != 0 { return index + SWARWord.firstMatchIndex(special) }
+            if special != 0 { return index + EightByteMatcher.firstMatchIndex(special) }
             index += 8
         }
         while index < raw.count, Self.isUnescapedASCII(raw[index]) { index += 1 }
@@ -297,14 +303,18 @@ public struct JSONReader {
                 self.offset = index + 1
                 return JSONStringSpan(range: start..<index, isDecoded: false)
             }
-            if byte == UInt8(ascii: "\\") { return try self.readEscapedString(from: start, firstEscape: index) }
+            if byte == UInt8(ascii: "\\") {
+                return try self.readEscapedString(from: start, firstEscape: index)
+            }
             guard byte >= 0x80 else { throw JSONError(.unexpectedByte, at: index) }
             index = try self.validateMultibyte(at: index)
         }
     }
 
     /// The rest of a string whose first escape is at `first`.
-    private mutating func readEscapedString(from start: Int, firstEscape first: Int) throws(JSONError) -> JSONStringSpan {
+    private mutating func readEscapedString(from start: Int, firstEscape first: Int)
+        throws(JSONError) -> JSONStringSpan
+    {
         let decodedStart = self.decoded.count
         var index = first
         var runStart = start

@@ -97,11 +97,11 @@ extension JSONEnum {
     public static var names: [String] { self.allCases.map(\.rawValue) }
 }
 
-/// The type of an ``Omitted`` property, whatever it wraps.
-public protocol OmittedWhenNil {}
+/// The type of an ``OmitIfNil`` property, whatever it wraps.
+public protocol OmitIfNilMarker {}
 
 /// Marks an optional property whose member is left out when it is nil, instead of being `null`.
-@propertyWrapper public struct Omitted<Value: Codable>: Codable, OmittedWhenNil {
+@propertyWrapper public struct OmitIfNil<Value: Codable>: Codable, OmitIfNilMarker {
     public var wrappedValue: Value?
 
     public init(wrappedValue: Value?) { self.wrappedValue = wrappedValue }
@@ -111,5 +111,5 @@ public protocol OmittedWhenNil {}
     public func encode(to encoder: any Encoder) throws { try self.wrappedValue.encode(to: encoder) }
 }
 
-extension Omitted: Sendable where Value: Sendable {}
-extension Omitted: Equatable where Value: Equatable {}
+extension OmitIfNil: Sendable where Value: Sendable {}
+extension OmitIfNil: Equatable where Value: Equatable {}

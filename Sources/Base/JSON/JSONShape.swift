@@ -126,7 +126,7 @@ private struct ObjectShapeRecorder<Key: CodingKey>: KeyedDecodingContainerProtoc
         let member = JSONShape.Member(
             name: name,
             shape: isOptional ? .nullable(shape) : shape,
-            isRequired: !isOptional && !(type is any OmittedWhenNil.Type)
+            isRequired: !isOptional && !(type is any OmitIfNilMarker.Type)
         )
         self.recorder.shape =
             name.isEmpty

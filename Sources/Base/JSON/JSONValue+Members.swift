@@ -3,7 +3,9 @@ extension JSONValue {
     public func arrayMember(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
     /// Returns the strings in an array member.
-    public func stringArrayMember(_ name: String) -> [String] { self.arrayMember(name).compactMap(\.string) }
+    public func stringArrayMember(_ name: String) -> [String] {
+        self.arrayMember(name).compactMap(\.string)
+    }
 
     /// Returns a counter member, or zero if it is absent.
     public func uint64Member(_ name: String) -> UInt64 { self[name]?.uint64 ?? 0 }

@@ -134,7 +134,9 @@ extension JSONValue {
             while let name = try reader.nextName() {
                 members.append(Member(reader.decodeString(name), try JSONValue(reading: &reader)))
             }
-            guard !Self.hasDuplicateNames(members) else { throw JSONError(.duplicateName, at: start) }
+            guard !Self.hasDuplicateNames(members) else {
+                throw JSONError(.duplicateName, at: start)
+            }
             self = .object(members)
         }
     }
@@ -185,11 +187,23 @@ extension JSONValue {
     private func writePretty(indent: Int, to out: inout [UInt8]) {
         switch self {
         case .array(let elements) where !elements.isEmpty:
-            Self.writeIndentedContainer(count: elements.count, open: "[", close: "]", indent: indent, to: &out) { index, out in
+            Self.writeIndentedContainer(
+                count: elements.count,
+                open: "[",
+                close: "]",
+                indent: indent,
+                to: &out
+            ) { index, out in
                 elements[index].writePretty(indent: indent + 2, to: &out)
             }
         case .object(let members) where !members.isEmpty:
-            Self.writeIndentedContainer(count: members.count, open: "{", close: "}", indent: indent, to: &out) { index, out in
+            Self.writeIndentedContainer(
+                count: members.count,
+                open: "{",
+                close: "}",
+                indent: indent,
+                to: &out
+            ) { index, out in
                 out.append(contentsOf: JSONValue.string(members[index].name).serialized())
                 out.append(contentsOf: ": ".utf8)
                 members[index].value.writePretty(indent: indent + 2, to: &out)

@@ -66,7 +66,9 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// Bytes that need no escapes, without quotes.
-    public mutating func writeRawBytes(_ bytes: [UInt8]) { bytes.withUnsafeBytes { self.append($0) } }
+    public mutating func writeRawBytes(_ bytes: [UInt8]) {
+        bytes.withUnsafeBytes { self.append($0) }
+    }
 
     /// Base 64, without quotes.
     public mutating func writeBase64(_ bytes: UnsafeRawBufferPointer) {
@@ -168,13 +170,13 @@ public struct JSONWriter: ~Copyable {
     /// the reader does.
     @inline(__always)
     private static func nextByteToEscape(in text: UnsafeRawBufferPointer, from start: Int) -> Int {
-        var index = SIMDBlockScan.skipBlocks(text, from: start) { atoll_is_plain($0) }
+        var index = SIMDTextScanner.skipBlocks(text, from: start) { atoll_is_plain($0) }
         while index + 8 <= text.count {
-            let word = SWARWord(text, at: index)
+            let word = EightByteMatcher(text, at: index)
             let special =
                 word.matchBytes(below: 0x20) | word.matchBytes(equalTo: UInt8(ascii: "\""))
                 | word.matchBytes(equalTo: UInt8(ascii: "\\"))
-            if special != 0 { return index + SWARWord.firstMatchIndex(special) }
+            if special != 0 { return index + EightByteMatcher.firstMatchIndex(special) }
             index += 8
         }
         while index < text.count, text[index] >= 0x20, text[index] != UInt8(ascii: "\""),
@@ -185,7 +187,9 @@ public struct JSONWriter: ~Copyable {
         return index
     }
 
-    public mutating func writeString(_ text: [UInt8]) { text.withUnsafeBytes { self.writeString($0) } }
+    public mutating func writeString(_ text: [UInt8]) {
+        text.withUnsafeBytes { self.writeString($0) }
+    }
 
     public mutating func writeString(_ text: String) {
         var text = text
@@ -206,7 +210,7 @@ public struct JSONWriter: ~Copyable {
         self.appendCommaIfNeeded()
         if value < 0 { self.append(UInt8(ascii: "-")) }
         self.digits.removeAll(keepingCapacity: true)
-        DecimalText.append(UInt(value.magnitude), to: &self.digits)
+        DecimalTextWriter.append(UInt(value.magnitude), to: &self.digits)
         self.digits.withUnsafeBytes { self.append($0) }
     }
 

@@ -52,7 +52,9 @@ public enum Base64 {
                 out.append(c << 6 | d)
                 offset += 4
             }
-            if offset < text.count { failure = self.decodePaddedGroup(text, at: offset, values: values, into: &out) }
+            if offset < text.count {
+                failure = self.decodePaddedGroup(text, at: offset, values: values, into: &out)
+            }
         }
         if let failure { throw failure }
         return out
@@ -75,7 +77,8 @@ public enum Base64 {
         return c & 0x03 == 0 ? nil : .badEnding
     }
 
-    private static func firstError(in text: UnsafeRawBufferPointer, from offset: Int) -> Base64Error {
+    private static func firstError(in text: UnsafeRawBufferPointer, from offset: Int) -> Base64Error
+    {
         for byte in text[offset...] where self.values[Int(byte)] == 255 { return .badByte(byte) }
         return .badEnding
     }

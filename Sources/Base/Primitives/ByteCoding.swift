@@ -121,7 +121,9 @@ public struct ByteReader: Sendable {
         }
     }
 
-    public mutating func readSizedBytes() throws(DecodingError) -> [UInt8] { try self.readRawBytes(try self.readCount()) }
+    public mutating func readSizedBytes() throws(DecodingError) -> [UInt8] {
+        try self.readRawBytes(try self.readCount())
+    }
 
     public mutating func readString() throws(DecodingError) -> String {
         let count = try self.readCount()

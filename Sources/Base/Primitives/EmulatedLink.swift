@@ -86,7 +86,7 @@ public struct EmulatedLink: Sendable {
             arrival = arrival + self.random.next(below: self.settings.jitter + 1)
         }
         while self.settings.lossPerMillion > 0,
-            self.random.chance(UInt64(self.settings.lossPerMillion), outOf: 1_000_000)
+            self.random.randomBool(UInt64(self.settings.lossPerMillion), outOf: 1_000_000)
         {
             arrival = arrival + Self.retransmissionDelay(latency: self.settings.latency)
         }

@@ -9,8 +9,10 @@ extension ByteWriter {
     }
 
     /// Writes a count followed by the values.
-    public mutating func writeList<Value>(_ values: [Value], _ write: (inout ByteWriter, Value) -> Void)
-    {
+    public mutating func writeList<Value>(
+        _ values: [Value],
+        _ write: (inout ByteWriter, Value) -> Void
+    ) {
         self.writeVarint(UInt64(values.count))
         for value in values { write(&self, value) }
     }
@@ -41,7 +43,8 @@ extension ByteReader {
 
     /// Reads an enum case by its raw value.
     @inlinable
-    public mutating func readEnum<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice {
+    public mutating func readEnum<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice
+    {
         guard let choice = Choice(rawValue: try self.readU8()) else {
             throw DecodingError(offset: self.offset)
         }

@@ -10,7 +10,7 @@ public struct KMSKeyStates: Equatable, Sendable {
     /// The key of each alias, by the ARN of the alias.
     public var aliases: [String: String] = [:]
     /// By region.
-    public var archivals: [String: [TableArchival]] = [:]
+    public var archivals: [String: [TableArchivalRecord]] = [:]
     /// Whether a key that is not listed counts as nonexistent.
     public var isComplete = false
 
@@ -43,8 +43,14 @@ public struct KMSKeyOutage: Equatable, Sendable {
     }
 
     /// Returns when a timeout that began with the outage expired, or nil if it has not.
-    public func passedDeadline(of rule: ScalableTimeout, scale time: TimeScale, at now: WallTime) -> WallTime? {
-        let deadline = WallTime(nanoseconds: self.since.nanoseconds &+ time.scaledDuration(of: rule))
+    public func deadlineIfExpired(
+        of rule: TimeScaledTimeout,
+        scale time: TimeScale,
+        at now: WallTime
+    ) -> WallTime? {
+        let deadline = WallTime(
+            nanoseconds: self.since.nanoseconds &+ time.scaledDuration(of: rule)
+        )
         return deadline <= now ? deadline : nil
     }
 
@@ -91,7 +97,7 @@ public struct KMSKeyRejection: Equatable, Sendable {
 }
 
 /// A table that was without its key for too long.
-public struct TableArchival: Equatable, Sendable {
+public struct TableArchivalRecord: Equatable, Sendable {
     public var table: String
     /// The `TableId`, which distinguishes a later table of the same name.
     public var tableID: String
@@ -129,7 +135,9 @@ public enum KMSKeyARN {
     }
 
     /// Returns an ARN's region, or nil if the text is not an ARN.
-    public static func region(of arn: String) -> String? { self.splitComponents(arn).map { String($0[3]) } }
+    public static func region(of arn: String) -> String? {
+        self.splitComponents(arn).map { String($0[3]) }
+    }
 
     public static func isAlias(_ arn: String) -> Bool {
         self.splitComponents(arn)?[5].utf8.starts(with: "alias/".utf8) == true

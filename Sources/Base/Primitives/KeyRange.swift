@@ -74,11 +74,14 @@ public struct KeyRange: Hashable, Sendable {
     public static func splitEvenly(_ count: Int) -> [KeyRange] {
         precondition(count >= 1)
         // `index · 2⁶⁴ / count`, rounded down.
-        func first(_ index: Int) -> HashToken {
+        func firstHashToken(_ index: Int) -> HashToken {
             UInt64(count).dividingFullWidth((high: UInt64(index), low: 0)).quotient
         }
         return (0..<count).map { index in
-            KeyRange(first: first(index), last: index == count - 1 ? .max : first(index + 1) - 1)
+            KeyRange(
+                first: firstHashToken(index),
+                last: index == count - 1 ? .max : firstHashToken(index + 1) - 1
+            )
         }
     }
 

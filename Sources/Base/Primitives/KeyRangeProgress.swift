@@ -64,7 +64,10 @@ public struct KeyRangeProgress: Equatable, Sendable {
     private mutating func splitSegment(at boundary: KeyBoundary) {
         let index = self.steps.firstIndex { $0.start >= boundary } ?? self.steps.endIndex
         guard index == self.steps.endIndex || self.steps[index].start != boundary else { return }
-        self.steps.insert(RangeSegment(start: boundary, level: self.progress(after: boundary)), at: index)
+        self.steps.insert(
+            RangeSegment(start: boundary, level: self.progress(after: boundary)),
+            at: index
+        )
     }
 
     public func encode(into writer: inout ByteWriter) {
@@ -77,7 +80,10 @@ public struct KeyRangeProgress: Equatable, Sendable {
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
         for _ in 0..<(try reader.readCount()) {
-            let step = RangeSegment(start: try KeyBoundary(from: &reader), level: try reader.readVarint())
+            let step = RangeSegment(
+                start: try KeyBoundary(from: &reader),
+                level: try reader.readVarint()
+            )
             if let last = self.steps.last, last.start >= step.start {
                 throw DecodingError(offset: reader.offset)
             }

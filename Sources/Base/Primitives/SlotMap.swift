@@ -70,7 +70,9 @@ public struct SlotMap<Element> {
         return broken.list
     }
 
-    func makeID(forSlot slot: Int) -> UInt64 { UInt64(self.slots[slot].generation) << 32 | UInt64(slot) }
+    func makeID(forSlot slot: Int) -> UInt64 {
+        UInt64(self.slots[slot].generation) << 32 | UInt64(slot)
+    }
 
     func slot(of id: UInt64) -> Int? {
         let slot = Int(id & 0xFFFF_FFFF)

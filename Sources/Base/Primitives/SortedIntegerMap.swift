@@ -24,7 +24,7 @@ public struct SortedIntegerMap: Sendable {
     }
 
     private func lowerBound(_ number: UInt64) -> Int {
-        self.entries.indices.bisect { self.entries[$0].number >= number }
+        self.entries.indices.binarySearchFirst { self.entries[$0].number >= number }
     }
 
     private func hasKey(_ number: UInt64, at slot: Int) -> Bool {

@@ -20,7 +20,7 @@ public struct SplitMix64: RandomNumberGenerator, Sendable {
     }
 
     /// True `numerator` times out of `denominator` on average.
-    public mutating func chance(_ numerator: UInt64, outOf denominator: UInt64) -> Bool {
+    public mutating func randomBool(_ numerator: UInt64, outOf denominator: UInt64) -> Bool {
         self.next(below: denominator) < numerator
     }
 }

@@ -1,7 +1,7 @@
 /// The factor by which DynamoDB's timeouts of hours and days are shortened.
 ///
 /// No clock runs faster: leases, elections, round trips and timestamps are unaffected. Only each
-/// ``ScalableTimeout`` is divided.
+/// ``TimeScaledTimeout`` is divided.
 public struct TimeScale: Hashable, Sendable {
     public let factor: UInt64
 
@@ -32,7 +32,7 @@ public struct TimeScale: Hashable, Sendable {
     public var text: String { self == .real ? "real" : "×\(self.factor)" }
 
     /// Returns a timeout's scaled duration.
-    public func scaledDuration(of rule: ScalableTimeout) -> Nanoseconds {
+    public func scaledDuration(of rule: TimeScaledTimeout) -> Nanoseconds {
         max(rule.span / self.factor, Self.spanMin)
     }
 
@@ -49,7 +49,7 @@ public struct TimeScale: Hashable, Sendable {
 }
 
 /// The timeouts that ``TimeScale`` shortens.
-public enum ScalableTimeout: Sendable {
+public enum TimeScaledTimeout: Sendable {
     /// The time until a replica without replication permission becomes a standalone table.
     case denial
     /// The time until a strong table's denied replica is permanently lost.

@@ -11,7 +11,8 @@ public enum TimestampFormat {
         let milliseconds = time.nanoseconds / 1_000_000
         let seconds = milliseconds / 1_000
         let (year, month, day) = self.civilDate(epochDay: seconds / 86_400)
-        return "\(self.zeroPadded(year, width: 4))-\(self.zeroPadded(month, width: 2))-\(self.zeroPadded(day, width: 2))T"
+        return
+            "\(self.zeroPadded(year, width: 4))-\(self.zeroPadded(month, width: 2))-\(self.zeroPadded(day, width: 2))T"
             + "\(self.formatTimeOfDay(seconds)).\(self.zeroPadded(milliseconds % 1_000, width: 3))"
     }
 

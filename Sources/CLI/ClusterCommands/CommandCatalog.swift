@@ -13,9 +13,10 @@ public enum CommandCatalog {
     )
 
     /// Converts the arguments of `atoll fault` to a request, with the errors of that command.
-    @Sendable public static func parseFault(_ arguments: [String]) throws(ClusterError) -> FaultRequest
+    @Sendable public static func parseFault(_ arguments: [String]) throws(ClusterError)
+        -> FaultRequest
     {
-        let parsed: CommandRequest
+        let parsed: CommandLineAction
         do throws(UsageError) {
             parsed = try ArgumentParser(commands: self.all).parse(["fault"] + arguments)
         } catch {

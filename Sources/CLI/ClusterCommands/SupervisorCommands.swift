@@ -23,7 +23,7 @@ public struct SupervisorCommands {
     }
 
     /// Calls a route, and prints its response as JSON or through `text`.
-    func callAndPrint<Request, Response>(
+    func callSupervisorAndPrint<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request = Request(),
         text: (Response, TextStyle) -> String
@@ -40,7 +40,11 @@ public struct SupervisorCommands {
         _ request: Request = Request(),
         timeoutMilliseconds: Int = 60_000
     ) throws(ClusterError) -> ControlClient.Reply<Response> {
-        switch try self.client.callReturningResult(route, request, timeoutMilliseconds: timeoutMilliseconds) {
+        switch try self.client.callRouteForResult(
+            route,
+            request,
+            timeoutMilliseconds: timeoutMilliseconds
+        ) {
         case .success(let reply): return reply
         case .failure(let error):
             if self.command.hasOption("--json") { self.console.print(error.details) }
@@ -59,19 +63,26 @@ public struct SupervisorCommands {
         case "lag": return try self.showLag()
         case "conflicts": return try self.showConflicts()
         case "transactions":
-            return try self.callAndPrint(SupervisorAPI.transactions) { TransactionView($0, $1).text }
+            return try self.callSupervisorAndPrint(SupervisorAPI.transactions) {
+                TransactionView($0, $1).text
+            }
         case "streams":
             let request = SupervisorAPI.StreamsRequest { $0.table = command.positional(at: 0) }
-            return try self.callAndPrint(SupervisorAPI.streams, request) { StreamStatusView($0, $1).text }
+            return try self.callSupervisorAndPrint(SupervisorAPI.streams, request) {
+                StreamStatusView($0, $1).text
+            }
         case "stream roll": return try self.rollOverStreamShards()
         case "partitions":
-            return try self.callAndPrint(SupervisorAPI.partitions, self.filter) {
+            return try self.callSupervisorAndPrint(SupervisorAPI.partitions, self.filter) {
                 PartitionView($0, $1).text
             }
         case "ring", "ring locate": return try self.showRing()
         case "load", "load status": return try self.runLoadCommand()
         case "dax":
-            return try self.callAndPrint(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
+            return try self.callSupervisorAndPrint(
+                SupervisorAPI.daxUse,
+                .init { $0.region = self.filter.region }
+            ) {
                 CacheView($0, $1, clusterOption: command.clusterOption).text
             }
         case "dax flush": return try self.flushCaches()
@@ -79,7 +90,8 @@ public struct SupervisorCommands {
         case "route on", "route off": return try self.toggleRegionRouting()
         case "capacity": return try self.showCapacity()
         case "partition split", "partition merge":
-            return try RepartitionCommand(command: command, console: console, client: self.client).run()
+            return try RepartitionCommand(command: command, console: console, client: self.client)
+                .run()
         case "alarms": return try self.showAlarms()
         case "alarm route":
             return try AlarmsCommand(command: command, console: console, client: self.client)
@@ -92,10 +104,14 @@ public struct SupervisorCommands {
             return try TriggerCommand(command: command, console: console, cluster: cluster).run()
         case "node add", "node remove", "node replace", "cluster plan", "cluster apply",
             "cluster wait":
-            return try MembershipChangeCommand(command: command, console: console, client: self.client).run()
+            return try MembershipChangeCommand(
+                command: command,
+                console: console,
+                client: self.client
+            ).run()
         case "diff": return try self.diffReplicas()
         case "faults":
-            return try self.callAndPrint(SupervisorAPI.faults) {
+            return try self.callSupervisorAndPrint(SupervisorAPI.faults) {
                 FaultView($1, clusterOption: command.clusterOption).renderFaultList($0.faults)
             }
         case "fault random": return try NemesisCommand.run(command, console)
@@ -121,11 +137,11 @@ public struct SupervisorCommands {
             seconds = Int(span / 1_000_000_000)
         }
         guard self.command.hasOption("--indexes") else {
-            return try self.callAndPrint(SupervisorAPI.lag) {
+            return try self.callSupervisorAndPrint(SupervisorAPI.lag) {
                 LagView(report: $0, style: $1, seconds: seconds).text
             }
         }
-        return try self.callAndPrint(SupervisorAPI.indexLag) { indexes, style in
+        return try self.callSupervisorAndPrint(SupervisorAPI.indexLag) { indexes, style in
             var view = LagView(
                 report: .init { $0.lag = indexes.lag },
                 style: style,
@@ -138,7 +154,7 @@ public struct SupervisorCommands {
 
     private func showConflicts() throws(ClusterError) -> Int32 {
         if let id = self.command.positional(at: 0) {
-            return try self.callAndPrint(SupervisorAPI.conflict, .init { $0.id = id }) {
+            return try self.callSupervisorAndPrint(SupervisorAPI.conflict, .init { $0.id = id }) {
                 ConflictView(style: $1).renderDetails($0)
             }
         }
@@ -151,10 +167,10 @@ public struct SupervisorCommands {
         }
         let table = self.command.optionValue("--table")
         let request = SupervisorAPI.ConflictsRequest {
-            ($0.limit, $0.table) = (max(number, ConflictCauses.groupedMax), table)
+            ($0.limit, $0.table) = (max(number, ConflictCauseAnalysis.groupedMax), table)
         }
         let reply = try self.callSupervisor(SupervisorAPI.conflicts, request)
-        let causes = ConflictCauses(reply.value)
+        let causes = ConflictCauseAnalysis(reply.value)
         var json = reply.json.addingMembers(LostWriteCauseView.encodeCauses(causes.causes))
         json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))
         json["notes"] = .array(causes.notes.map(JSONValue.string))
@@ -166,47 +182,57 @@ public struct SupervisorCommands {
 
     private var filter: SupervisorAPI.TableFilter {
         .init {
-            ($0.table, $0.region) = (self.command.positional(at: 0), self.command.optionValue("--region"))
+            ($0.table, $0.region) = (
+                self.command.positional(at: 0), self.command.optionValue("--region")
+            )
         }
     }
 
     private func showRing() throws(ClusterError) -> Int32 {
-        guard let table = self.command.positional(at: 0), let key = self.command.positional(at: 1) else {
+        guard let table = self.command.positional(at: 0), let key = self.command.positional(at: 1)
+        else {
             var filter = self.filter
             filter.table = self.command.optionValue("--table")
-            return try self.callAndPrint(SupervisorAPI.ring, filter) {
+            return try self.callSupervisorAndPrint(SupervisorAPI.ring, filter) {
                 RingView.renderRing($0, isOfOneTable: filter.table != nil, style: $1)
             }
         }
-        let request = SupervisorAPI.LocateRequest {
+        let request = SupervisorAPI.LocateKeyRequest {
             ($0.table, $0.key, $0.index) = (table, key, self.command.optionValue("--index"))
         }
-        return try self.callAndPrint(SupervisorAPI.locate, request, text: RingView.renderKeyLocation)
+        return try self.callSupervisorAndPrint(
+            SupervisorAPI.locate,
+            request,
+            text: RingView.renderKeyLocation
+        )
     }
 
     private func flushCaches() throws(ClusterError) -> Int32 {
-        let reply = try self.client.call(SupervisorAPI.flushDax, self.filter)
+        let reply = try self.client.callRoute(SupervisorAPI.flushDax, self.filter)
         let text = CacheView.renderFlushResult(reply.value, style: self.console.style)
         self.console.print(reply.json, for: self.command, or: text)
         return reply.value.unconfirmed.isEmpty ? ExitCode.success : ExitCode.failed
     }
 
     private func showCapacity() throws(ClusterError) -> Int32 {
-        let span = try OptionValueParser.parseDuration(option: "--since", text: self.command.optionValue("--since") ?? "60s")
+        let span = try OptionValueParser.parseDuration(
+            option: "--since",
+            text: self.command.optionValue("--since") ?? "60s"
+        )
         let request = SupervisorAPI.CapacityRequest {
             ($0.table, $0.region) = (self.filter.table, self.filter.region)
             $0.last = span / 1_000_000_000
         }
-        return try self.callAndPrint(SupervisorAPI.capacity, request) {
+        return try self.callSupervisorAndPrint(SupervisorAPI.capacity, request) {
             CapacityView(report: $0, style: $1, isOfOneTable: request.table != nil).text
         }
     }
 
     private func rollOverStreamShards() throws(ClusterError) -> Int32 {
-        let request = SupervisorAPI.RollRequest {
+        let request = SupervisorAPI.ShardRolloverRequest {
             ($0.table, $0.region) = (self.command.positionals[0], self.filter.region)
         }
-        let reply = try self.client.call(SupervisorAPI.rollShards, request)
+        let reply = try self.client.callRoute(SupervisorAPI.rollShards, request)
         let lines = reply.value.rolled.map {
             "\($0.region): \(DisplayFormat.pluralize($0.shards, "shard")) closed and replaced\n"
         }
@@ -217,10 +243,11 @@ public struct SupervisorCommands {
     private func diffReplicas() throws(ClusterError) -> Int32 {
         // The deprecated "verify" has its own route, and exits 1 where "diff" is inconclusive.
         let isVerify = self.command.alias == "verify"
-        var request = SupervisorAPI.DiffRequest()
+        var request = SupervisorAPI.RegionDiffRequest()
         (request.table, request.among) = (self.filter.table, self.command.optionValue("--regions"))
         if let text = self.command.optionValue("--wait") {
-            request.waitMs = try OptionValueParser.parseDuration(option: "--wait", text: text) / 1_000_000
+            request.waitMs =
+                try OptionValueParser.parseDuration(option: "--wait", text: text) / 1_000_000
         }
         let reply = try self.callSupervisor(
             isVerify ? SupervisorAPI.verify : SupervisorAPI.diff,

@@ -127,9 +127,12 @@ public enum DataTransferCommands {
         }
     }
 
-    private static func run(_ command: ParsedCommand, _ reporter: CommandReporter) throws(ClusterError) -> Int32
+    private static func run(_ command: ParsedCommand, _ reporter: CommandReporter)
+        throws(ClusterError) -> Int32
     {
-        guard command.spec.verb != "import" else { return try ImportCommand(command, reporter).run() }
+        guard command.spec.verb != "import" else {
+            return try ImportCommand(command, reporter).run()
+        }
         let context = try DataCommandContext(command, reporter)
         switch command.spec.name {
         case "backup create": try BackupCommand(context: context).createBackup()

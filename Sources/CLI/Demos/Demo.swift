@@ -13,16 +13,18 @@ public struct Demo: Sendable {
 
     let file: JSONValue
 
-    public var name: String { self.text("name") }
+    public var name: String { self.textField(named: "name") }
 
     /// Commands to try afterwards, without the leading `atoll`.
     public var next: [(command: String, purpose: String)] {
         (self.file["next"]?.members ?? []).map { ($0.name, $0.value.displayText) }
     }
 
-    func text(_ member: String) -> String { self.file[member]?.displayText ?? "" }
+    func textField(named member: String) -> String { self.file[member]?.displayText ?? "" }
 
-    var regions: [String] { Self.locations.prefix(Int(self.file.uint64Member("regions"))).map(\.region) }
+    var regions: [String] {
+        Self.locations.prefix(Int(self.file.uint64Member("regions"))).map(\.region)
+    }
 
     /// The demo's own actions and the shared ones, by name.
     var actions: JSONValue {
@@ -30,25 +32,27 @@ public struct Demo: Sendable {
     }
 
     /// The variables with which the demo starts.
-    var scope: Scope {
+    var scope: DemoVariableScope {
         let regions = self.regions.map(JSONValue.string)
-        return Scope(variables: [
+        return DemoVariableScope(variables: [
             "regions": .array(regions), "in": regions[0], "a": regions[0],
-            "b": regions.dropFirst().first ?? .null, "number": .string(self.text("number")),
-            "table": .string(Self.table), "second": .string("\(Self.table)-\(self.text("second"))"),
+            "b": regions.dropFirst().first ?? .null,
+            "number": .string(self.textField(named: "number")),
+            "table": .string(Self.table),
+            "second": .string("\(Self.table)-\(self.textField(named: "second"))"),
         ])
     }
 
     /// The topology of the demo's temporary cluster, as YAML.
     var topology: String {
-        let regions = self.regions.map { "{name: \($0), nodes: \(self.text("nodes"))}" }
+        let regions = self.regions.map { "{name: \($0), nodes: \(self.textField(named: "nodes"))}" }
         let settings = ["dax": "dax: {nodes: 1}", "capacity": "capacity: x0.01"]
         return """
             name: demo
             regions: [\(regions.joined(separator: ", "))]
-            replication-factor: \(self.text("nodes"))
-            partitions-per-table: \(self.text("partitions"))
-            \(settings[self.text("needs")] ?? "")
+            replication-factor: \(self.textField(named: "nodes"))
+            partitions-per-table: \(self.textField(named: "partitions"))
+            \(settings[self.textField(named: "needs")] ?? "")
 
             """
     }

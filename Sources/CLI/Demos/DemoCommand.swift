@@ -7,13 +7,13 @@ import Topology
 public enum DemoCommand {
     public static let all = CommandSpec.parse(
         """
-            demo: run a guided demo of multi-region behavior on a temporary cluster
-            [DEMO]: the name of a demo (default: list them)
-            --auto: advance at reading speed, without waiting for a key
-            (--pace PERCENT): length of pauses, as a percentage of the default
-            $ atoll demo # list the demos
-            $ atoll demo lost-update # watch a conflict discard acknowledged writes
-            """
+        demo: run a guided demo of multi-region behavior on a temporary cluster
+        [DEMO]: the name of a demo (default: list them)
+        --auto: advance at reading speed, without waiting for a key
+        (--pace PERCENT): length of pauses, as a percentage of the default
+        $ atoll demo # list the demos
+        $ atoll demo lost-update # watch a conflict discard acknowledged writes
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -50,9 +50,9 @@ public enum DemoCommand {
         guard let width = style.width, getenv("TERM").map({ String(cString: $0) }) != "dumb" else {
             return false
         }
-        guard width >= Screen.width else {
+        guard width >= DemoScreen.width else {
             throw ClusterError(
-                "two regions side by side need \(Screen.width) columns; this terminal has \(width)",
+                "two regions side by side need \(DemoScreen.width) columns; this terminal has \(width)",
                 hint: "Make the window wider, or the font smaller."
             )
         }
@@ -62,7 +62,7 @@ public enum DemoCommand {
     private static func list(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2)
         for demo in Demo.all {
-            table.addRow([.plain(demo.name), .plain(demo.text("summary"))])
+            table.addRow([.plain(demo.name), .plain(demo.textField(named: "summary"))])
         }
         return "Demos of multi-region behavior. Each runs on its own temporary cluster:\n\n"
             + table.rendered(style)

@@ -11,15 +11,16 @@ struct DemoRun: Sendable {
     let isAutomatic: Bool
     let pace: Int
 
-    private enum Ending { case played, failed(ClusterError), interrupted }
+    private enum Outcome { case played, failed(ClusterError), interrupted }
 
     /// Returns the error if the demo failed.
     @MainLoop func run(on loop: EventLoop) async -> ClusterError? {
         var signals: [SignalSubscription] = []
-        var player: Player?
-        let ending = await withCheckedContinuation { (waiter: CheckedContinuation<Ending, Never>) in
-            var waiter: CheckedContinuation<Ending, Never>? = waiter
-            let end = { (ending: Ending) in
+        var player: DemoPlayer?
+        let ending = await withCheckedContinuation {
+            (waiter: CheckedContinuation<Outcome, Never>) in
+            var waiter: CheckedContinuation<Outcome, Never>? = waiter
+            let end = { (ending: Outcome) in
                 waiter?.resume(returning: ending)
                 waiter = nil
             }
@@ -55,11 +56,11 @@ struct DemoRun: Sendable {
     @MainLoop private func makePlayer(
         on loop: EventLoop,
         onOutputClosed: @escaping () -> Void
-    ) throws(ClusterError) -> Player {
+    ) throws(ClusterError) -> DemoPlayer {
         let directory = try RunDirectory.createTemporary()
-        let screen = Screen(self.style, isLive: self.isLive)
+        let screen = DemoScreen(self.style, isLive: self.isLive)
         screen.onOutputClosed = onOutputClosed
-        let pacer = Pacer(isAutomatic: self.isAutomatic, pace: self.pace, on: loop)
-        return Player(self.demo, screen: screen, pacer: pacer, in: directory, on: loop)
+        let pacer = DemoPacer(isAutomatic: self.isAutomatic, pace: self.pace, on: loop)
+        return DemoPlayer(self.demo, screen: screen, pacer: pacer, in: directory, on: loop)
     }
 }

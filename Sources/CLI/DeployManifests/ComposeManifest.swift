@@ -52,7 +52,10 @@ struct ComposeManifest {
               atoll:
             \(nodes.joinedLines { "  \($0.name):" })
             """
-        let topology = DeploymentFiles.File(name: ContainerLayout.topologyName, bytes: self.source.bytes)
+        let topology = DeploymentFiles.File(
+            name: ContainerLayout.topologyName,
+            bytes: self.source.bytes
+        )
         return DeploymentFiles(main: DeploymentFiles.File("compose.yaml", text), others: [topology])
     }
 

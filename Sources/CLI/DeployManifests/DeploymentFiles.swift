@@ -55,5 +55,7 @@ extension String {
 
 extension Sequence {
     /// Joins the text of each element with newlines.
-    func joinedLines(_ text: (Element) -> String) -> String { self.map(text).joined(separator: "\n") }
+    func joinedLines(_ text: (Element) -> String) -> String {
+        self.map(text).joined(separator: "\n")
+    }
 }

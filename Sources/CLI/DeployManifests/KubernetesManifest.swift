@@ -32,8 +32,11 @@ struct KubernetesManifest {
     }
 
     var manifest: DeploymentFiles {
-        let regions = self.topology.regions.flatMap { [self.nodeStatefulSet(of: $0), self.disruptionBudget(of: $0)] }
-        let parts = [self.configMap, self.headlessService] + regions + [self.attach, self.endpoints]
+        let regions = self.topology.regions.flatMap {
+            [self.nodeStatefulSet(of: $0), self.disruptionBudget(of: $0)]
+        }
+        let parts =
+            [self.configMap, self.headlessService] + regions + [self.attach, self.endpoints]
         let text = """
             \(DeploymentFiles.header)
             #
@@ -159,7 +162,9 @@ struct KubernetesManifest {
     }
 
     /// Returns the labels with names quoted, because YAML would read a region named `no` as false.
-    private func renderLabels(_ component: String? = nil, _ region: Topology.Region? = nil) -> String {
+    private func renderLabels(_ component: String? = nil, _ region: Topology.Region? = nil)
+        -> String
+    {
         let labels = [
             "app.kubernetes.io/name: atoll",
             "app.kubernetes.io/instance: \"\(self.name)\"",

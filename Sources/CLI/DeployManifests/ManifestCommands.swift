@@ -7,17 +7,17 @@ import Topology
 public enum ManifestCommands {
     public static let all = CommandSpec.parse(
         """
-            topology export: generate Kubernetes, Compose or systemd files for a topology
-            [TOPOLOGY]: a file, or a name (default three-regions)
-            --kubernetes: one StatefulSet per region, and one for the endpoints
-            --compose: one service per node, and one for the endpoints
-            --systemd: a unit, and a script that installs it on the topology's hosts over ssh
-            --output FOLDER: output folder; without it, --kubernetes prints to standard output
-            --image IMAGE: name of Atoll's container image (default atoll)
-            $ atoll topology export --kubernetes # for kubectl apply -f -
-            $ atoll topology export two-small --compose --output small # for docker compose up
-            $ atoll topology export three-hosts --systemd --output units # then units/deploy
-            """
+        topology export: generate Kubernetes, Compose or systemd files for a topology
+        [TOPOLOGY]: a file, or a name (default three-regions)
+        --kubernetes: one StatefulSet per region, and one for the endpoints
+        --compose: one service per node, and one for the endpoints
+        --systemd: a unit, and a script that installs it on the topology's hosts over ssh
+        --output FOLDER: output folder; without it, --kubernetes prints to standard output
+        --image IMAGE: name of Atoll's container image (default atoll)
+        $ atoll topology export --kubernetes # for kubectl apply -f -
+        $ atoll topology export two-small --compose --output small # for docker compose up
+        $ atoll topology export three-hosts --systemd --output units # then units/deploy
+        """
     )
 
     private enum DeploymentTarget: String, CaseIterable {
@@ -29,7 +29,9 @@ public enum ManifestCommands {
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         let kind = try self.parseTarget(of: command)
         let image = try self.parseImageName(of: command, for: kind)
-        let source = try TopologySource.resolve(nameOrPath: command.positional(at: 0) ?? StartCommand.defaultTopology)
+        let source = try TopologySource.resolve(
+            nameOrPath: command.positional(at: 0) ?? StartCommand.defaultTopology
+        )
         let manifest =
             switch kind {
             case .kubernetes: try KubernetesManifest(source, image: image).manifest
@@ -46,7 +48,11 @@ public enum ManifestCommands {
     }
 
     /// Warns about features that cannot be used from outside the container.
-    private static func warnOfLimitations(of topology: Topology, for kind: DeploymentTarget, _ console: Console) {
+    private static func warnOfLimitations(
+        of topology: Topology,
+        for kind: DeploymentTarget,
+        _ console: Console
+    ) {
         let warnings = [
             topology.regions.allSatisfy { $0.dax == nil }
                 ? nil : "DAX listens only inside the gateway's container",
@@ -59,7 +65,9 @@ public enum ManifestCommands {
         for case let text? in warnings { console.printError("warning: \(text)") }
     }
 
-    private static func parseTarget(of command: ParsedCommand) throws(UsageError) -> DeploymentTarget {
+    private static func parseTarget(of command: ParsedCommand) throws(UsageError)
+        -> DeploymentTarget
+    {
         let kinds = DeploymentTarget.allCases.filter { command.hasOption($0.rawValue) }
         guard let kind = kinds.first, kinds.count == 1 else {
             throw UsageError(
@@ -75,14 +83,17 @@ public enum ManifestCommands {
 
     /// Returns the image name, allowing only characters that are safe in quoted YAML and in
     /// Compose.
-    private static func parseImageName(of command: ParsedCommand, for kind: DeploymentTarget) throws(UsageError)
+    private static func parseImageName(of command: ParsedCommand, for kind: DeploymentTarget)
+        throws(UsageError)
         -> String
     {
         guard let image = command.optionValue("--image") else { return "atoll" }
         guard kind != .systemd else {
             throw UsageError("--systemd takes no --image", hint: "Its script copies the program.")
         }
-        guard (1...512).contains(image.utf8.count), NameValidator.isAlphanumeric(image, allowing: "._-/:@") else {
+        guard (1...512).contains(image.utf8.count),
+            NameValidator.isAlphanumeric(image, allowing: "._-/:@")
+        else {
             throw UsageError(
                 "--image is not a valid image name",
                 hint: "For example: --image registry.example.com/atoll:1"
@@ -91,7 +102,11 @@ public enum ManifestCommands {
         return image
     }
 
-    private static func writeFiles(_ manifest: DeploymentFiles, into folder: String, _ console: Console)
+    private static func writeFiles(
+        _ manifest: DeploymentFiles,
+        into folder: String,
+        _ console: Console
+    )
         throws(ClusterError)
     {
         func firstLines(of file: DeploymentFiles.File) -> [Substring] {

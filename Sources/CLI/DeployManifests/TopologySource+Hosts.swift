@@ -49,18 +49,23 @@ extension TopologySource {
     private static func flowYAML(_ node: YAMLNode) -> String {
         switch node.content {
         case .scalar(let text): self.scalarYAML(text)
-        case .sequence(let items): "[" + items.map { self.flowYAML($0) }.joined(separator: ", ") + "]"
+        case .sequence(let items):
+            "[" + items.map { self.flowYAML($0) }.joined(separator: ", ") + "]"
         case .mapping(let all): "{" + all.map { self.flowYAML($0) }.joined(separator: ", ") + "}"
         }
     }
 
     /// Formats a scalar as one ASCII line, so that it can be embedded in another YAML file.
     private static func scalarYAML(_ text: String) -> String {
-        if NameValidator.isAlphanumeric(text, allowing: "._+-%"), !["", "-"].contains(text), text.first != "%" {
+        if NameValidator.isAlphanumeric(text, allowing: "._+-%"), !["", "-"].contains(text),
+            text.first != "%"
+        {
             return text
         }
         let escaped = text.unicodeScalars.map { scalar in
-            if NameValidator.isAlphanumeric(String(scalar), allowing: "._+-%:/ ") { return String(scalar) }
+            if NameValidator.isAlphanumeric(String(scalar), allowing: "._+-%:/ ") {
+                return String(scalar)
+            }
             let digits = String(scalar.value, radix: 16)
             return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
         }

@@ -8,61 +8,61 @@ public enum ExperimentCommands {
 
     public static let all = CommandSpec.parse(
         """
-            run: inject faults while a program runs, measure RPO and RTO, and give a verdict
-            [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
-            (with only a program or a probe: the busiest region goes silent)
-            -- PROGRAM …: the program to test; replaces the file's program
-            --cluster NAME: use a cluster started with --record (default: start a new one)
-            --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
-            --replication DELAY: added replication lag: aws, none, 400ms or 400ms+300ms
-            --probe URL: measure RTO, availability and latency by calling this URL or command
-            --probe-method METHOD: HTTP method (default: GET, or POST with a body)
-            --probe-body TEXT: request body; {n} becomes the number of the call
-            --probe-header HEADER: such as "Accept: text/plain"; may be repeated
-            --probe-status LIST: statuses that count as success, such as 200,404 (default: 2xx)
-            --probe-rate RATE: calls per second (default: 20/s, or 5/s for a command)
-            --probe-timeout DURATION: a slower call fails (default: 1s)
-            --probe-wait DURATION: time for the service to start (default: 60s)
-            --wait: wait for the program to exit after all faults are healed
-            --isolate: give the program dummy AWS credentials instead of yours
-            --immediate: immediate mode: no table waiters, no stale reads within a region
-            --minute DURATION: FIS templates: length of one template minute, such as 2s
-            --region REGION: FIS templates: region to start in (default: from its ARNs)
-            --time FACTOR: speed up long timeouts, such as x1000; overrides the file
-            --consistency KIND: eventual (MREC), strong (MRSC), or both side by side
-            --repeat N: run N times and report the median and the worst
-            --simulate: run in virtual time; needs an experiment with a load
-            --seeds A..B: simulate these seeds and shrink the first that fails
-            --no-shrink: with --seeds: do not shrink
-            --both: compare a simulated run with a real one
-            --json: print the report as JSON
-            $ atoll run # list the built-in experiments
-            $ atoll run -- npm test # test against an outage of the busiest region
-            $ atoll run --probe http://localhost:8080/ -- npm start # the same for a service
-            $ atoll run lose-a-region -- python3 shop.py # a built-in experiment
-            $ atoll run template.json --minute 2s # an AWS FIS template, sped up
-            $ atoll run nightly.yaml --repeat 5 # your own experiment, five times
-            $ atoll run lose-a-region --seeds 1..200 # 200 runs in virtual time
-            $ atoll run strong-or-fast --consistency both # compare MREC and MRSC tables
-            $ atoll run step-in-load # throttling until auto scaling catches up
-            = PASS: every expectation was met
-            = FAIL: an expectation was not met
-            = INCONCLUSIVE: not enough data for a verdict
+        run: inject faults while a program runs, measure RPO and RTO, and give a verdict
+        [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
+        (with only a program or a probe: the busiest region goes silent)
+        -- PROGRAM …: the program to test; replaces the file's program
+        --cluster NAME: use a cluster started with --record (default: start a new one)
+        --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
+        --replication DELAY: added replication lag: aws, none, 400ms or 400ms+300ms
+        --probe URL: measure RTO, availability and latency by calling this URL or command
+        --probe-method METHOD: HTTP method (default: GET, or POST with a body)
+        --probe-body TEXT: request body; {n} becomes the number of the call
+        --probe-header HEADER: such as "Accept: text/plain"; may be repeated
+        --probe-status LIST: statuses that count as success, such as 200,404 (default: 2xx)
+        --probe-rate RATE: calls per second (default: 20/s, or 5/s for a command)
+        --probe-timeout DURATION: a slower call fails (default: 1s)
+        --probe-wait DURATION: time for the service to start (default: 60s)
+        --wait: wait for the program to exit after all faults are healed
+        --isolate: give the program dummy AWS credentials instead of yours
+        --immediate: immediate mode: no table waiters, no stale reads within a region
+        --minute DURATION: FIS templates: length of one template minute, such as 2s
+        --region REGION: FIS templates: region to start in (default: from its ARNs)
+        --time FACTOR: speed up long timeouts, such as x1000; overrides the file
+        --consistency KIND: eventual (MREC), strong (MRSC), or both side by side
+        --repeat N: run N times and report the median and the worst
+        --simulate: run in virtual time; needs an experiment with a load
+        --seeds A..B: simulate these seeds and shrink the first that fails
+        --no-shrink: with --seeds: do not shrink
+        --both: compare a simulated run with a real one
+        --json: print the report as JSON
+        $ atoll run # list the built-in experiments
+        $ atoll run -- npm test # test against an outage of the busiest region
+        $ atoll run --probe http://localhost:8080/ -- npm start # the same for a service
+        $ atoll run lose-a-region -- python3 shop.py # a built-in experiment
+        $ atoll run template.json --minute 2s # an AWS FIS template, sped up
+        $ atoll run nightly.yaml --repeat 5 # your own experiment, five times
+        $ atoll run lose-a-region --seeds 1..200 # 200 runs in virtual time
+        $ atoll run strong-or-fast --consistency both # compare MREC and MRSC tables
+        $ atoll run step-in-load # throttling until auto scaling catches up
+        = PASS: every expectation was met
+        = FAIL: an expectation was not met
+        = INCONCLUSIVE: not enough data for a verdict
 
-            report: show a run's report, or measure faults that you injected manually
-            [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest)
-            --since DURATION: measure the running cluster over this recent period
-            --expect LIMIT: with --since: such as "rpo < 1s"; may be repeated
-            \(CommonOptions.cluster)
-            --json: print the report as JSON
-            $ atoll report # the latest run
-            $ atoll report --since 10m --expect "lost = 0" # check the last ten minutes
-            = PASS: every expectation was met
-            = FAIL: an expectation was not met
-            = INCONCLUSIVE: not enough data for a verdict
+        report: show a run's report, or measure faults that you injected manually
+        [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest)
+        --since DURATION: measure the running cluster over this recent period
+        --expect LIMIT: with --since: such as "rpo < 1s"; may be repeated
+        \(CommonOptions.cluster)
+        --json: print the report as JSON
+        $ atoll report # the latest run
+        $ atoll report --since 10m --expect "lost = 0" # check the last ten minutes
+        = PASS: every expectation was met
+        = FAIL: an expectation was not met
+        = INCONCLUSIVE: not enough data for a verdict
 
-            \(ExecCommand.specification)
-            """
+        \(ExecCommand.specification)
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console, version: String) throws
@@ -72,7 +72,9 @@ public enum ExperimentCommands {
         guard command.spec.name == "run" else {
             return try ReportCommand(command: command, console: console, version: version).run()
         }
-        if ListExperimentsCommand.isRequested(by: command) { return ListExperimentsCommand.run(command, console) }
+        if ListExperimentsCommand.isRequested(by: command) {
+            return ListExperimentsCommand.run(command, console)
+        }
         return try ScalingModelCommand.run(command, console)
             ?? RunCommand.run(command, console, version: version)
     }

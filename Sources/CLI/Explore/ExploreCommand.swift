@@ -10,41 +10,41 @@ import UserText
 public enum ExploreCommand {
     public static let all = CommandSpec.parse(
         """
-            explore: find bugs in your program by rerunning its tests with one fault at a time
-            -- COMMAND …: the tests, such as pytest, npm test, go test, mvn test or rspec
-            --scope SCOPE: single-region, multi-region or all (default)
-            --effect EFFECT: try only this effect, such as lost-response or race; may be repeated
-            --skip-effect EFFECT: leave this effect out; may be repeated
-            --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
-            --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
-            --include-test-code: also aim at the requests of fixtures and test functions
-            --test ID: explore only this test; may be repeated
-            --unit UNIT: rerun a test (default), or its file if tests depend on each other
-            --whole-command: rerun all of the command for each trial
-            --list-tests SCRIPT: prints one test per line; COMMAND gets each as {} and $ATOLL_TEST
-            \(LanguageAdapter.option)
-            --like EMULATOR: explore a suite that was written for moto or dynamodb-local
-            --port PORT: serve DynamoDB on this port, for a program with a fixed endpoint
-            --budget DURATION: start no trial after this time, and use what is left for pairs
-            --timeout DURATION: end a trial as hung (default: 65s plus three times its baseline)
-            --no-resume: start over instead of continuing an unfinished exploration
-            --no-fork: run the setup of a pytest test again for each trial
-            --jobs N: run N trials at once, each on its own cluster (default 1)
-            --shard I/N: explore only the Ith of N parts
-            --seed N: vary the order of the trials (default 1)
-            --replay FILE: repeat one finding
-            --emit-test: write a regression test for each finding
-            --accepted FILE: findings that do not fail the run (default atoll-accepted.txt)
-            --accept: add this run's findings to that file
-            --output FOLDER: for replay files, report.html and junit.xml (default .atoll/findings)
-            \(CommonOptions.json)
-            $ atoll explore -- pytest tests/ # every effect at every call site
-            $ atoll explore --scope single-region --budget 5m -- go test ./... # in CI
-            $ atoll explore --replay .atoll/findings/3fa2c1d0.json --emit-test # keep it as a test
-            = PASS: every call site got every effect that applies, and there is no new finding
-            = FAIL: a fault lost data or caused a wrong result
-            = INCONCLUSIVE: some call sites or effects were not tried
-            """
+        explore: find bugs in your program by rerunning its tests with one fault at a time
+        -- COMMAND …: the tests, such as pytest, npm test, go test, mvn test or rspec
+        --scope SCOPE: single-region, multi-region or all (default)
+        --effect EFFECT: try only this effect, such as lost-response or race; may be repeated
+        --skip-effect EFFECT: leave this effect out; may be repeated
+        --fail-on CLASS: also fail on this class of notes, such as read-back; may be repeated
+        --consistency KIND: make tables eventual (MREC, default) or strong (MRSC)
+        --include-test-code: also aim at the requests of fixtures and test functions
+        --test ID: explore only this test; may be repeated
+        --unit UNIT: rerun a test (default), or its file if tests depend on each other
+        --whole-command: rerun all of the command for each trial
+        --list-tests SCRIPT: prints one test per line; COMMAND gets each as {} and $ATOLL_TEST
+        \(LanguageAdapter.option)
+        --like EMULATOR: explore a suite that was written for moto or dynamodb-local
+        --port PORT: serve DynamoDB on this port, for a program with a fixed endpoint
+        --budget DURATION: start no trial after this time, and use what is left for pairs
+        --timeout DURATION: end a trial as hung (default: 65s plus three times its baseline)
+        --no-resume: start over instead of continuing an unfinished exploration
+        --no-fork: run the setup of a pytest test again for each trial
+        --jobs N: run N trials at once, each on its own cluster (default 1)
+        --shard I/N: explore only the Ith of N parts
+        --seed N: vary the order of the trials (default 1)
+        --replay FILE: repeat one finding
+        --emit-test: write a regression test for each finding
+        --accepted FILE: findings that do not fail the run (default atoll-accepted.txt)
+        --accept: add this run's findings to that file
+        --output FOLDER: for replay files, report.html and junit.xml (default .atoll/findings)
+        \(CommonOptions.json)
+        $ atoll explore -- pytest tests/ # every effect at every call site
+        $ atoll explore --scope single-region --budget 5m -- go test ./... # in CI
+        $ atoll explore --replay .atoll/findings/3fa2c1d0.json --emit-test # keep it as a test
+        = PASS: every call site got every effect that applies, and there is no new finding
+        = FAIL: a fault lost data or caused a wrong result
+        = INCONCLUSIVE: some call sites or effects were not tried
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -54,7 +54,7 @@ public enum ExploreCommand {
             if options.command.isEmpty { options.command = replay.command }
             if !command.hasOption("--consistency") { options.isStrong = replay.isStrong }
             if options.port == 0 { options.port = replay.port }
-            options.emulator = options.emulator ?? replay.like.flatMap(Emulator.init)
+            options.emulator = options.emulator ?? replay.like.flatMap(ThirdPartyEmulator.init)
             options.assumesGlobalTables = replay.finding.class != .lossIfGlobal
             if !command.hasOption("--fail-on") {
                 options.failingClasses = replay.failOn ?? options.failingClasses
@@ -66,11 +66,15 @@ public enum ExploreCommand {
         }
         try self.checkProgramExists(options.command.first, like: options.emulator)
         try options.runner.checkPlaceholderUse(in: options.command)
-        options.adapter = try LanguageAdapter.select(named: options.runner.adapter, for: options.command)
+        options.adapter = try LanguageAdapter.select(
+            named: options.runner.adapter,
+            for: options.command
+        )
         let acceptedPath = command.optionValue("--accepted") ?? FindingFiles.defaultAccepted
         let mustExist = command.hasOption("--accepted") && !command.hasOption("--accept")
         let readsAccepted = replay == nil && (mustExist || Files.exists(acceptedPath))
-        options.accepted = readsAccepted ? try FindingFiles.readAcceptedFindings(from: acceptedPath) : []
+        options.accepted =
+            readsAccepted ? try FindingFiles.readAcceptedFindings(from: acceptedPath) : []
         let folder = command.optionValue("--output") ?? self.defaultFolder
         do throws(FileError) {
             try Files.createDirectory(folder)
@@ -78,7 +82,9 @@ public enum ExploreCommand {
             throw UsageError(error.description, hint: "Choose another folder: --output FOLDER")
         }
         var report = try MainLoop.run { [options] loop in
-            await FaultExploration(options, folder: folder, on: loop).run(replaying: replay?.finding)
+            await FaultExploration(options, folder: folder, on: loop).run(
+                replaying: replay?.finding
+            )
         }
         var (page, tests) = (String?.none, [String]())
         do throws(FileError) {
@@ -114,7 +120,7 @@ public enum ExploreCommand {
         return folder.hasPrefix(here) ? String(folder.dropFirst(here.count)) : folder
     }
 
-    private static func checkProgramExists(_ program: String?, like emulator: Emulator?)
+    private static func checkProgramExists(_ program: String?, like emulator: ThirdPartyEmulator?)
         throws(UsageError)
     {
         guard let program else {
@@ -125,14 +131,14 @@ public enum ExploreCommand {
         }
         guard TemporaryCluster.canRunProgram(program, emulating: emulator) else {
             throw UsageError(
-                "there is no program \(Escape.terminal(program))",
+                "there is no program \(TextEscaper.escapeForTerminal(program))",
                 hint: "Name a program on the PATH, or an executable file: -- ./test.sh"
             )
         }
     }
 
     private static func printReport(
-        _ report: Report,
+        _ report: ExplorationReport,
         page: String?,
         tests: [String],
         _ command: ParsedCommand,
@@ -144,8 +150,11 @@ public enum ExploreCommand {
             for: command,
             or: report.renderText(console.style, page: page)
         )
-        var extra = Escape.sanitizeOutput(tests.map { "Regression test: \($0)\n" }.joined())
+        var extra = TextEscaper.sanitizeOutput(tests.map { "Regression test: \($0)\n" }.joined())
         if ClientEnvironment.current["GITHUB_ACTIONS"] == "true" { extra += report.annotations }
-        Files.write(Array(extra.utf8), to: command.hasOption("--json") ? STDERR_FILENO : STDOUT_FILENO)
+        Files.write(
+            Array(extra.utf8),
+            to: command.hasOption("--json") ? STDERR_FILENO : STDOUT_FILENO
+        )
     }
 }

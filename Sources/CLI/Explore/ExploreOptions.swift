@@ -11,12 +11,12 @@ struct ExploreOptions: Sendable {
     private static let jobsMax = 64
 
     var command: [String]
-    private(set) var effects = Effect.allCases
+    private(set) var effects = TrialFault.allCases
     /// Whether the user has named the effects.
     var hasExplicitEffects = false
     /// Whether the user has asked for multi-region findings on tables without replicas.
     var assumesGlobalTables = false
-    var failingClasses = FindingClass.allCases.filter(\.isDamage)
+    var failingClasses = FindingCategory.allCases.filter(\.isDamage)
     /// The fingerprints of the findings that do not fail the run.
     var accepted: Set<String> = []
     let resumes: Bool
@@ -31,7 +31,7 @@ struct ExploreOptions: Sendable {
     /// This process takes every `count`th test, or trial of a whole command, from `index` on.
     private(set) var shard = (index: 0, count: 1)
     var port: UInt16 = 0
-    var emulator: Emulator?
+    var emulator: ThirdPartyEmulator?
     var runner: RunnerOptions
     var adapter: LanguageAdapter?
     /// The only tests to explore; empty for all.
@@ -39,11 +39,14 @@ struct ExploreOptions: Sendable {
 
     init(_ parsed: ParsedCommand) throws(UsageError) {
         self.command = parsed.program
-        (self.resumes, self.forks) = (!parsed.hasOption("--no-resume"), !parsed.hasOption("--no-fork"))
+        (self.resumes, self.forks) = (
+            !parsed.hasOption("--no-resume"), !parsed.hasOption("--no-fork")
+        )
         self.isWholeCommand = parsed.hasOption("--whole-command")
         self.includesTestCode = parsed.hasOption("--include-test-code")
         self.isStrong =
-            try parsed.parseChoice(option: "--consistency", among: ["eventual", "strong"]) == "strong"
+            try parsed.parseChoice(option: "--consistency", among: ["eventual", "strong"])
+            == "strong"
         self.tests = Set(parsed.optionValues("--test"))
         self.runner = RunnerOptions(
             adapter: parsed.optionValue("--adapter"),
@@ -78,7 +81,9 @@ struct ExploreOptions: Sendable {
     }
 
     /// The timeout of a baseline run, which is long because the test's duration is unknown.
-    var baselineTimeout: TestWorker.Timeout { .init(usual: max(self.timeout ?? 0, 600_000_000_000)) }
+    var baselineTimeout: TestWorker.Timeout {
+        .init(usual: max(self.timeout ?? 0, 600_000_000_000))
+    }
 
     /// The timeout of a test's first run, capped so that one hanging test cannot use up the budget.
     var firstRunTimeout: TestWorker.Timeout {
@@ -102,10 +107,10 @@ struct ExploreOptions: Sendable {
 
     private mutating func parseFailOnOption(_ parsed: ParsedCommand) throws(UsageError) {
         for name in parsed.optionValues("--fail-on").flatMap({ $0.split(separator: ",") }) {
-            guard let kind = FindingClass(rawValue: String(name)) else {
+            guard let kind = FindingCategory(rawValue: String(name)) else {
                 throw UsageError(
-                    "--fail-on \(Escape.terminal(name)) is not a class",
-                    hint: "The classes are \(FindingClass.names.joined(separator: ", "))."
+                    "--fail-on \(TextEscaper.escapeForTerminal(name)) is not a class",
+                    hint: "The classes are \(FindingCategory.names.joined(separator: ", "))."
                 )
             }
             if !self.failingClasses.contains(kind) { self.failingClasses.append(kind) }
@@ -114,16 +119,20 @@ struct ExploreOptions: Sendable {
 
     private mutating func parseEffectOptions(_ parsed: ParsedCommand) throws(UsageError) {
         let scope =
-            try parsed.parseChoice(option: "--scope", among: ["single-region", "multi-region", "all"]) ?? "all"
+            try parsed.parseChoice(
+                option: "--scope",
+                among: ["single-region", "multi-region", "all"]
+            ) ?? "all"
         let named = try parsed.parseEffects(option: "--effect")
         let (wanted, skipped) = (
-            named.flatMap(\.selection), try parsed.parseEffects(option: "--skip-effect").flatMap(\.selection)
+            named.flatMap(\.selection),
+            try parsed.parseEffects(option: "--skip-effect").flatMap(\.selection)
         )
         self.hasExplicitEffects = !named.isEmpty
         self.assumesGlobalTables =
             named.contains(where: \.isMultiRegion) || parsed.hasOption("--scope")
             || parsed.hasOption("--consistency")
-        self.effects = Effect.allCases.filter {
+        self.effects = TrialFault.allCases.filter {
             (scope == "all" || $0.isMultiRegion == (scope == "multi-region"))
                 && (named.isEmpty || wanted.contains($0)) && !skipped.contains($0)
         }
@@ -135,25 +144,29 @@ struct ExploreOptions: Sendable {
 }
 
 extension ParsedCommand {
-    fileprivate func parseEffects(option: String) throws(UsageError) -> [Effect] {
+    fileprivate func parseEffects(option: String) throws(UsageError) -> [TrialFault] {
         let names = self.optionValues(option).flatMap { $0.split(separator: ",").map(String.init) }
-        let known = Effect.allCases.map(\.name)
+        let known = TrialFault.allCases.map(\.name)
         if let unknown = names.first(where: { !known.contains($0) }) {
             throw UsageError(
-                "unknown effect \(Escape.terminal(unknown))",
-                hint: SpellingSuggestion.nearest(to: unknown, among: known).map { "Did you mean \($0)?" }
+                "unknown effect \(TextEscaper.escapeForTerminal(unknown))",
+                hint: SpellingSuggestion.nearest(to: unknown, among: known).map {
+                    "Did you mean \($0)?"
+                }
                     ?? "The effects are \(known.joined(separator: ", "))."
             )
         }
-        return names.compactMap(Effect.init(rawValue:))
+        return names.compactMap(TrialFault.init(rawValue:))
     }
 
-    fileprivate func parseChoice(option: String, among words: [String]) throws(UsageError) -> String? {
+    fileprivate func parseChoice(option: String, among words: [String]) throws(UsageError)
+        -> String?
+    {
         guard let word = self.optionValue(option), !words.contains(word) else {
             return self.optionValue(option)
         }
         throw UsageError(
-            "\(option) \(Escape.terminal(word)) is not valid",
+            "\(option) \(TextEscaper.escapeForTerminal(word)) is not valid",
             hint: "Use one of \(words.joined(separator: ", "))."
         )
     }
@@ -164,7 +177,7 @@ extension ParsedCommand {
         guard let text = self.optionValue(option) else { return nil }
         guard let number = UInt64(text), range.contains(number) else {
             throw UsageError(
-                "\(option) \(Escape.terminal(text)) is not valid",
+                "\(option) \(TextEscaper.escapeForTerminal(text)) is not valid",
                 hint: "Use a whole number from \(range.lowerBound) to \(range.upperBound)."
             )
         }
@@ -174,9 +187,11 @@ extension ParsedCommand {
     fileprivate func parseDuration(option: String) throws(UsageError) -> UInt64? {
         guard let text = self.optionValue(option) else { return nil }
         let week: UInt64 = 7 * 86_400_000_000_000
-        guard let value = try? OptionValueParser.parseDuration(option: option, text: text), (1...week).contains(value) else {
+        guard let value = try? OptionValueParser.parseDuration(option: option, text: text),
+            (1...week).contains(value)
+        else {
             throw UsageError(
-                "\(option) \(Escape.terminal(text)) is not valid",
+                "\(option) \(TextEscaper.escapeForTerminal(text)) is not valid",
                 hint: "Use a duration of up to a week, such as 30s or 5m."
             )
         }

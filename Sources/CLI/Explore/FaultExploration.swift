@@ -26,22 +26,22 @@ import UserText
     /// The time spent on first runs minus that spent on trials, which stays near zero.
     private var timeBalance: Int64 = 0
     private var busyJobCount = 0
-    private var cleanTrials: [Trial] = []
+    private var cleanTrials: [FaultTrial] = []
     /// The pairs that are left; nil until the single faults have been tried.
-    private var pairs: ArraySlice<Trial>?
+    private var pairs: ArraySlice<FaultTrial>?
     private var failure: ClusterError?
-    private var report: Report
+    private var report: ExplorationReport
 
     init(_ options: ExploreOptions, folder: String, on loop: EventLoop) {
         (self.options, self.folder, self.loop) = (options, folder, loop)
         (self.start, self.savedAt) = (loop.now, loop.now)
         (self.progressBar, self.report, self.plan) = (
-            ProgressBar(on: loop), Report(options), TestSuitePlan(options)
+            ProgressBar(on: loop), ExplorationReport(options), TestSuitePlan(options)
         )
     }
 
     /// Explores the command, or repeats one finding.
-    func run(replaying finding: Finding?) async -> Report {
+    func run(replaying finding: ExplorationFinding?) async -> ExplorationReport {
         for number in InheritedProcessState.stopSignals {
             _ = try? self.loop.onSignal(number) {
                 self.report.isInterrupted = true
@@ -55,7 +55,11 @@ import UserText
                 if self.report.isInterrupted { throw ClusterError("interrupted", hint: "") }
             }
             try await self.discoverTests()
-            if let finding { try await self.replayFinding(finding) } else { try await self.exploreAllTests() }
+            if let finding {
+                try await self.replayFinding(finding)
+            } else {
+                try await self.exploreAllTests()
+            }
         } catch {
             if !self.report.isInterrupted { self.report.problem = .init(error) }
         }
@@ -65,7 +69,9 @@ import UserText
         Files.write(Array(tolerated.joined().utf8), to: STDERR_FILENO)
         (self.report.tests, self.report.requests) = (self.plan.testCount, self.plan.requestCount)
         self.report.runs = self.jobs.map(\.trialRunCount).reduce(0, +)
-        self.report.finalizeFindings(seconds: Double((self.loop.now - self.start) / 1_000_000) / 1_000)
+        self.report.finalizeFindings(
+            seconds: Double((self.loop.now - self.start) / 1_000_000) / 1_000
+        )
         return self.report
     }
 
@@ -102,7 +108,11 @@ import UserText
         self.plan.summarize(into: &self.report, reasonToStop: reason)
         let pairsReason =
             self.options.budget == nil ? "(they use what is left of --budget)" : reason
-        self.report.recordSkipped((self.pairs ?? self.allPairs).count, unit: "pair", reason: "of faults \(pairsReason)")
+        self.report.recordSkipped(
+            (self.pairs ?? self.allPairs).count,
+            unit: "pair",
+            reason: "of faults \(pairsReason)"
+        )
         if self.shouldStop, self.report.coverage?.isComplete == false {
             self.report.canResume = self.saveProgress()
         } else {
@@ -124,7 +134,7 @@ import UserText
             // A slow test waits, because a cheaper one may reach the same call sites.
             costMax: hasTests ? UInt64(max(0, self.timeBalance + Self.trialLeadMax) / 5) : .max
         )
-        if required == nil, let test = self.plan.nextUnseenTest() {
+        if required == nil, let test = self.plan.dequeueTest() {
             self.recordFirstRun(try await job.runFirstBaseline(of: test), of: test)
             self.timeBalance += Int64(self.loop.now - start)
         } else if let candidate = required
@@ -143,7 +153,7 @@ import UserText
         return true
     }
 
-    private var allPairs: ArraySlice<Trial> {
+    private var allPairs: ArraySlice<FaultTrial> {
         TrialScheduler.makeFaultPairs(
             from: self.cleanTrials,
             perTest: Self.pairsPerTestMax,
@@ -180,9 +190,11 @@ import UserText
         self.report.isPytest = found.runner == TestList.pytest
         for job in self.jobs { job.hasSeveralRunners = found.lists.count > 1 }
         for list in found.lists { self.plan.enqueueTests(list) }
-        for notice in self.jobs[0].adapter?.notices ?? [] { self.progressBar.printLine("atoll: " + notice) }
+        for notice in self.jobs[0].adapter?.notices ?? [] {
+            self.progressBar.printLine("atoll: " + notice)
+        }
         guard let runner = found.runner else {
-            return try self.treatCommandAsOneTest(found.rest ?? Run())
+            return try self.treatCommandAsOneTest(found.rest ?? RecordedTestRun())
         }
         let count = DisplayFormat.pluralize(
             self.plan.unseenTestCount,
@@ -204,7 +216,7 @@ import UserText
         }
     }
 
-    private func treatCommandAsOneTest(_ first: Run) throws(ClusterError) {
+    private func treatCommandAsOneTest(_ first: RecordedTestRun) throws(ClusterError) {
         try self.requirePassingRun(first, of: "the command")
         self.recordFirstRun(first, of: nil)
         guard !self.options.isWholeCommand else { return }
@@ -226,30 +238,38 @@ import UserText
         }
     }
 
-    private func recordFirstRun(_ first: Run, of test: String?) {
+    private func recordFirstRun(_ first: RecordedTestRun, of test: String?) {
         self.progressFile?.recordSourceHashes(of: first)
         self.plan.recordFirstRun(first, of: test)
         if let failure = first.scheduledFailure {
             let text = "It fails when its threads take turns: \(failure.problem)"
-            self.reportFinding(Finding(.flaky, of: test, text), log: failure.log)
+            self.reportFinding(ExplorationFinding(.flaky, of: test, text), log: failure.log)
         }
         guard let problem = first.problem else { return }
-        self.reportFinding(Finding(.failingTest, of: test, problem), log: first.log)
+        self.reportFinding(ExplorationFinding(.failingTest, of: test, problem), log: first.log)
     }
 
     /// Runs a test a second time before its first trial; returns nil if it cannot be repeated.
-    private func makeTrialRunner(for trial: Trial, on job: TestWorker) async throws(ClusterError) -> FaultTrialRunner? {
+    private func makeTrialRunner(for trial: FaultTrial, on job: TestWorker)
+        async throws(ClusterError) -> FaultTrialRunner?
+    {
         let test = trial.test
         job.latestTrialTest = test
         if self.plan.baselines[test] == nil, let first = self.plan.firstRuns[test] {
-            let second = try await job.runSecondBaseline(of: test, first: first, level: self.plan.level)
+            let second = try await job.runSecondBaseline(
+                of: test,
+                first: first,
+                level: self.plan.level
+            )
             self.plan.recordSecondRun(second, of: test)
             if let problem = second.problem {
                 self.reportFinding(
-                    Finding(.flaky, of: test, "It passed only once: \(problem)"),
+                    ExplorationFinding(.flaky, of: test, "It passed only once: \(problem)"),
                     log: second.log
                 )
-                if test == nil { try self.requirePassingRun(second, of: "the second run of the command") }
+                if test == nil {
+                    try self.requirePassingRun(second, of: "the second run of the command")
+                }
             }
         }
         if let first = self.plan.baselines[test]?.first,
@@ -268,7 +288,7 @@ import UserText
         }
     }
 
-    private func requirePassingRun(_ run: Run, of name: String) throws(ClusterError) {
+    private func requirePassingRun(_ run: RecordedTestRun, of name: String) throws(ClusterError) {
         guard run.problem != nil else { return }
         let cause =
             run.blocker.map { [$0] }
@@ -283,7 +303,7 @@ import UserText
     // MARK: Trials
 
     /// Runs and classifies one trial; `site` is the call site that its fault targets.
-    private func runTrial(_ trial: Trial, at site: String? = nil, on job: TestWorker)
+    private func runTrial(_ trial: FaultTrial, at site: String? = nil, on job: TestWorker)
         async throws(ClusterError) -> TrialScheduler.Result
     {
         guard let runner = try await self.makeTrialRunner(for: trial, on: job) else {
@@ -300,7 +320,8 @@ import UserText
         // Without call sites, the site label has a key pattern, which generated keys can change.
         let isOnTarget =
             injection.rival != nil || injection.preemptions != nil
-            ? !run.appliedInjections.isEmpty : target.map { $0.site == nil || $0.siteLabel == site } ?? false
+            ? !run.appliedInjections.isEmpty
+            : target.map { $0.site == nil || $0.siteLabel == site } ?? false
         let strayed = TrialScheduler.Result.missed(reason: "because reruns send other requests")
         guard !run.appliedInjections.isEmpty else {
             self.report.recordSkipped(1, unit: "trial", reason: "whose fault could not take place")
@@ -309,7 +330,9 @@ import UserText
                     ? .missed(reason: "because a recorded write cannot be repeated: \(error)")
                     : .impossible
             }
-            let usualError = usual.requestIndex(of: injection.target).flatMap { usual.requests[$0].error }
+            let usualError = usual.requestIndex(of: injection.target).flatMap {
+                usual.requests[$0].error
+            }
             return isOnTarget && target?.error == usualError && injection.heldFrom == nil
                 ? .impossible : strayed
         }
@@ -318,44 +341,60 @@ import UserText
             ? .missed(reason: TestSuitePlan.truncationReason) : isOnTarget ? .covered : strayed
         self.report.trials += 1
         if run.outcome == .hung {
-            self.plan.schedule.stopRepeating(injection.effect, in: trial.test)
+            self.plan.schedule.stopRepeatingFault(injection.effect, in: trial.test)
         }
         if run.isFork { self.report.forkedTrials += 1 }
         guard var finding else {
             if trial.injections.count == 1 { self.cleanTrials.append(trial) }
-            if result == .covered { self.plan.readiness.recordTrial(injection, finding: nil, baseline: usual) }
+            if result == .covered {
+                self.plan.readiness.recordTrial(injection, finding: nil, baseline: usual)
+            }
             return result
         }
-        let known = self.report.representative(of: finding, accepting: self.options.accepted)
-        if self.report.countsAsFailure(finding), known.map(finding.outranks) != false {
-            finding = try await runner.confirmFinding(finding, of: trial, isHang: run.outcome == .hung)
+        let known = self.report.shownFinding(inGroupOf: finding, accepting: self.options.accepted)
+        if self.report.countsAsFailure(finding), known.map(finding.hasDisplayPriority) != false {
+            finding = try await runner.confirmFinding(
+                finding,
+                of: trial,
+                isHang: run.outcome == .hung
+            )
             // Another trial has already confirmed this group.
             if finding.class == .flaky, let known { finding = known }
         }
         self.reportFinding(finding, log: run.log)
-        if trial.injections.count == 1 { self.plan.readiness.recordTrial(injection, finding: finding, baseline: usual) }
+        if trial.injections.count == 1 {
+            self.plan.readiness.recordTrial(injection, finding: finding, baseline: usual)
+        }
         return finding.class == .flaky ? .missed(reason: TestSuitePlan.flakyReason) : result
     }
 
     /// Adds a finding or note to the report, writes the files of its group, and prints a new one.
-    private func reportFinding(_ finding: Finding, log: String) {
+    private func reportFinding(_ finding: ExplorationFinding, log: String) {
         let accepted = self.options.accepted
-        let known = self.report.representative(of: finding, accepting: accepted)
-        guard known.map(finding.outranks) != false else {
+        let known = self.report.shownFinding(inGroupOf: finding, accepting: accepted)
+        guard known.map(finding.hasDisplayPriority) != false else {
             return self.report.addFinding(finding, accepting: accepted)
         }
         var finding = finding
         do throws(FileError) {
-            try FindingFiles.writeLogAndReplayFile(&finding, log: log, self.options, in: self.folder)
+            try FindingFiles.writeLogAndReplayFile(
+                &finding,
+                log: log,
+                self.options,
+                in: self.folder
+            )
         } catch {
             self.failure = ClusterError(error)
         }
         self.report.addFinding(finding, accepting: accepted)
-        guard known == nil, self.report.countsAsFailure(finding), self.progressFile != nil else { return }
+        guard known == nil, self.report.countsAsFailure(finding), self.progressFile != nil else {
+            return
+        }
         if !finding.isAccepted(by: accepted) {
             self.progressBar.printLine("found  \(finding.class.rawValue)  \(finding.location)")
-        } else if !finding.isAccepted(by: accepted.filter { !$0.hasSuffix(Finding.anySiteSuffix) })
-        {
+        } else if !finding.isAccepted(
+            by: accepted.filter { !$0.hasSuffix(ExplorationFinding.anySiteSuffix) }
+        ) {
             self.progressBar.printLine(
                 "atoll: a line without a call site accepts \(finding.location)\n"
                     + "  It also hides new call sites. Delete it, and run with --accept."
@@ -363,7 +402,7 @@ import UserText
         }
     }
 
-    private func replayFinding(_ finding: Finding) async throws(ClusterError) {
+    private func replayFinding(_ finding: ExplorationFinding) async throws(ClusterError) {
         let (job, hint) = (
             self.jobs[0], "Explore it again: atoll explore -- \(self.options.command.shellLine)"
         )

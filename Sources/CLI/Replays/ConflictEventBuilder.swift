@@ -16,8 +16,10 @@ enum ConflictEventBuilder {
         guard let evidence = try? CheckerInput(history) else { return [] }
         let file = HistoryIndex(evidence, history.names)
         var losers: [InternedKey: Set<HistoryTimestamp>] = [:]
-        let conflicts = file.conflicts().sorted { ($0.detectedAt, $0.key) < ($1.detectedAt, $1.key) }
-            .filter { losers[$0.key, default: []].insert($0.loser).inserted }
+        let conflicts = file.conflicts().sorted {
+            ($0.detectedAt, $0.key) < ($1.detectedAt, $1.key)
+        }
+        .filter { losers[$0.key, default: []].insert($0.loser).inserted }
         let step = max(1, (conflicts.count + self.eventsMax - 1) / self.eventsMax)
         return stride(from: 0, to: conflicts.count, by: step).map { first in
             let end = min(first + step, conflicts.count)
@@ -34,7 +36,10 @@ enum ConflictEventBuilder {
     ) -> TimelineEvent {
         let key = String(decoding: names.bytes(of: conflict.key), as: UTF8.self)
         let table = String(decoding: names.tableNameBytes(of: conflict.key), as: UTF8.self)
-        let (won, lost) = (self.describeValue(conflict.winningValue, names: names), self.describeValue(conflict.losingValue, names: names))
+        let (won, lost) = (
+            self.describeValue(conflict.winningValue, names: names),
+            self.describeValue(conflict.losingValue, names: names)
+        )
         let winner = names.displayName(region: conflict.winner.region)
         let loser = names.displayName(region: conflict.loser.region)
         var event = TimelineEvent(
@@ -53,7 +58,9 @@ enum ConflictEventBuilder {
         return event
     }
 
-    private static func describeValue(_ observed: ObservedValue, names: HistoryStringTable) -> String {
+    private static func describeValue(_ observed: ObservedValue, names: HistoryStringTable)
+        -> String
+    {
         observed.name.map { names.displayName($0) } ?? "a deletion"
     }
 }

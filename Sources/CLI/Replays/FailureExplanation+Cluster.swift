@@ -44,7 +44,8 @@ extension FailureExplanation {
             let isRecent = incident.at.nanoseconds >= time
             switch incident.kind {
             case .leads(let group, _):
-                return self.mentions.groups.contains(group) && self.isInMentionedRegion(incident.node)
+                return self.mentions.groups.contains(group)
+                    && self.isInMentionedRegion(incident.node)
             case .starts, .dies:
                 let isNamed = incident.node.map(self.mentions.nodes.contains) ?? false
                 return isRecent && (isNamed || self.mentions.nodes.isEmpty)
@@ -62,7 +63,7 @@ extension FailureExplanation {
     }
 
     /// Adds the nodes and links that were still unhealthy when the run timed out.
-    mutating func addUnrecoveredState() {
+    mutating func addUnhealthyNodesAndLinks() {
         guard self.failure.source == .liveness || self.failure.source == .convergence,
             let sample = self.recording.samples.last
         else { return }

@@ -17,7 +17,7 @@ struct FailureExplanation {
     let names: [String]
     let regionOfNode: [Int]
     private let counterexample: ParsedCounterexample
-    let mentions: FailureMessageReferences
+    let mentions: EntitiesNamedInFailure
     /// The time of the violation.
     let at: UInt64
     /// The time at which playback should start.
@@ -30,14 +30,22 @@ struct FailureExplanation {
     /// How far before the first step other events are included; twice as far if there is no step.
     private static let lookback: Nanoseconds = .seconds(3)
 
-    init(_ failure: SimulationFailure, _ history: History, _ recording: RunRecording, _ plan: ClusterPlan) {
+    init(
+        _ failure: SimulationFailure,
+        _ history: History,
+        _ recording: RunRecording,
+        _ plan: ClusterPlan
+    ) {
         self.failure = failure
         self.history = history
         self.recording = recording
         self.names = plan.nodeNames
         self.regionOfNode = plan.regionOfNode
-        self.counterexample = ParsedCounterexample(failure.text, since: Self.firstEventTime(of: history))
-        self.mentions = FailureMessageReferences(
+        self.counterexample = ParsedCounterexample(
+            failure.text,
+            since: Self.firstEventTime(of: history)
+        )
+        self.mentions = EntitiesNamedInFailure(
             failure.text,
             summary: self.counterexample.summary,
             history,
@@ -51,7 +59,7 @@ struct FailureExplanation {
         self.opensAt = self.steps.map(\.at).min() ?? self.at - min(self.at, Self.lookback)
         let since = self.opensAt - min(self.opensAt, Self.lookback)
         self.addClusterEvents(since: since)
-        self.addUnrecoveredState()
+        self.addUnhealthyNodesAndLinks()
         self.addFaults(since: since)
         self.steps.sort { $0.at < $1.at }
         self.addStep(at: self.at, "violation: \(self.counterexample.summary)")
@@ -122,7 +130,7 @@ struct FailureExplanation {
         self.steps += found.suffix(Self.requestsMax)
     }
 
-    private func isMentionedInFailure(_ invocation: Invocation) -> Bool {
+    private func isMentionedInFailure(_ invocation: OperationInvocation) -> Bool {
         guard invocation.operation.isWrite, let write = invocation.write else { return false }
         return self.mentions.writes.isEmpty
             ? self.mentions.keys.contains(invocation.key) : self.mentions.writes.contains(write)
@@ -144,7 +152,7 @@ struct FailureExplanation {
             if seen.insert(version).inserted { records.append(record) }
         }
         self.addUnappliedWrites(Set(records.map(\.timestamp)))
-        let trail = VersionPropagation(
+        let trail = VersionPropagationTracer(
             records: records,
             recording: self.recording,
             history: self.history,
@@ -152,7 +160,7 @@ struct FailureExplanation {
             regionOfNode: self.regionOfNode
         )
         let shown = trail.selectApplyEvents(limit: Self.applicationsMax)
-        self.steps += shown.map { trail.explainApply($0) }
+        self.steps += shown.map { trail.explainApplyEvent($0) }
         self.steps += trail.explainMessages(for: shown, until: self.at, limit: Self.messagesMax)
     }
 
@@ -164,7 +172,8 @@ struct FailureExplanation {
             case .invoke(let invocation) where self.mentions.writes.contains(invocation.write):
                 invoked[invocation.id] = invocation.write
             case .ok(let done) where done.time <= self.at:
-                guard let write = invoked[done.id], let timestamp = done.timestamp, !held.contains(timestamp)
+                guard let write = invoked[done.id], let timestamp = done.timestamp,
+                    !held.contains(timestamp)
                 else { continue }
                 let name = self.history.names.displayName(write)
                 self.addStep(at: done.time, "\(name) is acknowledged before any replica has it")

@@ -10,21 +10,21 @@ import Simulation
 public struct ReplayCommand {
     public static let all = CommandSpec.parse(
         """
-            replay: play back a finished run or a simulation seed in the dashboard
-            [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest); with --seed: a \
-            topology
-            --seed N: simulate this seed, as "atoll sim" does, and show every message
-            \(SimOptions.scenarioHelp)
-            --check WHAT: all (default), or history to continue past a violated invariant
-            --bug NAME: inject this bug into the database core
-            --output FILE: save the dashboard and its timeline as one HTML file
-            ~ --save
-            (--worker): print the timeline for a parent process
-            $ atoll replay lose-a-region # the latest run of an experiment
-            $ atoll replay --seed 17 # a simulated cluster: every message, every replica
-            $ atoll replay --seed 2 --for 10s --bug acknowledged-before-commit # see a bug happen
-            $ atoll replay --seed 17 --output seed-17.html # save a file to share
-            """
+        replay: play back a finished run or a simulation seed in the dashboard
+        [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest); with --seed: a \
+        topology
+        --seed N: simulate this seed, as "atoll sim" does, and show every message
+        \(SimOptions.scenarioHelp)
+        --check WHAT: all (default), or history to continue past a violated invariant
+        --bug NAME: inject this bug into the database core
+        --output FILE: save the dashboard and its timeline as one HTML file
+        ~ --save
+        (--worker): print the timeline for a parent process
+        $ atoll replay lose-a-region # the latest run of an experiment
+        $ atoll replay --seed 17 # a simulated cluster: every message, every replica
+        $ atoll replay --seed 2 --for 10s --bug acknowledged-before-commit # see a bug happen
+        $ atoll replay --seed 17 --output seed-17.html # save a file to share
+        """
     )
 
     let command: ParsedCommand
@@ -39,7 +39,7 @@ public struct ReplayCommand {
         case .timeline(let timeline): return try self.serveOrSaveTimeline(timeline)
         case .simulation(let run) where self.command.hasOption("--worker"):
             ParentMonitor.dieWithParent()
-            TimelineWorker.runWorker(run, self.console)
+            TimelineBuildProcess.runWorker(run, self.console)
             return ExitCode.success
         case .simulation(let run): return try self.serveOrSaveTimeline(self.buildTimeline(of: run))
         }
@@ -59,7 +59,10 @@ public struct ReplayCommand {
     private func makeReplayFromSeed() throws(UsageError) -> SimulationReplay? {
         guard Self.simulationFlags.contains(where: self.command.hasOption) else { return nil }
         let options = try SimOptions(self.command)
-        let scenario = ScenarioGenerator.makeScenario(seed: options.firstSeed, overrides: options.overrides)
+        let scenario = ScenarioGenerator.makeScenario(
+            seed: options.firstSeed,
+            overrides: options.overrides
+        )
         let title = "seed \(options.firstSeed)" + (options.bug.map { " with \($0.name)" } ?? "")
         return SimulationReplay(scenario, options.simulation, title: title)
     }
@@ -83,7 +86,7 @@ public struct ReplayCommand {
 
     private func buildTimeline(of run: SimulationReplay) -> [UInt8] {
         let progress = RunProgress(self.console, isJSON: true)
-        let worker = TimelineWorker(run: run, arguments: self.workerArguments)
+        let worker = TimelineBuildProcess(run: run, arguments: self.workerArguments)
         return worker.buildTimeline { progress.log("\(run.title): \($0)") }
     }
 
@@ -102,7 +105,10 @@ public struct ReplayCommand {
         }
         do throws(FileError) {
             // Tests and custom viewers need the timeline without the dashboard.
-            try Files.write(file.hasSuffix(".json") ? timeline : DashboardAssets.makeStandalonePage(timeline), to: file)
+            try Files.write(
+                file.hasSuffix(".json") ? timeline : DashboardAssets.makeStandalonePage(timeline),
+                to: file
+            )
         } catch {
             throw ClusterError(error.description, hint: "Name another file: --output FILE")
         }

@@ -14,16 +14,24 @@ struct ReplayEventBuilder {
     private static let leadersMax = 500
 
     /// Returns all events in time order, so that they can simply be appended.
-    func makeEvents(faults: [TimelineFault], failure verdict: FailureExplanation?) -> [TimelineEvent] {
+    func makeEvents(faults: [TimelineFault], failure verdict: FailureExplanation?)
+        -> [TimelineEvent]
+    {
         var events = self.conflicts + self.makeFaultEvents(for: faults)
         events += self.incidents
         events += self.leaders.prefix(Self.leadersMax)
         events.append(
-            self.makeEvent(at: self.report.clientsBegan, kind: .program, text: "clients start sending requests")
+            self.makeEvent(
+                at: self.report.clientsBegan,
+                kind: .program,
+                text: "clients start sending requests"
+            )
         )
         if let verdict {
             let time = Instant(nanoseconds: verdict.at)
-            events.append(self.makeEvent(at: time, kind: .check, text: verdict.steps.last?.text ?? ""))
+            events.append(
+                self.makeEvent(at: time, kind: .check, text: verdict.steps.last?.text ?? "")
+            )
         }
         return events.enumerated()
             .sorted { ($0.element.at, $0.offset) < ($1.element.at, $1.offset) }.map(\.element)
@@ -78,7 +86,11 @@ struct ReplayEventBuilder {
         return found.map { at, node, partitions in
             let list = Set(partitions).sorted().map { "\($0)" }.joined(separator: ", ")
             let noun = partitions.count == 1 ? "partition" : "partitions"
-            return self.makeEvent(at: at, kind: .node, text: "\(self.names[node]) leads \(noun) \(list)")
+            return self.makeEvent(
+                at: at,
+                kind: .node,
+                text: "\(self.names[node]) leads \(noun) \(list)"
+            )
         }
     }
 }

@@ -13,7 +13,9 @@ enum ReplayServer {
         try MainLoop.run { loop throws(ClusterError) in
             do throws(LoopError) {
                 let nonce = CrossOriginGuard().token
-                let server = try HTTPServer(loop, port: 0) { self.response(to: $0, timeline: timeline, nonce: nonce) }
+                let server = try HTTPServer(loop, port: 0) {
+                    self.response(to: $0, timeline: timeline, nonce: nonce)
+                }
                 console.print("dashboard  http://127.0.0.1:\(server.port)\n")
                 while !stop.isPending { await loop.sleep(milliseconds: 100) }
                 server.close()
@@ -34,7 +36,9 @@ enum ReplayServer {
             return .file(page.html, .html, fields: page.headerLines)
         case "/v1/film": return .file(timeline, .json)
         default:
-            if let file = DashboardAssets.file(at: request.path) { return .file(file.bytes, file.type) }
+            if let file = DashboardAssets.file(at: request.path) {
+                return .file(file.bytes, file.type)
+            }
             return .control(.error(404, "there is no \(request.path)"))
         }
     }

@@ -18,7 +18,9 @@ struct ReplayTrafficCounters {
 
         /// Returns the times in the second before a sample; samples must come in order.
         mutating func slide(to sampleTime: HistoryTime) -> Range<Int> {
-            while self.tail < self.times.count, self.times[self.tail] <= sampleTime { self.tail += 1 }
+            while self.tail < self.times.count, self.times[self.tail] <= sampleTime {
+                self.tail += 1
+            }
             while self.head < self.tail, self.times[self.head] + second <= sampleTime {
                 self.head += 1
             }
@@ -78,24 +80,45 @@ struct ReplayTrafficCounters {
             case .pageRequest(let page):
                 let region = Int(page.region)
                 open[page.id] = PendingRequest(region: region, isRead: true, sentAt: page.time)
-            case .ok(let done): self.recordCompletion(of: open.removeValue(forKey: done.id), at: done.time, isServed: true)
-            case .page(let done): self.recordCompletion(of: open.removeValue(forKey: done.id), at: done.time, isServed: true)
+            case .ok(let done):
+                self.recordCompletion(
+                    of: open.removeValue(forKey: done.id),
+                    at: done.time,
+                    isServed: true
+                )
+            case .page(let done):
+                self.recordCompletion(
+                    of: open.removeValue(forKey: done.id),
+                    at: done.time,
+                    isServed: true
+                )
             case .fail(let rejection):
-                self.recordCompletion(of: open.removeValue(forKey: rejection.id), at: rejection.time, isServed: isServed)
+                self.recordCompletion(
+                    of: open.removeValue(forKey: rejection.id),
+                    at: rejection.time,
+                    isServed: isServed
+                )
             case .info(let info):
-                self.recordCompletion(of: open.removeValue(forKey: info.id), at: info.time, isServed: isServed)
+                self.recordCompletion(
+                    of: open.removeValue(forKey: info.id),
+                    at: info.time,
+                    isServed: isServed
+                )
             case .apply(let record):
                 guard let time = record.time else { continue }
                 let (from, to) = (Int(record.timestamp.region), Int(record.region))
                 if from == to {
-                    if firstApplied[record.timestamp] == nil { firstApplied[record.timestamp] = time }
+                    if firstApplied[record.timestamp] == nil {
+                        firstApplied[record.timestamp] = time
+                    }
                 } else if known[to].insert(record.timestamp).inserted {
                     self.routes[from * count + to].arrivals.add(time)
                     self.routes[from * count + to].lags.append(
                         time - min(time, firstApplied[record.timestamp] ?? time)
                     )
                 }
-            case .row, .responseDropped, .abandoned, .table, .disassociate, .delivery, .final, .settled, .fault,
+            case .row, .responseDropped, .abandoned, .table, .disassociate, .delivery, .final,
+                .settled, .fault,
                 .heal, .note:
                 break
             }
@@ -107,7 +130,11 @@ struct ReplayTrafficCounters {
         for region in self.clients.indices { self.clients[region].late.sort() }
     }
 
-    private mutating func recordCompletion(of query: PendingRequest?, at time: HistoryTime, isServed: Bool) {
+    private mutating func recordCompletion(
+        of query: PendingRequest?,
+        at time: HistoryTime,
+        isServed: Bool
+    ) {
         guard let query else { return }
         let region = query.region
         if !isServed {
@@ -125,26 +152,31 @@ struct ReplayTrafficCounters {
     // MARK: Samples
 
     /// Returns a region's client metrics; samples must come in order.
-    mutating func regionMetrics(_ region: Int, at sampleTime: HistoryTime) -> TimelineSample.Region {
+    mutating func regionMetrics(_ region: Int, at sampleTime: HistoryTime) -> TimelineSample.Region
+    {
         var metrics = TimelineSample.Region()
         metrics.reads = UInt64(self.clients[region].reads.slide(to: sampleTime).count)
         metrics.writes = UInt64(self.clients[region].writes.slide(to: sampleTime).count)
         metrics.errors = UInt64(self.clients[region].errors.slide(to: sampleTime).count)
-        let late = Self.countTimes(in: self.clients[region].late, until: sampleTime)
-        let ended = Self.countTimes(in: self.clients[region].ended, until: sampleTime)
+        let late = Self.countTimestamps(in: self.clients[region].late, until: sampleTime)
+        let ended = Self.countTimestamps(in: self.clients[region].ended, until: sampleTime)
         metrics.waiting = UInt64(max(0, late - ended))
         return metrics
     }
 
     /// Changes that arrived, and the longest that one took.
-    mutating func replicationMetrics(from: Int, to: Int, at sampleTime: HistoryTime) -> (UInt64, Nanoseconds?) {
+    mutating func replicationMetrics(from: Int, to: Int, at sampleTime: HistoryTime) -> (
+        UInt64, Nanoseconds?
+    ) {
         let index = from * self.regions + to
         let range = self.routes[index].arrivals.slide(to: sampleTime)
         return (UInt64(range.count), self.routes[index].lags[range].max())
     }
 
     /// Counts the sorted times up to a sample.
-    private static func countTimes(in times: [HistoryTime], until sampleTime: HistoryTime) -> Int {
+    private static func countTimestamps(in times: [HistoryTime], until sampleTime: HistoryTime)
+        -> Int
+    {
         var (low, high) = (0, times.count)
         while low < high {
             let middle = (low + high) / 2

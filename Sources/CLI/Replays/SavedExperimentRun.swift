@@ -36,14 +36,17 @@ struct SavedExperimentRun {
     func loadTimeline() throws(ClusterError) -> [UInt8]? {
         guard Files.exists(self.directory.timeline) else { return nil }
         var timeline = try RunDirectory.readJSON(at: self.directory.timeline)
-        guard TimelineMirror(timeline) != nil else {
+        guard ClientSideTimeline(timeline) != nil else {
             throw ClusterError("\(self.directory.timeline) cannot be read", hint: "Run it again.")
         }
         timeline["kind"] = "run"
         timeline["title"] = self.report["title"] ?? .string(self.directory.folder)
         ReportTimelineAligner(self.report, timeline)?.align(&timeline)
         let faultAt = timeline["faults"]?.array?.first?["from"]
-        timeline["experiment"] = ExperimentReportConverter.makeTimelineJSON(from: self.report, faultAt: faultAt)
+        timeline["experiment"] = ExperimentReportConverter.makeTimelineJSON(
+            from: self.report,
+            faultAt: faultAt
+        )
         return timeline.serialized()
     }
 
@@ -65,7 +68,7 @@ struct SavedExperimentRun {
             hint: self.report["kinds"] == nil
                 ? "Only atoll run records timelines. See the report: \(self.directory.page)"
                 : "Each consistency mode has its own timeline: atoll replay "
-                    + Escape.shell(self.directory.name + "-strong")
+                    + TextEscaper.quoteForShell(self.directory.name + "-strong")
         )
     }
 }

@@ -52,8 +52,13 @@ struct SimulationReplay {
         var timeline = simulated.build(title: self.title)
         if let report = self.report {
             let faultAt = timeline.faults.first.map { JSONValue.integer($0.from) }
-            timeline.experiment = ExperimentReportConverter.makeTimelineJSON(from: report, faultAt: faultAt)
-            timeline.details.append(.init("origin", ReplayTime.encodeTime(outcome.clientsBegan.nanoseconds)))
+            timeline.experiment = ExperimentReportConverter.makeTimelineJSON(
+                from: report,
+                faultAt: faultAt
+            )
+            timeline.details.append(
+                .init("origin", ReplayTime.encodeTime(outcome.clientsBegan.nanoseconds))
+            )
         }
         let failure = outcome.failures.first.map { failure in
             "FAIL: \(failure.source.rawValue): "

@@ -67,7 +67,7 @@ public struct SimulationTimelineBuilder {
         for event in events.makeEvents(faults: bands, failure: verdict) { timeline.addEvent(event) }
         let focus = verdict?.opensAt ?? self.recording.faults.first?.from.nanoseconds
         let opensAt = focus ?? self.report.clientsBegan.nanoseconds
-        let details = ReplayMessagesAndValues(
+        let details = ReplayTimelineDetails(
             self.recording,
             self.history,
             focus: opensAt,
@@ -75,14 +75,18 @@ public struct SimulationTimelineBuilder {
         )
         timeline.details =
             details.members + [
-                .init("verdict", verdict?.json ?? .null), .init("opensAt", ReplayTime.encodeTime(opensAt)),
+                .init("verdict", verdict?.json ?? .null),
+                .init("opensAt", ReplayTime.encodeTime(opensAt)),
             ]
         return timeline
     }
 
     // MARK: Samples
 
-    private static func makeSample(from observation: SimulationSample, traffic: inout ReplayTrafficCounters) -> TimelineSample {
+    private static func makeSample(
+        from observation: SimulationSample,
+        traffic: inout ReplayTrafficCounters
+    ) -> TimelineSample {
         let time = observation.at.nanoseconds
         var sample = TimelineSample(at: ReplayTime.microsecondsSinceStart(time))
         for (region, outage) in observation.outages.enumerated() {
@@ -100,7 +104,10 @@ public struct SimulationTimelineBuilder {
             route.lag = lag.map { $0 / 1_000 }
             route.arrived = arrived
             route.behind = Self.metricJSON(seen.behind, isPartial: seen.isPartial)
-            route.oldest = Self.metricJSON(seen.oldest.map { $0 / 1_000 }, isPartial: seen.isPartial)
+            route.oldest = Self.metricJSON(
+                seen.oldest.map { $0 / 1_000 },
+                isPartial: seen.isPartial
+            )
             return route
         }
         return sample
@@ -111,7 +118,9 @@ public struct SimulationTimelineBuilder {
         return isPartial ? .string("≥\(count)") : .integer(count)
     }
 
-    private static func convertLinkState(_ link: SimulationSample.LinkState) -> TimelineSample.LinkState {
+    private static func convertLinkState(_ link: SimulationSample.LinkState)
+        -> TimelineSample.LinkState
+    {
         switch link {
         case .open: .open
         case .slow: .slow

@@ -7,19 +7,19 @@ import UserText
 public enum SQLCommand {
     public static let all = CommandSpec.parse(
         """
-            sql: query tables with PartiQL, in one region or in all
-            [STATEMENT]: run it and exit (default: interactive prompt, or standard input)
-            --region REGION: region to query (default: the first)
-            --file FILE: run the statements and commands in this file
-            \(ParsedCommand.encodingOption)
-            --watch DURATION: repeat a SELECT at this interval, such as 1s
-            --json: print items as JSON, one per line
-            \(CommonOptions.cluster)
-            $ atoll sql # a prompt with history and completion; \\? lists its commands
-            $ atoll sql "SELECT * FROM music WHERE artist = 'Nina Simone'" # run one query
-            $ atoll sql "\\regions SELECT * FROM music" # every region's result, side by side
-            $ atoll sql --file seed.sql --region eu-west-1 # run a script
-            """
+        sql: query tables with PartiQL, in one region or in all
+        [STATEMENT]: run it and exit (default: interactive prompt, or standard input)
+        --region REGION: region to query (default: the first)
+        --file FILE: run the statements and commands in this file
+        \(ParsedCommand.encodingOption)
+        --watch DURATION: repeat a SELECT at this interval, such as 1s
+        --json: print items as JSON, one per line
+        \(CommonOptions.cluster)
+        $ atoll sql # a prompt with history and completion; \\? lists its commands
+        $ atoll sql "SELECT * FROM music WHERE artist = 'Nina Simone'" # run one query
+        $ atoll sql "\\regions SELECT * FROM music" # every region's result, side by side
+        $ atoll sql --file seed.sql --region eu-west-1 # run a script
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -55,7 +55,9 @@ public enum SQLCommand {
     }
 
     /// Returns the statements to run, or nil for an interactive session.
-    private static func makeScriptReader(_ command: ParsedCommand) throws(ClusterError) -> SQLScriptReader? {
+    private static func makeScriptReader(_ command: ParsedCommand) throws(ClusterError)
+        -> SQLScriptReader?
+    {
         guard command.hasOption("--file") || !command.hasOption("--encoding") else {
             throw ClusterError(
                 "--encoding requires --file",
@@ -92,7 +94,9 @@ public enum SQLCommand {
                 done += 1
                 continue
             }
-            let name = ShellItemFormatter.replacingControlCharacters(step.trimmed.prefix { !$0.isNewline }.prefix(60))
+            let name = ShellItemFormatter.replacingControlCharacters(
+                step.trimmed.prefix { !$0.isNewline }.prefix(60)
+            )
             if done > 0 {
                 session.console.printError(
                     "stopped at statement \(done + 1): \(name)",

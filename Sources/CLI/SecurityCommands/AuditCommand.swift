@@ -45,7 +45,7 @@ struct AuditCommand {
             let caller = record.caller.isEmpty ? "nobody" : record.caller
             let tables = record.tables.joined(separator: ", ")
             let texts = [field("eventTime"), caller, field("awsRegion"), record.operation, tables]
-            let cells = texts.map { TableCell.plain(Escape.terminal($0, max: 47)) }
+            let cells = texts.map { TableCell.plain(TextEscaper.escapeForTerminal($0, max: 47)) }
             let failure = record.error.map(TableCell.bad)
             table.addRow(cells + [failure ?? .good("ok")])
         }
@@ -63,7 +63,9 @@ struct AuditCommand {
             guard !record.isInternal else { return }
             let before = policy.calls
             policy.add(record)
-            if policy.calls > before { callers.insert(Escape.terminal(record.caller, max: .max)) }
+            if policy.calls > before {
+                callers.insert(TextEscaper.escapeForTerminal(record.caller, max: .max))
+            }
         }
         guard policy.calls > 0 else {
             throw ClusterError(
@@ -93,7 +95,10 @@ struct AuditCommand {
     {
         let path = self.cluster.directory.auditFile
         guard Files.exists(path) || self.cluster.settings?.audit != .off else {
-            throw ClusterError("this cluster keeps no audit trail", hint: ClusterSecurityContext.enableSettingHint("audit: all"))
+            throw ClusterError(
+                "this cluster keeps no audit trail",
+                hint: ClusterSecurityContext.enableSettingHint("audit: all")
+            )
         }
         let since = try self.startTime()
         var corrupted = 0
@@ -110,7 +115,7 @@ struct AuditCommand {
                 if self.matchesFilters(record, since: since) { body(record, line) }
             }
         }
-        self.reportGaps(corrupted: corrupted)
+        self.warnOfMissingRecords(corrupted: corrupted)
     }
 
     private func matchesFilters(_ record: AuditTrailRecord, since: String) -> Bool {
@@ -132,14 +137,22 @@ struct AuditCommand {
             )
         }
         let now = LocalTimeFormat.now
-        return String(TimestampFormat.formatStreamLabel(WallTime(nanoseconds: now - min(now, span))).dropLast(4))
+        return String(
+            TimestampFormat.formatStreamLabel(WallTime(nanoseconds: now - min(now, span))).dropLast(
+                4
+            )
+        )
     }
 
-    private func reportGaps(corrupted: Int) {
+    private func warnOfMissingRecords(corrupted: Int) {
         let path = self.cluster.directory.auditFile
-        if corrupted > 0 { self.console.printError("skipped invalid records in \(path): \(corrupted)") }
+        if corrupted > 0 {
+            self.console.printError("skipped invalid records in \(path): \(corrupted)")
+        }
         if Files.exists(path + ".1") {
-            self.console.printError("the trail keeps its latest 64 to 128 MB: earlier calls may be gone")
+            self.console.printError(
+                "the trail keeps its latest 64 to 128 MB: earlier calls may be gone"
+            )
         }
         guard let trail = (try? self.cluster.reloadAuthentication())?.trail else { return }
         if trail.lost > 0 {

@@ -51,7 +51,11 @@ struct ClusterSecurityContext {
         let (target, body) = route.encodeRequest(request)
         let bytes = HTTPRequestBuilder.controlRequest(route.method.name, target, host: "127.0.0.1")
             .serialize(body: body?.serialized() ?? [])
-        guard let (status, json) = try? BlockingConnection(port: port).sendAndReceive(bytes, timeoutMilliseconds: 10_000)
+        guard
+            let (status, json) = try? BlockingConnection(port: port).sendAndReceive(
+                bytes,
+                timeoutMilliseconds: 10_000
+            )
         else { throw ClusterError("the gateway is not responding", hint: "See why: atoll status") }
         if status == 200, let value: Response = try? json.decoded() { return (value, json) }
         throw ClusterError(

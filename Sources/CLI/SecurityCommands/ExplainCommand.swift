@@ -12,7 +12,10 @@ struct ExplainCommand {
     let console: Console
 
     func run() throws(ClusterError) -> Int32 {
-        let (explanation, json) = try self.cluster.callGateway(GatewayAPI.explain, try self.makeRequest())
+        let (explanation, json) = try self.cluster.callGateway(
+            GatewayAPI.explain,
+            try self.makeRequest()
+        )
         self.console.print(json, for: self.command, or: self.renderExplanation(explanation))
         if self.cluster.settings?.policies == .ignored {
             self.console.printError(
@@ -39,7 +42,7 @@ struct ExplainCommand {
         query.region = self.command.optionValue("--region")
         guard let request = self.command.positional(at: 1) else { return query }
         guard request.hasPrefix("{") else {
-            let limit = InputLimit("a request", mebibytes: 8)
+            let limit = FileSizeLimit("a request", mebibytes: 8)
             query.request = try TextFile.readJSON(request, limit: limit)
             return query
         }
@@ -54,19 +57,20 @@ struct ExplainCommand {
         return query
     }
 
-    private func renderExplanation(_ explanation: GatewayAPI.Explanation) -> String {
+    private func renderExplanation(_ explanation: GatewayAPI.AuthorizationExplanation) -> String {
         let style = self.console.style
         let verdict =
             explanation.isInconclusive
             ? style.yellow("inconclusive")
             : explanation.allowed ? style.green("allowed") : style.red("denied")
         var lines = [
-            "\(verdict): \(escapedLine(explanation.operation)) in \(escapedLine(explanation.region)) by "
-                + escapedLine(explanation.principal)
+            "\(verdict): \(escapeForTerminal(explanation.operation)) in \(escapeForTerminal(explanation.region)) by "
+                + escapeForTerminal(explanation.principal)
         ]
         for table in explanation.missingTables ?? [] {
             lines += [
-                "", "  there is no table \(escapedLine(table)) in \(escapedLine(explanation.region))",
+                "",
+                "  there is no table \(escapeForTerminal(table)) in \(escapeForTerminal(explanation.region))",
                 "    Its key, tags and resource policy are unknown, and can change the result.",
                 "    Create the table, then explain the request again.",
             ]
@@ -75,25 +79,33 @@ struct ExplainCommand {
         // A transaction can have 100 members, so show only the denied ones if there are any.
         let rejected = needs.filter { !$0.allowed }
         let shown = rejected.isEmpty ? needs : rejected
-        for need in shown.prefix(Self.permissionsMax) { lines += [""] + self.renderPermission(need) }
+        for need in shown.prefix(Self.permissionsMax) {
+            lines += [""] + self.renderPermission(need)
+        }
         if shown.count > Self.permissionsMax {
             lines += ["", "and \(shown.count - Self.permissionsMax) more; all: --json"]
         }
         if rejected.isEmpty, let rejection = explanation.refusal {
-            lines += ["", "but: " + escapedLine(rejection)]
+            lines += ["", "but: " + escapeForTerminal(rejection)]
         }
         return lines.joined(separator: "\n") + "\n"
     }
 
     private static let permissionsMax = 8
 
-    private func renderPermission(_ need: GatewayAPI.Explanation.Need) -> [String] {
+    private func renderPermission(_ need: GatewayAPI.AuthorizationExplanation.PermissionDecision)
+        -> [String]
+    {
         let style = self.console.style
-        var lines = ["  \(style.bold(escapedLine(need.action))) on \(escapedLine(need.resource))"]
+        var lines = [
+            "  \(style.bold(escapeForTerminal(need.action))) on \(escapeForTerminal(need.resource))"
+        ]
         for key in need.keys.members ?? [] {
             let values = (key.value.array ?? []).compactMap(\.string).joined(separator: ", ")
             lines.append(
-                style.dim("    \(escapedLine(key.name)) = \(Escape.terminal(values, max: 200))")
+                style.dim(
+                    "    \(escapeForTerminal(key.name)) = \(TextEscaper.escapeForTerminal(values, max: 200))"
+                )
             )
         }
         let isAllowed = need.allowed
@@ -110,30 +122,35 @@ struct ExplainCommand {
             lines.append("    \(style.green("allowed")): the root user needs no policy")
         } else {
             lines.append(
-                "    \(style.red("not allowed")) by any \(escapedLine(need.nothingAllowsIn)) policy"
+                "    \(style.red("not allowed")) by any \(escapeForTerminal(need.nothingAllowsIn)) policy"
             )
         }
         return lines
             + need.statements.map { statement in
                 let verdict = statement.applies == true ? "applies" : "does not apply"
                 return
-                    "      \(escapedLine(statement.effect)) \(Self.describeStatement(statement)) \(verdict): "
-                    + escapedLine(statement.reason)
+                    "      \(escapeForTerminal(statement.effect)) \(Self.describeStatement(statement)) \(verdict): "
+                    + escapeForTerminal(statement.reason)
             }
     }
 
     /// `identity policy own-items, Statement[0] (OwnItems)`.
-    private static func describeStatement(_ statement: GatewayAPI.Explanation.Statement) -> String {
-        let type = escapedLine(statement.type)
-        let policy = ["resource", "boundary"].contains(type) ? "" : " " + escapedLine(statement.policy)
-        let sid = statement.sid.map { " (\(escapedLine($0)))" } ?? ""
+    private static func describeStatement(
+        _ statement: GatewayAPI.AuthorizationExplanation.Statement
+    ) -> String {
+        let type = escapeForTerminal(statement.type)
+        let policy =
+            ["resource", "boundary"].contains(type) ? "" : " " + escapeForTerminal(statement.policy)
+        let sid = statement.sid.map { " (\(escapeForTerminal($0)))" } ?? ""
         return "\(type) policy\(policy), Statement[\(statement.statement)]\(sid)"
     }
 }
 
-extension GatewayAPI.Explanation {
+extension GatewayAPI.AuthorizationExplanation {
     /// Whether no policy denies the request, but a missing table leaves conditions unchecked.
     fileprivate var isInconclusive: Bool { self.missingTables != nil && self.refusal == nil }
 }
 
-private func escapedLine(_ text: String?) -> String { Escape.terminal(text ?? "", max: .max) }
+private func escapeForTerminal(_ text: String?) -> String {
+    TextEscaper.escapeForTerminal(text ?? "", max: .max)
+}

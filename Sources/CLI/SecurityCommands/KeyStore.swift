@@ -6,7 +6,7 @@ import UserText
 
 /// A cluster's key file, which is updated atomically, under a lock and only to valid contents.
 struct KeyStore {
-    static let limit = InputLimit("a keys file", mebibytes: Keyring.bytesMax >> 20)
+    static let limit = FileSizeLimit("a keys file", mebibytes: Keyring.bytesMax >> 20)
 
     let path: String
 

@@ -30,7 +30,8 @@ struct KeysCommand {
         )
         try self.reloadGatewayKeys()
         let rows =
-            keyring.keys.map { Self.makeListRow($0.identity, $0) } + keyring.roles.map { Self.makeListRow($0, nil) }
+            keyring.keys.map { Self.makeListRow($0.identity, $0) }
+            + keyring.roles.map { Self.makeListRow($0, nil) }
         guard !self.command.hasOption("--json") else {
             return self.console.print(
                 ["file": .string(self.store.path), "keys": .array(rows)] as JSONValue
@@ -107,7 +108,7 @@ struct KeysCommand {
         self.console.print(
             "\(isNew ? "created" : "updated") the \(isRole ? "role" : "user") \(name), with "
                 + "\(count == 0 ? "no policy" : count == 1 ? "1 policy" : "\(count) policies")\n  "
-                + "act as \(name): eval \"$(atoll key env \(Escape.shell(name))"
+                + "act as \(name): eval \"$(atoll key env \(TextEscaper.quoteForShell(name))"
                 + "\(self.command.clusterOption))\"\n"
         )
     }
@@ -119,7 +120,9 @@ struct KeysCommand {
             file["users"]?[name] = nil
             file["roles"]?[name] = nil
             guard file != before else { throw self.unknownPrincipalError(name) }
-            file["sessions"] = .array(file.arrayMember("sessions").filter { $0["role"]?.string != name })
+            file["sessions"] = .array(
+                file.arrayMember("sessions").filter { $0["role"]?.string != name }
+            )
         }
         try self.reloadGatewayKeys()
         self.console.print("removed \(name == Keyring.root ? "the root key" : name)\n")
@@ -129,7 +132,8 @@ struct KeysCommand {
         guard self.cluster.settings?.atRest == .encrypted else {
             throw ClusterError(
                 "encryption at rest is not enabled",
-                hint: ClusterSecurityContext.enableSettingHint("at-rest: encrypted") + " --fresh, which empties all tables"
+                hint: ClusterSecurityContext.enableSettingHint("at-rest: encrypted")
+                    + " --fresh, which empties all tables"
             )
         }
         let path = self.cluster.directory.storageKeys
@@ -166,11 +170,15 @@ struct KeysCommand {
         let keyring = try self.store.update { (file) throws(ClusterError) in
             guard file["roles"]?[name] == nil else {
                 let session = try self.newSession(of: name)
-                file["sessions"] = .array(self.retainedSessions(file.arrayMember("sessions")) + [session])
+                file["sessions"] = .array(
+                    self.retainedSessions(file.arrayMember("sessions")) + [session]
+                )
                 id = session["key"]
                 return
             }
-            if name == Keyring.root { file["root"] = file["root"] ?? AccessKeyGenerator.makeCredentials(prefix: "AKIA") }
+            if name == Keyring.root {
+                file["root"] = file["root"] ?? AccessKeyGenerator.makeCredentials(prefix: "AKIA")
+            }
             id = (name == Keyring.root ? file["root"] : file["users"]?[name])?["key"]
             let roleOption = ["--session", "--for", "--policy", "--context"].first(
                 where: self.command.hasOption
@@ -186,11 +194,13 @@ struct KeysCommand {
             throw self.unknownPrincipalError(name)
         }
         try self.reloadGatewayKeys()
-        guard !self.command.hasOption("--json") else { return self.console.print(Self.credentialProcessJSON(key)) }
+        guard !self.command.hasOption("--json") else {
+            return self.console.print(Self.credentialProcessJSON(key))
+        }
         self.console.printVerbatim(
-            "export AWS_ACCESS_KEY_ID=\(Escape.shell(key.id))\n"
-                + "export AWS_SECRET_ACCESS_KEY=\(Escape.shell(key.secret))\n"
-                + (key.token.map { "export AWS_SESSION_TOKEN=\(Escape.shell($0))\n" }
+            "export AWS_ACCESS_KEY_ID=\(TextEscaper.quoteForShell(key.id))\n"
+                + "export AWS_SECRET_ACCESS_KEY=\(TextEscaper.quoteForShell(key.secret))\n"
+                + (key.token.map { "export AWS_SESSION_TOKEN=\(TextEscaper.quoteForShell($0))\n" }
                     ?? "unset AWS_SESSION_TOKEN\n")
         )
     }
@@ -200,7 +210,9 @@ struct KeysCommand {
             "Version": 1, "AccessKeyId": .string(key.id), "SecretAccessKey": .string(key.secret),
         ]
         json["SessionToken"] = key.token.map { .string($0) }
-        json["Expiration"] = key.expiresAt.map { .string(TimestampFormat.formatStreamLabel($0).dropLast(4) + "Z") }
+        json["Expiration"] = key.expiresAt.map {
+            .string(TimestampFormat.formatStreamLabel($0).dropLast(4) + "Z")
+        }
         return json
     }
 
@@ -243,7 +255,7 @@ struct KeysCommand {
     }
 
     private static func readPolicyFile(at path: String) throws(ClusterError) -> JSONValue {
-        try TextFile.readJSON(path, limit: InputLimit("a policy", mebibytes: 1))
+        try TextFile.readJSON(path, limit: FileSizeLimit("a policy", mebibytes: 1))
     }
 
     private func parseKeyValueOption(_ option: String) throws(ClusterError) -> JSONValue? {
@@ -281,7 +293,7 @@ struct KeysCommand {
 
     private func unknownPrincipalError(_ name: String) -> ClusterError {
         ClusterError(
-            "there is no user or role \(Escape.terminal(name))",
+            "there is no user or role \(TextEscaper.escapeForTerminal(name))",
             hint: "List them: atoll keys\(self.command.clusterOption)"
         )
     }

@@ -26,7 +26,7 @@ extension ClusterError {
 }
 
 /// Runs file operations, converting any failure to a command error.
-func withClusterError<Value>(_ work: () throws -> Value) throws(ClusterError) -> Value {
+func convertingToClusterError<Value>(_ work: () throws -> Value) throws(ClusterError) -> Value {
     do {
         return try work()
     } catch let error as ClusterError {

@@ -22,27 +22,27 @@ public struct SnapshotCommands {
 
     public static let all = CommandSpec.parse(
         """
-            snapshots: list named snapshots
-            ~ snapshot list
-            \(CommonOptions.json)
-            $ atoll snapshots # show the time, cluster and file of each
+        snapshots: list named snapshots
+        ~ snapshot list
+        \(CommonOptions.json)
+        $ atoll snapshots # show the time, cluster and file of each
 
-            snapshot save: save the whole running cluster to one file
-            SNAPSHOT: a name, or a file path (contains a dot or a slash)
-            \(CommonOptions.clusterAndJSON)
-            $ atoll snapshot save seeded # save under a name
-            $ atoll snapshot save bug-4711.tar.zst # save to a file that you can share
+        snapshot save: save the whole running cluster to one file
+        SNAPSHOT: a name, or a file path (contains a dot or a slash)
+        \(CommonOptions.clusterAndJSON)
+        $ atoll snapshot save seeded # save under a name
+        $ atoll snapshot save bug-4711.tar.zst # save to a file that you can share
 
-            snapshot load: restore the running cluster from a snapshot, replacing its data
-            SNAPSHOT: a name or a file
-            --trust: allow the trigger commands of a snapshot that was saved elsewhere
-            \(CommonOptions.clusterAndJSON)
-            $ atoll snapshot load seeded # reset between tests; endpoints do not change
+        snapshot load: restore the running cluster from a snapshot, replacing its data
+        SNAPSHOT: a name or a file
+        --trust: allow the trigger commands of a snapshot that was saved elsewhere
+        \(CommonOptions.clusterAndJSON)
+        $ atoll snapshot load seeded # reset between tests; endpoints do not change
 
-            snapshot delete: delete a snapshot
-            SNAPSHOT: a name or a file
-            $ atoll snapshot delete seeded # also deletes its unpacked copy
-            """
+        snapshot delete: delete a snapshot
+        SNAPSHOT: a name or a file
+        $ atoll snapshot delete seeded # also deletes its unpacked copy
+        """
     )
 
     public static func run(
@@ -67,18 +67,21 @@ public struct SnapshotCommands {
         _ console: Console,
         _ reader: OfflineNodeReader
     ) throws(ClusterError) -> ParsedCommand {
-        guard let snapshot = command.optionValue("--snapshot"), !command.hasOption("--attach") else {
+        guard let snapshot = command.optionValue("--snapshot"), !command.hasOption("--attach")
+        else {
             return command
         }
         return try SnapshotCommands(command: command, console: console, reader: reader)
-            .prepareStart(from: snapshot)
+            .installSnapshotForStart(snapshot)
     }
 
     private var elapsed: UInt64 { readClock(CLOCK_MONOTONIC) - self.began }
 
     private func save(_ snapshot: String) throws(ClusterError) {
         let file = try self.store.resolveFile(snapshot)
-        let cluster = try ClusterDirectory.runningCluster(named: self.command.optionValue("--cluster"))
+        let cluster = try ClusterDirectory.runningCluster(
+            named: self.command.optionValue("--cluster")
+        )
         try self.store.createDirectories()
         // If the cluster's files are private, their copies must be private too.
         let topology = ClusterDirectory(cluster: cluster.name).topologyFile
@@ -93,10 +96,16 @@ public struct SnapshotCommands {
                 hint: "Choose another file, or delete that one."
             )
         }
-        let scratch = try SnapshotScratchDirectory(in: SnapshotInstaller(in: .init(cluster: cluster.name)).staging)
+        let scratch = try SnapshotScratchDirectory(
+            in: SnapshotInstaller(in: .init(cluster: cluster.name)).staging
+        )
         let lock = try SnapshotLock(cluster, timeout: Self.timeout)
         defer { lock.release() }
-        let response = try self.callSupervisor(of: lock.cluster, route: SupervisorAPI.saveSnapshot, scratch: scratch)
+        let response = try self.callSupervisor(
+            of: lock.cluster,
+            route: SupervisorAPI.saveSnapshot,
+            scratch: scratch
+        )
         let faults = response.faults.map { JSONValue(encoding: $0) }
         let manifest = try SnapshotManifest(of: scratch.path, faults: faults)
         self.reportProgress("packing", manifest)
@@ -112,19 +121,27 @@ public struct SnapshotCommands {
                 + "\(still)\n  \(file.path), \(DisplayFormat.bytes(UInt64(Files.size(file.path))))\n"
                 + Self.faultTitles(manifest).map { "  includes the fault \($0)\n" }.joined()
                 + "  to restore it: atoll snapshot load "
-                + "\(Escape.shell(snapshot))\(self.command.clusterOption)\n"
+                + "\(TextEscaper.quoteForShell(snapshot))\(self.command.clusterOption)\n"
         )
     }
 
     private func load(_ snapshot: String) throws(ClusterError) {
         let file = try self.store.existingFile(snapshot)
-        let start = "atoll up --snapshot \(Escape.shell(snapshot))"
-        let lock = try SnapshotLock(self.requireRunningCluster(startHint: start), timeout: Self.timeout)
+        let start = "atoll up --snapshot \(TextEscaper.quoteForShell(snapshot))"
+        let lock = try SnapshotLock(
+            self.requireRunningCluster(startHint: start),
+            timeout: Self.timeout
+        )
         defer { lock.release() }
         let cluster = lock.cluster
         let directory = ClusterDirectory(cluster: cluster.name)
         let copy = try self.store.unpackedCopy(of: file) { self.reportProgress("unpacking", $0) }
-        let stage = try self.stageSnapshot(copy, named: snapshot, in: directory, supervisor: cluster.pid)
+        let stage = try self.stageSnapshot(
+            copy,
+            named: snapshot,
+            in: directory,
+            supervisor: cluster.pid
+        )
         let ports = try ClusterPorts.makeValidated(stage.topology, offset: cluster.portOffset)
         guard ports.gateway == cluster.gatewayPort else {
             throw ClusterError(
@@ -134,7 +151,11 @@ public struct SnapshotCommands {
             )
         }
         try self.checkSecurity(of: directory, isPreservedBy: stage.topology, snapshot: snapshot)
-        let response = try self.callSupervisor(of: cluster, route: SupervisorAPI.loadSnapshot, scratch: stage.scratch)
+        let response = try self.callSupervisor(
+            of: cluster,
+            route: SupervisorAPI.loadSnapshot,
+            scratch: stage.scratch
+        )
         let end = try MainLoop.poll(for: Self.timeout, every: 4) { () -> ClusterState? in
             let state = ClusterState.read(from: directory) ?? cluster
             return state.isRunning && state.phase == .starting ? nil : state
@@ -155,7 +176,7 @@ public struct SnapshotCommands {
         // Report the faults that are active, which may be fewer than the snapshot has.
         var faults: [FaultStatus] = []
         if !copy.manifest.faults.isEmpty {
-            faults = try ControlClient(cluster: end).call(SupervisorAPI.faults).value.faults
+            faults = try ControlClient(cluster: end).callRoute(SupervisorAPI.faults).value.faults
         }
         json["faults"] = .array(faults.map { .string($0.title) })
         if faults.count < copy.manifest.faults.count {
@@ -165,14 +186,16 @@ public struct SnapshotCommands {
             )
         }
         guard !self.command.hasOption("--json") else { return self.console.print(json) }
-        var text = "loaded \(snapshot) in \(DisplayFormat.duration(self.elapsed)): \(cluster.name) is as it "
+        var text =
+            "loaded \(snapshot) in \(DisplayFormat.duration(self.elapsed)): \(cluster.name) is as it "
         text += "was at \(Self.formatSavedTime(copy.manifest))\n"
         for fault in faults { text += "  active fault: \(fault.id) \(fault.title)\n" }
         if let past = response.recording { text += "  previous recording: \(past)\n" }
         self.console.print(text)
     }
 
-    private func requireRunningCluster(startHint start: String) throws(ClusterError) -> ClusterState {
+    private func requireRunningCluster(startHint start: String) throws(ClusterError) -> ClusterState
+    {
         do throws(ClusterError) {
             return try ClusterDirectory.runningCluster(named: self.command.optionValue("--cluster"))
         } catch {
@@ -194,20 +217,24 @@ public struct SnapshotCommands {
             "\(snapshot) has security: \(topology.security.text), but the cluster has: "
                 + "\(security.text)",
             hint: "Start a separate cluster from it: atoll up --snapshot "
-                + "\(Escape.shell(snapshot)) --cluster NAME --port-offset 1000"
+                + "\(TextEscaper.quoteForShell(snapshot)) --cluster NAME --port-offset 1000"
         )
     }
 
     /// Installs a snapshot's data in the cluster's directory.
     ///
     /// - Returns: The command that starts a cluster with that data.
-    private func prepareStart(from snapshot: String) throws(ClusterError) -> ParsedCommand {
-        let copy = try self.store.unpackedCopy(of: self.store.existingFile(snapshot)) { self.reportProgress("unpacking", $0) }
+    private func installSnapshotForStart(_ snapshot: String) throws(ClusterError) -> ParsedCommand {
+        let copy = try self.store.unpackedCopy(of: self.store.existingFile(snapshot)) {
+            self.reportProgress("unpacking", $0)
+        }
         let name = self.command.optionValue("--cluster") ?? copy.manifest.cluster
         try ClusterDirectory.validate(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let requested = StartCommand(self.command)
-        let beside = requested.commandLine(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])
+        let beside = requested.commandLine(adding: [
+            ("--cluster", "NAME"), ("--port-offset", "1000"),
+        ])
         let lock = try DirectoryLock.acquire(directory) { beside }
         defer { lock.release() }
         let held = [directory.nodesDirectory, directory.buckets].flatMap(Files.entryNames)
@@ -220,7 +247,7 @@ public struct SnapshotCommands {
         let stage = try self.stageSnapshot(copy, named: snapshot, in: directory, supervisor: 0)
         try self.checkSecurity(of: directory, isPreservedBy: stage.topology, snapshot: snapshot)
         let replacement = SnapshotInstaller(in: directory)
-        try withClusterError {
+        try convertingToClusterError {
             try replacement.commit(staged: stage.scratch.path)
             try replacement.finishPendingInstall()
             try Files.remove(directory.stateFile)
@@ -247,7 +274,8 @@ public struct SnapshotCommands {
             }
             entries.append(self.summaryJSON(name: name, file: file, manifest: manifest))
             table.addRow([
-                .plain(name), .plain(Self.formatSavedTime(manifest)), size, .plain(manifest.cluster),
+                .plain(name), .plain(Self.formatSavedTime(manifest)), size,
+                .plain(manifest.cluster),
                 .plain(manifest.regions.joined(separator: " ")),
             ])
         }
@@ -275,7 +303,7 @@ public struct SnapshotCommands {
         route: Route<SnapshotRequest, Response>,
         scratch: SnapshotScratchDirectory
     ) throws(ClusterError) -> Response {
-        try ControlClient(cluster: cluster).call(
+        try ControlClient(cluster: cluster).callRoute(
             route,
             SnapshotRequest { $0.folder = Int64(scratch.number) },
             timeoutMilliseconds: Int(Self.timeout / 1_000_000)
@@ -289,14 +317,19 @@ public struct SnapshotCommands {
         supervisor: Int32
     ) throws(ClusterError) -> StagedSnapshot {
         let faults = copy.manifest.faults.compactMap { $0["request"] }
-        let arrival = SnapshotStartup(of: snapshot, supervisorPID: Int(supervisor), faults: faults)
+        let arrival = SnapshotStartupState(
+            of: snapshot,
+            supervisorPID: Int(supervisor),
+            faults: faults
+        )
         let trusts = self.command.hasOption("--trust")
         let stage = try StagedSnapshot(copy, in: directory, arrival, trusts: trusts, self.reader)
         if !stage.disabledFunctions.isEmpty {
             self.console.printError(
                 "\(snapshot) was saved elsewhere, so these trigger functions are disabled:"
                     + stage.disabledFunctions.map { "\n  a function that " + $0 }.joined(),
-                hint: "To enable them: atoll snapshot load \(Escape.shell(snapshot)) --trust"
+                hint:
+                    "To enable them: atoll snapshot load \(TextEscaper.quoteForShell(snapshot)) --trust"
                     + self.command.clusterOption
             )
         }
@@ -308,7 +341,9 @@ public struct SnapshotCommands {
         self.console.print("\(work) \(DisplayFormat.bytes(UInt64(manifest.bytes))) …\n")
     }
 
-    private func summaryJSON(name snapshot: String, file: SnapshotFile, manifest: SnapshotManifest) -> JSONValue {
+    private func summaryJSON(name snapshot: String, file: SnapshotFile, manifest: SnapshotManifest)
+        -> JSONValue
+    {
         [
             "name": .string(snapshot), "file": .string(file.path),
             "bytes": .integer(Files.size(file.path)), "savedNs": .integer(manifest.savedAt),
@@ -319,7 +354,7 @@ public struct SnapshotCommands {
     }
 
     private static func faultTitles(_ manifest: SnapshotManifest) -> [String] {
-        manifest.faults.map { Escape.terminal($0["title"]?.string ?? "?", max: .max) }
+        manifest.faults.map { TextEscaper.escapeForTerminal($0["title"]?.string ?? "?", max: .max) }
     }
 
     private static func formatSavedTime(_ manifest: SnapshotManifest) -> String {

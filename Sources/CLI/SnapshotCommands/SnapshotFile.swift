@@ -16,7 +16,7 @@ struct SnapshotFile {
     /// Packs a copy of a cluster, and replaces the file in one step.
     func pack(_ root: String, _ manifest: SnapshotManifest) throws(ClusterError) {
         let packed = root + "/packed"
-        try withClusterError {
+        try convertingToClusterError {
             let line = manifest.json.serialized() + [0x0A]
             try Files.write(line, to: root + "/" + SnapshotManifest.fileName)
             let tar = try TarWriter(path: packed)
@@ -33,7 +33,7 @@ struct SnapshotFile {
         }
         let beside = "\(self.path).\(getpid())"
         defer { for path in [packed, beside] { unlink(path) } }
-        try withClusterError {
+        try convertingToClusterError {
             if link(packed, beside) != 0 {
                 try SnapshotFileTree.copyFile(packed, bytes: Files.size(packed), to: beside)
             }
@@ -49,7 +49,9 @@ struct SnapshotFile {
     func readManifest() throws(ClusterError) -> SnapshotManifest { try self.openArchive().manifest }
 
     /// Extracts all files into an empty folder and verifies them.
-    func unpack(into root: String, onStart: (SnapshotManifest) -> Void) throws(ClusterError) -> SnapshotManifest {
+    func unpack(into root: String, onStart: (SnapshotManifest) -> Void) throws(ClusterError)
+        -> SnapshotManifest
+    {
         let (tar, manifest) = try self.openArchive()
         try manifest.checkFormat(of: self.path)
         var disk = statvfs()
@@ -62,7 +64,7 @@ struct SnapshotFile {
             )
         }
         onStart(manifest)
-        try withClusterError {
+        try convertingToClusterError {
             for folder in manifest.folders { try Files.createDirectory(root + "/" + folder) }
             for file in manifest.files {
                 let path = root + "/" + file.path
@@ -70,7 +72,9 @@ struct SnapshotFile {
                     if link(root + "/" + first, path) != 0 { throw FileError("write", path) }
                     continue
                 }
-                let isComplete = try SnapshotFileTree.writeSparseFile(path, bytes: file.bytes) { target, limit in
+                let isComplete = try SnapshotFileTree.writeSparseFile(path, bytes: file.bytes) {
+                    target,
+                    limit in
                     tar.read(upTo: limit).withUnsafeBytes { bytes in
                         UnsafeMutableRawBufferPointer(start: target, count: limit)
                             .copyMemory(from: bytes)
@@ -78,35 +82,47 @@ struct SnapshotFile {
                     }
                 }
                 guard isComplete else {
-                    throw ClusterError.damagedSnapshot(self.path, reason: tar.failure ?? "the file is truncated")
+                    throw ClusterError.damagedSnapshot(
+                        self.path,
+                        reason: tar.failure ?? "the file is truncated"
+                    )
                 }
             }
             let line = manifest.json.serialized()
             try Files.write(line, to: root + "/" + SnapshotManifest.fileName)
         }
         guard tar.read(upTo: 1).isEmpty else {
-            throw .damagedSnapshot(self.path, reason: "it contains more data than its manifest lists")
+            throw .damagedSnapshot(
+                self.path,
+                reason: "it contains more data than its manifest lists"
+            )
         }
         if let failure = tar.failure { throw .damagedSnapshot(self.path, reason: failure) }
         if let corrupt = manifest.firstCorruptFile(in: root, byChecksums: true) {
             throw .damagedSnapshot(
                 self.path,
-                reason: "\(Escape.terminal(corrupt, max: .max)) does not match its checksum"
+                reason:
+                    "\(TextEscaper.escapeForTerminal(corrupt, max: .max)) does not match its checksum"
             )
         }
         return manifest
     }
 
-    private func openArchive() throws(ClusterError) -> (tar: TarReader, manifest: SnapshotManifest) {
-        let tar = try withClusterError { try TarReader(path: self.path) }
+    private func openArchive() throws(ClusterError) -> (tar: TarReader, manifest: SnapshotManifest)
+    {
+        let tar = try convertingToClusterError { try TarReader(path: self.path) }
         var line: [UInt8] = []
         while line.count < SnapshotManifest.bytesMax, line.first ?? 0x7B == 0x7B {
             let bytes = tar.read(upTo: SnapshotManifest.bytesMax - line.count)
             if bytes.isEmpty { break }
             line += bytes
-            if line.last == 0x0A { return (tar, try SnapshotManifest(line.dropLast(), of: self.path)) }
+            if line.last == 0x0A {
+                return (tar, try SnapshotManifest(line.dropLast(), of: self.path))
+            }
         }
-        if tar.hasDamagedFrame, let failure = tar.failure { throw .damagedSnapshot(self.path, reason: failure) }
+        if tar.hasDamagedFrame, let failure = tar.failure {
+            throw .damagedSnapshot(self.path, reason: failure)
+        }
         throw .notASnapshot(self.path)
     }
 }

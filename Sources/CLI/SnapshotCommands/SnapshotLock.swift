@@ -15,7 +15,7 @@ struct SnapshotLock {
     init(_ cluster: ClusterState, timeout: UInt64) throws(ClusterError) {
         let directory = ClusterDirectory(cluster: cluster.name)
         let path = SnapshotInstaller(in: directory).staging
-        try withClusterError { try Files.createDirectory(path) }
+        try convertingToClusterError { try Files.createDirectory(path) }
         let file = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard file >= 0 else { throw ClusterError(file: FileError("open", path)) }
         let isLocked = try MainLoop.poll(for: timeout, every: 10) { () -> Bool? in

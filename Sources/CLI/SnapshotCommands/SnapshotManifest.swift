@@ -32,7 +32,9 @@ public struct SnapshotManifest {
 
     var cluster: String { self.json["cluster"]?.string ?? "" }
     var regions: [String] {
-        self.json.arrayMember("regions").compactMap(\.string).map { Escape.terminal($0, max: .max) }
+        self.json.arrayMember("regions").compactMap(\.string).map {
+            TextEscaper.escapeForTerminal($0, max: .max)
+        }
     }
     var savedAt: UInt64 { self.json["savedNs"]?.uint64 ?? 0 }
     /// The faults that were active, each with its `title` and `request`.
@@ -46,7 +48,7 @@ public struct SnapshotManifest {
     /// Builds the manifest for a copy of a cluster's directory.
     init(of root: String, faults: [JSONValue]) throws(ClusterError) {
         let membership = try Self.loadMembership(in: root)
-        let entries = try withClusterError { try SnapshotFileTree.listEntries(in: root) }
+        let entries = try convertingToClusterError { try SnapshotFileTree.listEntries(in: root) }
         var firsts: [String: JSONValue] = [:]
         var files: [JSONValue] = []
         for entry in entries {
@@ -107,8 +109,11 @@ public struct SnapshotManifest {
             )
         }
         if let path = self.paths.first(where: { !Self.isClusterPath($0) }) {
-            let shown = Escape.terminal(path, max: 200)
-            throw .damagedSnapshot(name, reason: "it lists \"\(shown)\", which is not a cluster file")
+            let shown = TextEscaper.escapeForTerminal(path, max: 200)
+            throw .damagedSnapshot(
+                name,
+                reason: "it lists \"\(shown)\", which is not a cluster file"
+            )
         }
         guard self.files.allSatisfy({ (0...Self.fileBytesMax).contains($0.bytes) }),
             self.faults.count <= Self.faultsMax, NameValidator.isValid(self.cluster),
@@ -121,7 +126,7 @@ public struct SnapshotManifest {
         let format = self.json["format"]?.int ?? 0
         guard !FormatVersions.own.canRead(format) else { return }
         let other = format > Int(FormatVersions.own.newest) ? "a newer" : "an older"
-        let build = Escape.terminal(self.json["build"]?.string ?? "?", max: .max)
+        let build = TextEscaper.escapeForTerminal(self.json["build"]?.string ?? "?", max: .max)
         throw ClusterError(
             "\(name) was saved by \(other) Atoll (format \(format), this one reads "
                 + "\(FormatVersions.own.readText))",
@@ -139,7 +144,11 @@ public struct SnapshotManifest {
     }
 
     static func loadMembership(in root: String) throws(ClusterError) -> ClusterMembership {
-        guard let membership = try? ClusterMembership.load(path: ClusterDirectory(path: root).membershipFile) else {
+        guard
+            let membership = try? ClusterMembership.load(
+                path: ClusterDirectory(path: root).membershipFile
+            )
+        else {
             throw ClusterError(
                 "the snapshot's membership file (charter) is missing or unreadable",
                 hint: ""

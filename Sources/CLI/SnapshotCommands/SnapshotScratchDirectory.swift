@@ -12,7 +12,7 @@ final class SnapshotScratchDirectory {
         for name in Files.entryNames(in: parent) where !ProcessTable.isAlive(Int32(name) ?? 0) {
             try? Files.remove(parent + "/" + name)
         }
-        try withClusterError {
+        try convertingToClusterError {
             try Files.remove(path)
             try Files.createDirectory(path)
         }

@@ -32,7 +32,9 @@ struct SnapshotStore {
     /// Resolves a command-line name or path to a snapshot file, which need not exist.
     func resolveFile(_ argument: String) throws(ClusterError) -> SnapshotFile {
         if argument.contains("/") || argument.contains(".") {
-            let path = Files.absolutePath(argument.hasPrefix("./") ? String(argument.dropFirst(2)) : argument)
+            let path = Files.absolutePath(
+                argument.hasPrefix("./") ? String(argument.dropFirst(2)) : argument
+            )
             return SnapshotFile(path: Files.resolvingSymlinks(path))
         }
         guard NameValidator.isValid(argument) else {
@@ -51,7 +53,11 @@ struct SnapshotStore {
         guard Files.exists(file.path) else {
             throw ClusterError(
                 "there is no snapshot \(argument)"
-                    + SpellingSuggestion.didYouMeanSuffix(for: argument, among: self.names, otherwise: ""),
+                    + SpellingSuggestion.didYouMeanSuffix(
+                        for: argument,
+                        among: self.names,
+                        otherwise: ""
+                    ),
                 hint: "\"atoll snapshots\" lists the names. A file path must contain a dot or a "
                     + "slash."
             )
@@ -59,10 +65,14 @@ struct SnapshotStore {
         return file
     }
 
-    func createDirectories() throws(ClusterError) { try withClusterError { try Files.createDirectory(self.copies) } }
+    func createDirectories() throws(ClusterError) {
+        try convertingToClusterError { try Files.createDirectory(self.copies) }
+    }
 
     /// Returns the unpacked copy of a file, unpacking it unless an intact copy exists.
-    func unpackedCopy(of file: SnapshotFile, onUnpack: (SnapshotManifest) -> Void) throws(ClusterError) -> UnpackedCopy {
+    func unpackedCopy(of file: SnapshotFile, onUnpack: (SnapshotManifest) -> Void)
+        throws(ClusterError) -> UnpackedCopy
+    {
         let path = self.copies + "/" + Self.cacheKey(forPath: file.path)
         let line = (try? Files.read(path + "/" + SnapshotManifest.fileName)) ?? []
         // Copies are not synced to disk, so verify their checksums after a reboot.
@@ -75,7 +85,7 @@ struct SnapshotStore {
             try manifest.checkFormat(of: file.path)
             return UnpackedCopy(path: path, manifest: manifest)
         }
-        try withClusterError { try Files.remove(path) }
+        try convertingToClusterError { try Files.remove(path) }
         let scratch = try SnapshotScratchDirectory(in: self.path + "/staging")
         let manifest = try file.unpack(into: scratch.path, onStart: onUnpack)
         try self.cacheUnpacked(scratch.path, of: file, isOwn: false)
@@ -87,7 +97,7 @@ struct SnapshotStore {
         let path = self.copies + "/" + Self.cacheKey(forPath: file.path)
         self.removeStaleCopies()
         try self.createDirectories()
-        try withClusterError {
+        try convertingToClusterError {
             try Files.write(Array(file.path.utf8), to: folder + "/source")
             try Files.write(Array(ProcessTable.bootID.utf8), to: folder + "/boot")
             if isOwn { try Files.write([], to: folder + "/own") }
@@ -100,7 +110,9 @@ struct SnapshotStore {
     func removeStaleCopies() {
         for key in Files.entryNames(in: self.copies) {
             let source = (try? Files.read("\(self.copies)/\(key)/source")) ?? []
-            guard Self.cacheKey(forPath: String(decoding: source, as: UTF8.self)) != key else { continue }
+            guard Self.cacheKey(forPath: String(decoding: source, as: UTF8.self)) != key else {
+                continue
+            }
             // Ignore failures, because a leftover copy only wastes space.
             try? Files.remove(self.copies + "/" + key)
         }

@@ -30,7 +30,7 @@ struct StagedSnapshot {
     init(
         _ copy: SnapshotStore.UnpackedCopy,
         in directory: ClusterDirectory,
-        _ arrival: SnapshotStartup,
+        _ arrival: SnapshotStartupState,
         trusts: Bool,
         _ reader: OfflineNodeReader
     ) throws(ClusterError) {
@@ -41,14 +41,17 @@ struct StagedSnapshot {
         do throws(FileError) {
             try SnapshotFileTree.copy(copy.path, into: staged.path)
         } catch {
-            throw error.code == ENOSPC ? .insufficientDiskSpace(error.description) : ClusterError(file: error)
+            throw error.code == ENOSPC
+                ? .insufficientDiskSpace(error.description) : ClusterError(file: error)
         }
         do throws(TopologyError) {
             self.topology = try Topology.load(nameOrPath: staged.topologyFile, defaultName: origin)
         } catch {
             throw ClusterError(
                 "this Atoll cannot start the snapshot's topology"
-                    + error.diagnostics.map { "\n  " + Escape.terminal($0.message, max: .max) }.joined(),
+                    + error.diagnostics.map {
+                        "\n  " + TextEscaper.escapeForTerminal($0.message, max: .max)
+                    }.joined(),
                 hint: "Load it with the Atoll version that saved it."
             )
         }
@@ -57,7 +60,7 @@ struct StagedSnapshot {
         _ = try StartupPlan(self.topology, cluster: origin, in: staged, isFresh: false, reader)
         let keepsFunctions = trusts || copy.isSavedLocally
         if !keepsFunctions { self.disabledFunctions = Self.describeFunctions(in: staged.functions) }
-        try withClusterError {
+        try convertingToClusterError {
             if !keepsFunctions { try Files.remove(staged.functions) }
             // Create empty entries for anything that the snapshot lacks, so that no current data
             // survives.
@@ -68,12 +71,14 @@ struct StagedSnapshot {
                 .map { ($0, [UInt8]()) }
             files.append((SnapshotInstaller.originName, Array(origin.utf8)))
             files.append((SnapshotInstaller.topologyName, try Files.read(staged.topologyFile)))
-            files.append((SnapshotStartup.fileName, arrival.json.serialized()))
+            files.append((SnapshotStartupState.fileName, arrival.json.serialized()))
             for (name, bytes) in files { try Files.write(bytes, to: staged.path + "/" + name) }
         }
         try Self.checkSpace(toStart: staged)
         // The previous data is deleted as soon as the cluster serves from these files.
-        if self.topology.durability == .disk { try withClusterError { try Files.syncTree(staged.path) } }
+        if self.topology.durability == .disk {
+            try convertingToClusterError { try Files.syncTree(staged.path) }
+        }
     }
 
     /// Rejects a load whose nodes could not start, because the previous data stays until they do.
@@ -84,7 +89,9 @@ struct StagedSnapshot {
         var needed = min(Self.reserveBytes, Int(clamping: disk.f_blocks * disk.f_frsize) / 2)
         for node in Files.entryNames(in: staged.nodesDirectory) {
             let journal = staged.dataDirectory(node) + "/journal"
-            let bytes = Files.entryNames(in: journal).reduce(0) { $0 + Files.size(journal + "/" + $1) }
+            let bytes = Files.entryNames(in: journal).reduce(0) {
+                $0 + Files.size(journal + "/" + $1)
+            }
             needed += Self.startBytes + min(bytes, Self.replayBytesMax)
         }
         guard free < needed else { return }
@@ -99,11 +106,11 @@ struct StagedSnapshot {
             let json = try? JSONValue(parsing: Files.read(folder + "/" + name))
             switch json.flatMap({ FunctionDefinition($0) }) {
             case .command(let arguments, let directory, let path):
-                let command = arguments.map(Escape.shell).joined(separator: " ")
+                let command = arguments.map(TextEscaper.quoteForShell).joined(separator: " ")
                 return "runs \(command) in \(directory), with PATH=\(path)"
             case .file(let file): return "appends to \(file)"
             case nil: return nil
             }
-        }.map { Escape.terminal($0, max: .max) }
+        }.map { TextEscaper.escapeForTerminal($0, max: .max) }
     }
 }

@@ -37,7 +37,9 @@ struct TarHeader {
     static func padding(after size: Int) -> Int { -size & (self.blockBytes - 1) }
 
     /// Encodes a header for a member that root owns, truncating long names.
-    static func encodeBlock(_ kind: Kind, name: String, size: Int, link: String, time: Int) -> [UInt8] {
+    static func encodeBlock(_ kind: Kind, name: String, size: Int, link: String, time: Int)
+        -> [UInt8]
+    {
         var block = [UInt8](repeating: 0, count: self.blockBytes)
         func writeBytes(_ bytes: some Collection<UInt8>, at offset: Int) {
             block.replaceSubrange(offset..<offset + bytes.count, with: bytes)
@@ -49,7 +51,10 @@ struct TarHeader {
                 writeBytes(zeros + digits, at: field.lowerBound)
             } else {
                 block[field.lowerBound] = self.binaryMarker
-                writeBytes(withUnsafeBytes(of: number.bigEndian) { Array($0) }, at: field.upperBound - 8)
+                writeBytes(
+                    withUnsafeBytes(of: number.bigEndian) { Array($0) },
+                    at: field.upperBound - 8
+                )
             }
         }
         let (mode, owner, group, modified) = (100..<108, 108..<116, 116..<124, 136..<148)

@@ -65,7 +65,13 @@ final class TarWriter {
             try self.append(bytes)
             try self.appendZeros(TarHeader.padding(after: bytes.count))
         }
-        let block = TarHeader.encodeBlock(kind, name: name, size: size, link: link, time: self.createdAt)
+        let block = TarHeader.encodeBlock(
+            kind,
+            name: name,
+            size: size,
+            link: link,
+            time: self.createdAt
+        )
         try self.append(block)
     }
 

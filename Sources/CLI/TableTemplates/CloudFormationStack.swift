@@ -39,7 +39,9 @@ struct CloudFormationStack {
     private static func resolve(file path: String) -> CloudFormationStack {
         let parts = Files.absolutePath(path).split(separator: "/").map(String.init)
         if let file = parts.last, file.hasSuffix(".template.json"),
-            let manifest = try? self.readManifest(in: Files.parentDirectory(of: Files.absolutePath(path))),
+            let manifest = try? self.readManifest(
+                in: Files.parentDirectory(of: Files.absolutePath(path))
+            ),
             let stack = manifest.stacks.first(where: { $0.path.hasSuffix("/" + file) })
         {
             return CloudFormationStack(path: path, name: stack.name, region: stack.region)

@@ -34,7 +34,9 @@ public enum ExperimentTemplateReader {
     /// Returns the input of `CreateExperimentTemplate`, or nil if the file is of another kind.
     ///
     /// `home` is the value of `AWS::Region`.
-    public static func readTemplate(in file: TextFile, home: String) throws(InputError) -> JSONValue? {
+    public static func readTemplate(in file: TextFile, home: String) throws(InputError)
+        -> JSONValue?
+    {
         func fileContains(_ text: String) -> Bool { file.bytes.firstRange(of: text.utf8) != nil }
         if file.bytes.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") {
             let json = fileContains("\"actionId\"") ? try file.parseJSON() : try? file.parseJSON()
@@ -46,20 +48,31 @@ public enum ExperimentTemplateReader {
             fileContains(self.type)
             ? try TemplateDocument.parse(file) : try? TemplateDocument.parse(file)
         guard let root, root["Resources"] != nil else { return nil }
-        var reader = TableFileReader(path: file.name, settings: TableDefinitionFile.Settings(regions: [home]))
-        let found = reader.registerTemplates([root], try CloudFormationStack.findStacks(at: file.name)[0]).filter {
+        var reader = TableFileReader(
+            path: file.name,
+            settings: TableDefinitionFile.Settings(regions: [home])
+        )
+        let found = reader.registerTemplates(
+            [root],
+            try CloudFormationStack.findStacks(at: file.name)[0]
+        ).filter {
             $0.value["Type"]?.text == self.type && reader.isConditionMet($0)
         }
         if let error = reader.errors.first { throw error }
         guard found.count == 1, let resource = found.first else {
-            let names = Escape.terminal(TableCreationReport.abbreviatedList(found.map(\.key)), max: 300)
+            let names = TextEscaper.escapeForTerminal(
+                TableCreationReport.abbreviatedList(found.map(\.key)),
+                max: 300
+            )
             let message =
                 found.isEmpty
                 ? "has no \(self.type)" : "has several FIS templates (\(names)); keep one per file"
             throw InputError(file.name, "this CloudFormation template " + message, hint: "")
         }
         let entries = reader.evaluateNode(resource.value["Properties"])?.entries ?? []
-        let node = resource.value.makeMapping(entries: entries.filter { !self.unused.contains($0.key) })
+        let node = resource.value.makeMapping(
+            entries: entries.filter { !self.unused.contains($0.key) }
+        )
         let json = reader.convertToJSON(node, as: .members(self.forms), of: resource.key)
         if let error = reader.errors.first { throw error }
         return self.camelCased(json ?? [:], .members(self.forms))

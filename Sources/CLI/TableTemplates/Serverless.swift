@@ -22,14 +22,20 @@ extension TableFileReader {
             encoding: self.settings.encoding
         )
         var stack = CloudFormationStack(path: self.path, name: "", confinesTables: true)
-        let region = self.expandSection(root.makeScalar("${opt:region, self:provider.region, ''}"), "the region")
+        let region = self.expandSection(
+            root.makeScalar("${opt:region, self:provider.region, ''}"),
+            "the region"
+        )
         stack.region = region?.text == "" ? nil : region?.text
         let service = root["service"]?["name"] == nil ? "self:service" : "self:service.name"
         let name = "${self:provider.stackName, '${\(service)}-${sls:stage}'}"
         stack.name = self.expandSection(root.makeScalar(name), "the stack name")?.text ?? "stack"
         guard let resources = self.expandSection(root["resources"], "resources") else { return }
         let parts = resources.elements.isEmpty ? [resources] : resources.elements
-        self.readTemplates(parts.compactMap { self.expandSection($0, "a part of resources") }, stack)
+        self.readTemplates(
+            parts.compactMap { self.expandSection($0, "a part of resources") },
+            stack
+        )
     }
 }
 
@@ -39,9 +45,13 @@ extension TemplateEvaluator {
     private static let nestingMax = 8
 
     /// Expands a scalar; one that is a single variable may yield a list or a mapping.
-    mutating func expandVariables(_ node: YAMLNode, nesting: Int = 0) throws(EvaluationError) -> YAMLNode? {
+    mutating func expandVariables(_ node: YAMLNode, nesting: Int = 0) throws(EvaluationError)
+        -> YAMLNode?
+    {
         let text = Array((node.text ?? "").utf8)
-        guard nesting <= Self.nestingMax else { throw EvaluationError(node, "variables nest too deeply") }
+        guard nesting <= Self.nestingMax else {
+            throw EvaluationError(node, "variables nest too deeply")
+        }
         var (result, index) = ([UInt8](), 0)
         while index < text.count {
             guard Self.isVariable(text[index...]) else {
@@ -57,7 +67,7 @@ extension TemplateEvaluator {
             guard let part = value?.text else {
                 throw EvaluationError(node, "${\(sources[0])} must be a string")
             }
-            try self.chargeBudget(part.utf8.count, at: node)
+            try self.consumeExpansionBudget(part.utf8.count, at: node)
             result += part.utf8
             index = end
         }
@@ -103,7 +113,7 @@ extension TemplateEvaluator {
         var name: String?
         for written in sources {
             if written == "null" { return nil }
-            try self.chargeBudget(32 + written.utf8.count, at: node)
+            try self.consumeExpansionBudget(32 + written.utf8.count, at: node)
             let value = try self.expandVariables(node.makeScalar(written), nesting: nesting + 1)
             // A fallback can be a variable itself.
             if written.hasPrefix("${"), let value { return value }
@@ -121,7 +131,9 @@ extension TemplateEvaluator {
         throw EvaluationError(node, "${\(missing)} has no value; \(self.missingValueHint(missing))")
     }
 
-    private mutating func lookUpVariableSource(_ source: String, at node: YAMLNode) throws(EvaluationError) -> YAMLNode? {
+    private mutating func lookUpVariableSource(_ source: String, at node: YAMLNode)
+        throws(EvaluationError) -> YAMLNode?
+    {
         if let text = self.lookUpOverride(source) { return node.makeScalar(text) }
         guard let root = self.service?.root else { return nil }
         let name = String(source.drop { $0 != ":" }.dropFirst())
@@ -130,7 +142,9 @@ extension TemplateEvaluator {
         }
         switch source.prefix(while: { $0 != ":" && $0 != "(" }) {
         case "self":
-            let defaults = ["provider.stage": "dev", "provider.region": self.pseudoParameters["AWS::Region"]]
+            let defaults = [
+                "provider.stage": "dev", "provider.region": self.pseudoParameters["AWS::Region"],
+            ]
             if let value = try self.resolvePath(name, in: root) { return value }
             return defaults[name].flatMap { $0 }.map { node.makeScalar($0) }
         case "opt": return self.lookUpOverride(name).map { node.makeScalar($0) }
@@ -158,15 +172,19 @@ extension TemplateEvaluator {
     }
 
     /// Follows a path such as `custom.tables.orders`, and expands the variables on the way.
-    private mutating func resolvePath(_ path: String, in root: YAMLNode) throws(EvaluationError) -> YAMLNode? {
+    private mutating func resolvePath(_ path: String, in root: YAMLNode) throws(EvaluationError)
+        -> YAMLNode?
+    {
         var node = root
         for key in path.split(separator: ".") {
-            try self.chargeBudget(8 + node.entries.count, at: node)
+            try self.consumeExpansionBudget(8 + node.entries.count, at: node)
             let element = Int(key).flatMap {
                 node.elements.indices.contains($0) ? node.elements[$0] : nil
             }
             guard let next = node[String(key)] ?? element else { return nil }
-            guard let value = next.text == nil ? next : try self.evaluateNode(next) else { return nil }
+            guard let value = next.text == nil ? next : try self.evaluateNode(next) else {
+                return nil
+            }
             node = value
         }
         return try self.evaluateNode(node)
@@ -175,7 +193,9 @@ extension TemplateEvaluator {
     /// Reads an included file, or returns nil if it does not exist.
     ///
     /// Its values take the position of the variable, because errors name only the main file.
-    private mutating func includeFile(_ name: String, at node: YAMLNode) throws(EvaluationError) -> YAMLNode? {
+    private mutating func includeFile(_ name: String, at node: YAMLNode) throws(EvaluationError)
+        -> YAMLNode?
+    {
         guard let service = self.service else { return nil }
         let name = name.filter { $0 != "'" && $0 != "\"" }
         let path = name.hasPrefix("/") ? name : service.folder + "/" + name
@@ -192,11 +212,11 @@ extension TemplateEvaluator {
         }
         let root: YAMLNode
         do throws(InputError) {
-            let limit = InputLimit("an included file", mebibytes: 1)
+            let limit = FileSizeLimit("an included file", mebibytes: 1)
             let file = try TextFile(path, limit: limit, encoding: service.encoding)
             root = try TemplateDocument.parse(file)
         } catch {
-            try self.chargeBudget(1 << 20, at: node)
+            try self.consumeExpansionBudget(1 << 20, at: node)
             throw EvaluationError(node, error.description)
         }
         let moved = try self.withSourcePosition(root, of: node)
@@ -204,10 +224,14 @@ extension TemplateEvaluator {
         return moved
     }
 
-    private mutating func withSourcePosition(_ value: YAMLNode, of node: YAMLNode) throws(EvaluationError) -> YAMLNode {
-        try self.chargeBudget(32 + (value.text?.utf8.count ?? 0), at: node)
+    private mutating func withSourcePosition(_ value: YAMLNode, of node: YAMLNode)
+        throws(EvaluationError) -> YAMLNode
+    {
+        try self.consumeExpansionBudget(32 + (value.text?.utf8.count ?? 0), at: node)
         var (elements, entries) = (value.elements, value.entries)
-        for index in elements.indices { elements[index] = try self.withSourcePosition(elements[index], of: node) }
+        for index in elements.indices {
+            elements[index] = try self.withSourcePosition(elements[index], of: node)
+        }
         for index in entries.indices {
             (entries[index].line, entries[index].column) = (node.line, node.column)
             entries[index].value = try self.withSourcePosition(entries[index].value, of: node)

@@ -82,7 +82,8 @@ struct TableSchemaSummary: Sendable {
                 let projection = index["Projection"]
                 let attributes = (projection?.stringArrayMember("NonKeyAttributes") ?? []).sorted()
                 let key =
-                    kind == "VectorIndexes" ? Self.describeVectorIndex(index) : Self.describeKeySchema(index, definitions)
+                    kind == "VectorIndexes"
+                    ? Self.describeVectorIndex(index) : Self.describeKeySchema(index, definitions)
                 let words =
                     [kind == "LocalSecondaryIndexes" ? "local," : "", key]
                     + ["with", projection?["ProjectionType"]?.string ?? "ALL"] + attributes
@@ -99,8 +100,11 @@ struct TableSchemaSummary: Sendable {
 
     /// Describes a vector index, such as `embedding (3, COSINE), tenant (HASH)`.
     private static func describeVectorIndex(_ index: JSONValue) -> String {
-        func displayText(_ value: JSONValue?) -> String { value?.string ?? value?.numberText ?? "?" }
-        let settings = "\(displayText(index["Dimensions"])), \(displayText(index["DistanceFunction"]))"
+        func displayText(_ value: JSONValue?) -> String {
+            value?.string ?? value?.numberText ?? "?"
+        }
+        let settings =
+            "\(displayText(index["Dimensions"])), \(displayText(index["DistanceFunction"]))"
         let schema = index.arrayMember("SearchSchema").map {
             "\(displayText($0["AttributeName"])) (\(displayText($0["SearchSchemaElementType"])))"
         }
@@ -109,7 +113,8 @@ struct TableSchemaSummary: Sendable {
     }
 
     /// `pk (S), sk (N)`.
-    private static func describeKeySchema(_ schema: JSONValue, _ definitions: [JSONValue]) -> String {
+    private static func describeKeySchema(_ schema: JSONValue, _ definitions: [JSONValue]) -> String
+    {
         schema.arrayMember("KeySchema").map { element in
             let name = element["AttributeName"]?.string
             let definition = definitions.first { $0["AttributeName"]?.string == name }

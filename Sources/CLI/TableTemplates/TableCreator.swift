@@ -40,16 +40,20 @@ import UserText
         async throws(ClusterError) -> [String]
     {
         let regions = self.cluster.regions.map(\.name)
-        let file = try TableDefinitionFile.read(path, TableDefinitionFile.Settings(regions: regions))
+        let file = try TableDefinitionFile.read(
+            path,
+            TableDefinitionFile.Settings(regions: regions)
+        )
         try await self.createTables(file.tables.map(transform))
-        let lines = TableCreationReport.noteLines(file.notes + self.notes, file.tables)
+        let lines = TableCreationReport.formatNotes(file.notes + self.notes, tables: file.tables)
         self.notes = []
         return file.tables.map { "table \($0.name)" } + lines
     }
 
     /// Creates all tables, or none if one conflicts with an existing table.
     @discardableResult
-    public func createTables(_ tables: [TableCreationPlan]) async throws(ClusterError) -> [Outcome] {
+    public func createTables(_ tables: [TableCreationPlan]) async throws(ClusterError) -> [Outcome]
+    {
         var existing: [[String]] = []
         for table in tables { existing.append(try await self.existingRegions(of: table)) }
         var outcomes = [Outcome?](repeating: nil, count: tables.count)
@@ -64,7 +68,10 @@ import UserText
             (next, inFlight) = (next + 1, inFlight + 1)
             MainLoop.startTask {
                 do throws(ClusterError) {
-                    outcomes[index] = try await self.createTable(tables[index], existingIn: existing[index])
+                    outcomes[index] = try await self.createTable(
+                        tables[index],
+                        existingIn: existing[index]
+                    )
                 } catch {
                     failure = failure ?? error
                 }
@@ -89,10 +96,13 @@ import UserText
     /// Returns the regions in which a table already exists.
     ///
     /// - Throws: An error that describes how the existing table differs.
-    private func existingRegions(of table: TableCreationPlan) async throws(ClusterError) -> [String] {
+    private func existingRegions(of table: TableCreationPlan) async throws(ClusterError) -> [String]
+    {
         var present: [String] = []
         for region in table.regions {
-            guard let found = try await self.client.findTable(table.name, in: region) else { continue }
+            guard let found = try await self.client.findTable(table.name, in: region) else {
+                continue
+            }
             let replicas = found.arrayMember("Replicas").compactMap { $0["RegionName"]?.string }
             let isStrong = found["MultiRegionConsistency"]?.string == "STRONG"
             if !replicas.isEmpty, isStrong != table.isStrong {
@@ -109,17 +119,26 @@ import UserText
                 let expiry =
                     try await self.client.ttlAttribute(of: table.name, in: region) ?? table.expiry
                 let actual = TableSchemaSummary(found, expiry: table.expiry == nil ? nil : expiry)
-                if let text = TableSchemaSummary(table.request, expiry: table.expiry).difference(to: actual)
-                {
+                if let text = TableSchemaSummary(table.request, expiry: table.expiry).difference(
+                    to: actual
+                ) {
                     throw self.mismatchError(table: table.name, region: region, reason: text)
                 }
             }
             guard present.contains(region) else {
-                throw self.mismatchError(table: table.name, region: region, reason: "the existing table is not a replica")
+                throw self.mismatchError(
+                    table: table.name,
+                    region: region,
+                    reason: "the existing table is not a replica"
+                )
             }
         }
         if let more = present.first(where: { !table.regions.contains($0) }) {
-            throw self.mismatchError(table: table.name, region: more, reason: "the file has no replica in that region")
+            throw self.mismatchError(
+                table: table.name,
+                region: more,
+                reason: "the file has no replica in that region"
+            )
         }
         return present
     }
@@ -128,7 +147,7 @@ import UserText
         ClusterError(
             "table \(table) already exists in \(region) and differs: \(text); nothing was created",
             hint: "Delete it: aws dynamodb delete-table --region \(region) --table-name "
-                + "\(Escape.shell(table)); or begin with empty tables: atoll up --fresh"
+                + "\(TextEscaper.quoteForShell(table)); or begin with empty tables: atoll up --fresh"
         )
     }
 
@@ -145,12 +164,18 @@ import UserText
         }
         let lacking = table.regions.filter { $0 != home && !present.contains($0) }
         let isNew = present.isEmpty
-        let settings = isNew || !lacking.isEmpty ? try await self.applicableSettings(of: table, home: home) : []
+        let settings =
+            isNew || !lacking.isEmpty
+            ? try await self.applicableSettings(of: table, home: home) : []
         for setting in settings where setting.kind == .writeScaling {
             try await self.applySetting(setting, to: table, in: home)
         }
         if table.isStrong, !lacking.isEmpty {
-            try await self.updateTable(table.name, with: Self.mrscUpdate(for: table, replicas: lacking), in: home)
+            try await self.updateTable(
+                table.name,
+                with: Self.makeStrongConsistencyUpdate(for: table, replicas: lacking),
+                in: home
+            )
         }
         for region in lacking where !table.isStrong {
             let create: JSONValue = ["Create": table.replicaCreateAction(in: region)]
@@ -171,7 +196,11 @@ import UserText
         }
         // Protection comes last, so that the user can delete a table whose setup failed.
         for region in table.protected {
-            try await self.updateTable(table.name, with: ["DeletionProtectionEnabled": true], in: region)
+            try await self.updateTable(
+                table.name,
+                with: ["DeletionProtectionEnabled": true],
+                in: region
+            )
         }
         return present.isEmpty ? .created : .extended(lacking)
     }
@@ -201,7 +230,11 @@ import UserText
     ) async throws(ClusterError) {
         let peer = setting.kind == .readOverride ? table.regions.first { $0 != region } : nil
         do {
-            _ = try await self.client.callOperation(setting.operation, setting.body, in: peer ?? region)
+            _ = try await self.client.callOperation(
+                setting.operation,
+                setting.body,
+                in: peer ?? region
+            )
         } catch {
             // Only a rejection comes without a hint.
             guard error.hint.isEmpty else { throw error }
@@ -215,9 +248,13 @@ import UserText
     }
 
     /// Returns the UpdateTable members that add all regions at once, as MRSC requires.
-    private static func mrscUpdate(for table: TableCreationPlan, replicas: [String]) -> JSONValue
-    {
-        let create = { (region: String) -> JSONValue in ["Create": table.replicaCreateAction(in: region)] }
+    private static func makeStrongConsistencyUpdate(
+        for table: TableCreationPlan,
+        replicas: [String]
+    ) -> JSONValue {
+        let create = { (region: String) -> JSONValue in
+            ["Create": table.replicaCreateAction(in: region)]
+        }
         var change: JSONValue = [
             "MultiRegionConsistency": "STRONG", "ReplicaUpdates": .array(replicas.map(create)),
         ]
@@ -230,7 +267,8 @@ import UserText
         of table: TableCreationPlan,
         in home: String
     ) async throws(ClusterError) {
-        if let expiry = table.expiry, try await self.client.ttlAttribute(of: table.name, in: home) == nil
+        if let expiry = table.expiry,
+            try await self.client.ttlAttribute(of: table.name, in: home) == nil
         {
             let request: JSONValue = [
                 "TableName": .string(table.name),

@@ -36,7 +36,8 @@ public struct TableDefinitionFile: Sendable {
         + "CDK templates; cdk.out; serverless.yml; the output of \"terraform show -json\"; and "
         + "NoSQL Workbench models."
 
-    public static func read(_ path: String, _ settings: Settings) throws(ClusterError) -> TableDefinitionFile
+    public static func read(_ path: String, _ settings: Settings) throws(ClusterError)
+        -> TableDefinitionFile
     {
         try self.read([path], settings)
     }
@@ -50,7 +51,9 @@ public struct TableDefinitionFile: Sendable {
     ) throws(ClusterError) -> TableDefinitionFile {
         var stacks: [CloudFormationStack] = []
         for path in paths {
-            do { stacks += try CloudFormationStack.findStacks(at: path) } catch { throw ClusterError(error) }
+            do { stacks += try CloudFormationStack.findStacks(at: path) } catch {
+                throw ClusterError(error)
+            }
         }
         var (result, empty) = (TableDefinitionFile(), [InputError]())
         var (owners, names) = ([String: String](), Set<String>())
@@ -64,7 +67,7 @@ public struct TableDefinitionFile: Sendable {
                 throw ClusterError(
                     "two files define table \(table.name); nothing was created",
                     hint:
-                        "Pass only one of them: \(Escape.shell(other)), \(Escape.shell(stack.path))"
+                        "Pass only one of them: \(TextEscaper.quoteForShell(other)), \(TextEscaper.quoteForShell(stack.path))"
                 )
             }
             if reader.tables.isEmpty {
@@ -80,10 +83,16 @@ public struct TableDefinitionFile: Sendable {
             throw self.makeError(empty.isEmpty ? none : empty, result.notes, hint: self.supported)
         }
         if !empty.isEmpty {
-            result.notes.append("no tables in " + TableCreationReport.abbreviatedList(empty.map(\.name)))
+            result.notes.append(
+                "no tables in " + TableCreationReport.abbreviatedList(empty.map(\.name))
+            )
         }
         for name in settings.parameters.keys.sorted() where !names.contains(name) {
-            let clause = SpellingSuggestion.didYouMeanSuffix(for: name, among: names.sorted(), otherwise: "")
+            let clause = SpellingSuggestion.didYouMeanSuffix(
+                for: name,
+                among: names.sorted(),
+                otherwise: ""
+            )
             result.notes.append("--parameter \(name) is not used\(clause)")
         }
         return result
@@ -95,7 +104,7 @@ public struct TableDefinitionFile: Sendable {
         let path = stack.path
         guard !path.hasSuffix(".tf") else {
             throw ClusterError(
-                "\(Escape.terminal(path)) is Terraform source, which Atoll does not evaluate",
+                "\(TextEscaper.escapeForTerminal(path)) is Terraform source, which Atoll does not evaluate",
                 hint:
                     "Pass its plan: terraform plan -out plan && terraform show -json plan "
                     + "> plan.json"
@@ -107,7 +116,7 @@ public struct TableDefinitionFile: Sendable {
             file = try TextFile(path, limit: TemplateDocument.limit, encoding: encoding)
         } catch {
             let create =
-                "Create one: aws dynamodb describe-table --table-name NAME > \(Escape.shell(path))"
+                "Create one: aws dynamodb describe-table --table-name NAME > \(TextEscaper.quoteForShell(path))"
             throw ClusterError(error.description, hint: Files.exists(path) ? error.hint : create)
         }
         do { reader.readTables(try TemplateDocument.parse(file), stack: stack) } catch {
@@ -119,7 +128,7 @@ public struct TableDefinitionFile: Sendable {
     static func makeError(_ errors: [InputError], _ notes: [String] = [], hint: String)
         -> ClusterError
     {
-        let lines = errors.map(\.description) + TableCreationReport.noteLines(notes, [])
+        let lines = errors.map(\.description) + TableCreationReport.formatNotes(notes, tables: [])
         return ClusterError(
             "no tables were created" + lines.map { "\n  " + $0 }.joined(),
             hint: hint

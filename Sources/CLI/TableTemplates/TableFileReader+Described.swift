@@ -4,7 +4,7 @@ import YAML
 
 /// Reads the output of `aws dynamodb describe-table` and the input of `create-table`.
 extension TableFileReader {
-    /// Reads one table; `isSingleRegion` is true if the file has nothing else.
+    /// Reads one table; `isAlone` is true if the file has nothing else.
     mutating func readTableDescription(_ response: YAMLNode, isAlone: Bool) {
         let node = response["Table"] ?? response["TableDescription"] ?? response
         guard node["TableName"] != nil || node["KeySchema"] != nil else {
@@ -22,10 +22,19 @@ extension TableFileReader {
         let own = node.makeMapping(entries: entries)
         var table = self.convertProperties(own, of: node["TableName"]?.text ?? "the table")
         for member in ["BillingMode", "TableClass"] where table[member] == nil {
-            table[member] = self.convertToJSON(node[member + "Summary"]?[member], as: .text, of: member)
+            table[member] = self.convertToJSON(
+                node[member + "Summary"]?[member],
+                as: .text,
+                of: member
+            )
         }
-        if let expiry = response[ttl], expiry["TimeToLiveStatus"]?.text?.hasPrefix("DISABL") != true,
-            let attribute = self.convertToJSON(expiry["AttributeName"], as: .text, of: "AttributeName")
+        if let expiry = response[ttl],
+            expiry["TimeToLiveStatus"]?.text?.hasPrefix("DISABL") != true,
+            let attribute = self.convertToJSON(
+                expiry["AttributeName"],
+                as: .text,
+                of: "AttributeName"
+            )
         {
             table["TimeToLiveSpecification"] = ["AttributeName": attribute]
         }
@@ -39,7 +48,7 @@ extension TableFileReader {
             table["SSESpecification"] = settings
         }
         // DynamoDB Local has the region `ddblocal`.
-        if let arn = node["TableArn"], let home = TablePlanBuilder.region(ofARN: arn.text),
+        if let arn = node["TableArn"], let home = TableCreationPlanBuilder.region(ofARN: arn.text),
             home != "ddblocal"
         {
             self.regionPositions[home] = arn.position

@@ -29,7 +29,9 @@ extension TableFileReader {
     }
 
     /// Converts a value; returns nil if it is absent, or after reporting why it is invalid.
-    mutating func convertToJSON(_ node: YAMLNode?, as form: TemplateMemberType, of name: String) -> JSONValue? {
+    mutating func convertToJSON(_ node: YAMLNode?, as form: TemplateMemberType, of name: String)
+        -> JSONValue?
+    {
         if case .optional(let form) = form {
             return self.readOptional(name) { $0.convertToJSON(node, as: form, of: name) }
         }
@@ -52,7 +54,8 @@ extension TableFileReader {
         case (.tags, .sequence): return self.convertToJSON(node, as: .list(.tag), of: name)
         case (.tags, .mapping): return self.convertToJSON(node.tagList, as: .list(.tag), of: name)
         case (.members(let forms), .mapping): return self.convertMapping(node, of: name, forms)
-        case (.map(let form), .mapping): return self.convertMapping(node, of: name, [:], otherwise: form)
+        case (.map(let form), .mapping):
+            return self.convertMapping(node, of: name, [:], otherwise: form)
         case (.document, .mapping): return self.convertMapping(node, of: name, [:], otherwise: form)
         default:
             let kind = if case .mapping = node.content { "a mapping" } else { "a list" }
@@ -113,11 +116,13 @@ extension TableFileReader {
                 else { continue }
                 members.append(JSONValue.Member(entry.key, value))
             } else if let otherwise {
-                guard let value = self.convertToJSON(entry.value, as: otherwise, of: name) else { continue }
+                guard let value = self.convertToJSON(entry.value, as: otherwise, of: name) else {
+                    continue
+                }
                 members.append(JSONValue.Member(entry.key, value))
             } else if !Self.derived.contains(entry.key), !entry.value.isNull {
                 if !self.reportTypo(entry, in: name, among: forms.keys.sorted()) {
-                    self.recordIgnored(entry.key)
+                    self.recordIgnoredMember(entry.key)
                 }
             }
         }
@@ -126,9 +131,14 @@ extension TableFileReader {
 
     /// Reports a key that resembles a known one; returns false if it resembles none.
     mutating func reportTypo(_ entry: YAMLEntry, in name: String, among known: [String]) -> Bool {
-        guard let meant = SpellingSuggestion.nearest(to: entry.key, among: known) else { return false }
+        guard let meant = SpellingSuggestion.nearest(to: entry.key, among: known) else {
+            return false
+        }
         let key = Self.quoted(entry.key)
-        self.reportError(at: entry.keyNode, "unknown key \(key) in \(name); did you mean '\(meant)'?")
+        self.reportError(
+            at: entry.keyNode,
+            "unknown key \(key) in \(name); did you mean '\(meant)'?"
+        )
         return true
     }
 
@@ -139,10 +149,12 @@ extension TableFileReader {
         defer { self.optionalValueErrors = outer }
         let value = read(&self)
         guard let cause = self.optionalValueErrors?.first else { return value }
-        self.recordIgnored(name)
+        self.recordIgnoredMember(name)
         self.addNote("ignored \(name): \(cause)")
         return nil
     }
 
-    static func quoted(_ text: String) -> String { "'\(Escape.terminal(text, max: 60))'" }
+    static func quoted(_ text: String) -> String {
+        "'\(TextEscaper.escapeForTerminal(text, max: 60))'"
+    }
 }

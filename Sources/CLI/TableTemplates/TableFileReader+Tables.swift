@@ -32,7 +32,10 @@ extension TableFileReader {
         let (known, taken) = (self.settings.regions, table.arrayMember("Replicas").map(\.region))
         let home = known.first { !taken.contains($0) } ?? known[0]
         if self.settings.chosen == nil {
-            self.addNote("assuming the region \(home)" + self.overrideHint("AWS::Region", "REGION"))
+            self.addNote(
+                "assuming the region \(home)"
+                    + self.parameterOverrideHint(name: "AWS::Region", value: "REGION")
+            )
         }
         return home
     }
@@ -43,10 +46,10 @@ extension TableFileReader {
         let name = table["TableName"]?.string ?? "?"
         let regions = self.resolveRegions(of: table, name, at: node)
         guard self.isValid else { return }
-        var builder = TablePlanBuilder(table, name: name, regions: regions)
+        var builder = TableCreationPlanBuilder(table, name: name, regions: regions)
         var description = builder.build()
         for note in builder.notes { self.addNote(note) }
-        for member in builder.ignored { self.recordIgnored(member) }
+        for member in builder.ignored { self.recordIgnoredMember(member) }
         description.ignoredMembers = self.ignoredMembers
         self.readConsistency(table, into: &description, at: node)
         let bytes = description.request.serialized()
@@ -56,7 +59,10 @@ extension TableFileReader {
             self.reportError(at: node, "\(name): \(error.message)")
         }
         if self.tables.count == Self.tablesMax {
-            return self.reportError(at: node, "more than \(Self.tablesMax) tables, the limit of a region")
+            return self.reportError(
+                at: node,
+                "more than \(Self.tablesMax) tables, the limit of a region"
+            )
         }
         if self.tables.contains(where: { $0.name == name }) {
             self.reportError(at: node, "duplicate table \(name)")

@@ -13,7 +13,9 @@ extension TableFileReader {
     }
 
     /// Declares the definitions of a stack's templates, and returns its resources.
-    mutating func registerTemplates(_ templates: [YAMLNode], _ stack: CloudFormationStack) -> [YAMLEntry] {
+    mutating func registerTemplates(_ templates: [YAMLNode], _ stack: CloudFormationStack)
+        -> [YAMLEntry]
+    {
         self.functions.pseudoParameters["AWS::Region"] = stack.region ?? self.settings.regions[0]
         self.functions.pseudoParameters["AWS::StackName"] = stack.name
         var resources: [YAMLEntry] = []
@@ -29,7 +31,8 @@ extension TableFileReader {
                 if section == "Resources", self.functions.service != nil {
                     for index in entries.indices {
                         let entry = entries[index]
-                        entries[index].value = self.expandSection(entry.value, entry.key) ?? entry.value
+                        entries[index].value =
+                            self.expandSection(entry.value, entry.key) ?? entry.value
                     }
                 }
                 self.functions.registerDefinitions(entries, as: section)
@@ -56,7 +59,12 @@ extension TableFileReader {
             if !Self.isTable(resource.value) {
                 self.reportSkipped(resource)
             } else if self.isConditionMet(resource) {
-                self.readTable(resource, replicas: replicas[resource.key] ?? [], globals: globals, stack: stack)
+                self.readTable(
+                    resource,
+                    replicas: replicas[resource.key] ?? [],
+                    globals: globals,
+                    stack: stack
+                )
             }
         }
         let assumptions = [
@@ -71,7 +79,10 @@ extension TableFileReader {
             guard !self.notes.contains(where: { $0.hasPrefix("assuming the \(noun)") }) else {
                 continue
             }
-            self.addNote("assuming the \(noun) \(value)" + self.overrideHint(key, placeholder))
+            self.addNote(
+                "assuming the \(noun) \(value)"
+                    + self.parameterOverrideHint(name: key, value: placeholder)
+            )
         }
     }
 
@@ -91,7 +102,8 @@ extension TableFileReader {
                 "skipped the nested stack \(id); for its tables, pass its template"
                     + (file?.text.map { ": \($0)" } ?? "")
             )
-            self.emptyReason = "this template has no tables; pass the templates of its nested stacks"
+            self.emptyReason =
+                "this template has no tables; pass the templates of its nested stacks"
         } else if type == "AWS::ApplicationAutoScaling::ScalableTarget" {
             guard properties?["ServiceNamespace"]?.text == "dynamodb" else { return }
             self.addNote("skipped the auto scaling in \(type) resources")
@@ -131,7 +143,10 @@ extension TableFileReader {
         let attributes = ["Type", "Properties", "Condition"]
         for entry in resource.value.entries where !attributes.contains(entry.key) && !self.isFull {
             if TemplateMemberType.table[entry.key] != nil {
-                self.reportError(at: entry.keyNode, "\(entry.key) of \(id) belongs under Properties")
+                self.reportError(
+                    at: entry.keyNode,
+                    "\(entry.key) of \(id) belongs under Properties"
+                )
             } else {
                 _ = self.reportTypo(entry, in: id, among: attributes)
             }
@@ -163,8 +178,12 @@ extension TableFileReader {
     }
 
     /// Converts SAM's table, whose only key defaults to a string named `id`.
-    private mutating func convertSimpleTable(_ resource: YAMLEntry, _ globals: [YAMLEntry]) -> JSONValue {
-        let node = self.evaluateNode(resource.value["Properties"]) ?? resource.value.makeMapping(entries: [])
+    private mutating func convertSimpleTable(_ resource: YAMLEntry, _ globals: [YAMLEntry])
+        -> JSONValue
+    {
+        let node =
+            self.evaluateNode(resource.value["Properties"])
+            ?? resource.value.makeMapping(entries: [])
         let inherited = globals.filter { $0.key == "SSESpecification" && node[$0.key] == nil }
         var forms = TemplateMemberType.table
         forms["PrimaryKey"] = .members([

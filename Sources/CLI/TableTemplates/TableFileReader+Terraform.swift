@@ -23,13 +23,18 @@ extension TableFileReader {
             }
             self.assignName(&table, id: address)
             for block in ["import_table", "restore_source_name", "restore_source_table_arn"]
-            where values.nonEmptyMember(block)?.text != nil || values.terraformBlock(named: block) != nil {
-                self.recordIgnored(block)
+            where values.nonEmptyMember(block)?.text != nil
+                || values.terraformBlock(named: block) != nil
+            {
+                self.recordIgnoredMember(block)
             }
             let own =
-                values.nonEmptyMember("region")?.text ?? TablePlanBuilder.region(ofARN: values["arn"]?.text)
+                values.nonEmptyMember("region")?.text
+                ?? TableCreationPlanBuilder.region(ofARN: values["arn"]?.text)
             let home = self.functions.lookUpOverride("AWS::Region") ?? own ?? provider
-            if let home = home ?? (table["Replicas"] == nil ? nil : self.assumeHomeRegion(of: table)) {
+            if let home = home
+                ?? (table["Replicas"] == nil ? nil : self.assumeHomeRegion(of: table))
+            {
                 self.addHomeRegion(home, in: &table)
             }
             Self.limitTagPropagation(in: &table, values: values)
@@ -50,7 +55,9 @@ extension TableFileReader {
     }
 
     /// Returns the managed resources of all modules.
-    private static func terraformResources(_ root: YAMLNode) -> [(String, type: String, values: YAMLNode)] {
+    private static func terraformResources(_ root: YAMLNode) -> [(
+        String, type: String, values: YAMLNode
+    )] {
         var found: [(String, type: String, values: YAMLNode)] = []
         var modules = [(root["planned_values"] ?? root["values"])?["root_module"] ?? root]
         while let module = modules.popLast() {
@@ -96,7 +103,8 @@ extension TableFileReader {
         let isState = node.nonEmptyMember("arn") != nil
         let tags = node.nonEmptyMember("tags_all") ?? node.nonEmptyMember("tags")
         let own = node.makeMapping(members: [
-            "TableName": node.nonEmptyMember("name"), "BillingMode": node.nonEmptyMember("billing_mode"),
+            "TableName": node.nonEmptyMember("name"),
+            "BillingMode": node.nonEmptyMember("billing_mode"),
             "AttributeDefinitions": convertList("attribute") {
                 $0.renamingMembers(["AttributeName": "name", "AttributeType": "type"])
             },
@@ -104,14 +112,19 @@ extension TableFileReader {
                 self.convertTerraformIndex($0, hashKey: node.nonEmptyMember("hash_key"))
             },
             "GlobalSecondaryIndexes": convertList("global_secondary_index") {
-                $0.makeMapping(entries: self.convertTerraformIndex($0).entries + self.convertTerraformCapacity($0, isState: isState).entries)
+                $0.makeMapping(
+                    entries: self.convertTerraformIndex($0).entries
+                        + self.convertTerraformCapacity($0, isState: isState).entries
+                )
             },
             "KeySchema": self.convertTerraformKeys(node, hashKey: nil),
             "StreamSpecification": node["stream_enabled"]?.text == "true"
                 ? node.renamingMembers(["StreamViewType": "stream_view_type"]) : nil,
             "TimeToLiveSpecification": node.terraformBlock(named: "ttl")?
                 .renamingMembers(["Enabled": "enabled", "AttributeName": "attribute_name"]),
-            "PointInTimeRecoverySpecification": node.terraformBlock(named: "point_in_time_recovery")?.renamingMembers([
+            "PointInTimeRecoverySpecification": node.terraformBlock(
+                named: "point_in_time_recovery"
+            )?.renamingMembers([
                 "PointInTimeRecoveryEnabled": "enabled",
                 "RecoveryPeriodInDays": "recovery_period_in_days",
             ]),
@@ -119,19 +132,23 @@ extension TableFileReader {
                 .renamingMembers(["Enabled": "enabled", "KMSMasterKeyId": "kms_key_arn"]),
             "TableClass": node.nonEmptyMember("table_class"), "Tags": tags?.tagList,
             "DeletionProtectionEnabled": node.nonEmptyMember("deletion_protection_enabled"),
-            "Replicas": convertList("replica", self.convertTerraformReplica), "MultiRegionConsistency": modes?.first,
+            "Replicas": convertList("replica", self.convertTerraformReplica),
+            "MultiRegionConsistency": modes?.first,
             "GlobalTableWitnesses": convertList("global_table_witness") {
                 $0.renamingMembers(["Region": "region_name"])
             },
         ])
-        return node.makeMapping(entries: own.entries + self.convertTerraformCapacity(node, isState: isState).entries)
+        return node.makeMapping(
+            entries: own.entries + self.convertTerraformCapacity(node, isState: isState).entries
+        )
     }
 
     /// Converts a replica, which inherits neither PITR nor deletion protection.
     private static func convertTerraformReplica(_ node: YAMLNode) -> YAMLNode {
         let off = node.makeScalar("false")
         return node.makeMapping(members: [
-            "Region": node.nonEmptyMember("region_name"), "KMSMasterKeyId": node.nonEmptyMember("kms_key_arn"),
+            "Region": node.nonEmptyMember("region_name"),
+            "KMSMasterKeyId": node.nonEmptyMember("kms_key_arn"),
             "DeletionProtectionEnabled": node.nonEmptyMember("deletion_protection_enabled") ?? off,
             "PointInTimeRecoverySpecification": node.makeMapping(members: [
                 "PointInTimeRecoveryEnabled": node.nonEmptyMember("point_in_time_recovery") ?? off
@@ -147,12 +164,18 @@ extension TableFileReader {
                 }
             )
         }
-        return node.makeKeySchema(hash: hashKey ?? node.nonEmptyMember("hash_key"), range: node.nonEmptyMember("range_key"))
+        return node.makeKeySchema(
+            hash: hashKey ?? node.nonEmptyMember("hash_key"),
+            range: node.nonEmptyMember("range_key")
+        )
     }
 
-    private static func convertTerraformIndex(_ node: YAMLNode, hashKey: YAMLNode? = nil) -> YAMLNode {
+    private static func convertTerraformIndex(_ node: YAMLNode, hashKey: YAMLNode? = nil)
+        -> YAMLNode
+    {
         node.makeMapping(members: [
-            "IndexName": node.nonEmptyMember("name"), "KeySchema": self.convertTerraformKeys(node, hashKey: hashKey),
+            "IndexName": node.nonEmptyMember("name"),
+            "KeySchema": self.convertTerraformKeys(node, hashKey: hashKey),
             "Projection": node.renamingMembers([
                 "ProjectionType": "projection_type", "NonKeyAttributes": "non_key_attributes",
             ]),
@@ -164,14 +187,16 @@ extension TableFileReader {
             "ProvisionedThroughput": node.renamingMembers([
                 "ReadCapacityUnits": "read_capacity", "WriteCapacityUnits": "write_capacity",
             ]),
-            "OnDemandThroughput": node.terraformBlock(named: "on_demand_throughput")?.renamingMembers([
-                "MaxReadRequestUnits": "max_read_request_units",
-                "MaxWriteRequestUnits": "max_write_request_units",
-            ]),
-            "WarmThroughput": (isState ? nil : node.terraformBlock(named: "warm_throughput"))?.renamingMembers([
-                "ReadUnitsPerSecond": "read_units_per_second",
-                "WriteUnitsPerSecond": "write_units_per_second",
-            ]),
+            "OnDemandThroughput": node.terraformBlock(named: "on_demand_throughput")?
+                .renamingMembers([
+                    "MaxReadRequestUnits": "max_read_request_units",
+                    "MaxWriteRequestUnits": "max_write_request_units",
+                ]),
+            "WarmThroughput": (isState ? nil : node.terraformBlock(named: "warm_throughput"))?
+                .renamingMembers([
+                    "ReadUnitsPerSecond": "read_units_per_second",
+                    "WriteUnitsPerSecond": "write_units_per_second",
+                ]),
         ])
     }
 }
@@ -184,7 +209,8 @@ extension YAMLNode {
     fileprivate func renamingMembers(_ names: KeyValuePairs<String, String>) -> YAMLNode {
         self.makeMapping(
             entries: names.compactMap { new, old in
-                guard let value = self.nonEmptyMember(old), value.text != "0" || old.hasSuffix("name")
+                guard let value = self.nonEmptyMember(old),
+                    value.text != "0" || old.hasSuffix("name")
                 else {
                     return nil
                 }
@@ -198,7 +224,9 @@ extension YAMLNode {
         self.makeSequence(
             [(hash, "HASH"), (range, "RANGE")].compactMap { (name: YAMLNode?, type: String) in
                 guard let name else { return nil }
-                return name.makeMapping(members: ["AttributeName": name, "KeyType": self.makeScalar(type)])
+                return name.makeMapping(members: [
+                    "AttributeName": name, "KeyType": self.makeScalar(type),
+                ])
             }
         )
     }

@@ -34,12 +34,17 @@ extension TableFileReader {
         // The model has no `AttributeDefinitions`: each key carries its type.
         var (definitions, seen) = ([YAMLNode](), Set<[String?]>())
         func keys(_ owner: YAMLNode) -> YAMLNode {
-            let keys = ["PartitionKey", "SortKey"].map { owner["KeyAttributes"]?.nonEmptyMember($0) }
+            let keys = ["PartitionKey", "SortKey"].map {
+                owner["KeyAttributes"]?.nonEmptyMember($0)
+            }
             for case let key? in keys
             where seen.insert([key["AttributeName"]?.text, key["AttributeType"]?.text]).inserted {
                 definitions.append(key)
             }
-            return owner.makeKeySchema(hash: keys[0]?["AttributeName"], range: keys[1]?["AttributeName"])
+            return owner.makeKeySchema(
+                hash: keys[0]?["AttributeName"],
+                range: keys[1]?["AttributeName"]
+            )
         }
         let schema = keys(node)
         let indexes = (node["GlobalSecondaryIndexes"]?.elements ?? []).map { index in

@@ -65,14 +65,14 @@ struct TableFileReader {
         guard let first = self.nameless.first else { return }
         self.addNote(
             "no TableName, so named by logical ID: \(TableCreationReport.abbreviatedList(self.nameless))"
-                + self.overrideHint(first, "NAME")
+                + self.parameterOverrideHint(name: first, value: "NAME")
         )
     }
 
     /// Returns the clause that names the option to override an assumption.
-    func overrideHint(_ name: String, _ value: String) -> String {
+    func parameterOverrideHint(name: String, value: String) -> String {
         self.settings.hasOptions
-            ? "; to override: --parameter \(Escape.shell("\(name)=\(value)"))" : ""
+            ? "; to override: --parameter \(TextEscaper.quoteForShell("\(name)=\(value)"))" : ""
     }
 
     // MARK: Errors and notes
@@ -87,7 +87,7 @@ struct TableFileReader {
     /// Records an error, once for each message.
     mutating func reportError(at position: TextPosition, _ message: String) {
         self.isValid = false
-        let message = Escape.terminal(message, max: 1_000)
+        let message = TextEscaper.escapeForTerminal(message, max: 1_000)
         guard !self.isFull, !self.errors.contains(where: { $0.message == message }) else { return }
         self.errors.append(
             self.errors.count < Self.errorsMax
@@ -98,7 +98,9 @@ struct TableFileReader {
 
     /// Records an error, unless it concerns an optional value.
     mutating func rejectValue(_ position: TextPosition, _ message: String) {
-        guard let tolerated = self.optionalValueErrors else { return self.reportError(at: position, message) }
+        guard let tolerated = self.optionalValueErrors else {
+            return self.reportError(at: position, message)
+        }
         if tolerated.isEmpty { self.optionalValueErrors = [message] }
     }
 
@@ -108,8 +110,9 @@ struct TableFileReader {
     }
 
     /// Records that a member of the current table has no effect.
-    mutating func recordIgnored(_ member: String) {
-        guard self.ignoredMembers.count <= Self.notesMax, !self.ignoredMembers.contains(member) else { return }
+    mutating func recordIgnoredMember(_ member: String) {
+        guard self.ignoredMembers.count <= Self.notesMax, !self.ignoredMembers.contains(member)
+        else { return }
         self.ignoredMembers.append(self.ignoredMembers.count < Self.notesMax ? member : "and more")
     }
 
@@ -117,13 +120,16 @@ struct TableFileReader {
     var failure: ClusterError? {
         guard !self.errors.isEmpty else { return nil }
         let sorted = self.errors.sorted { $0.position?.line ?? .max < $1.position?.line ?? .max }
-        guard !self.missingRegions.isEmpty else { return TableDefinitionFile.makeError(sorted, hint: "") }
-        let all = self.settings.regions + self.missingRegions.map { Escape.terminal($0) }
+        guard !self.missingRegions.isEmpty else {
+            return TableDefinitionFile.makeError(sorted, hint: "")
+        }
+        let all =
+            self.settings.regions + self.missingRegions.map { TextEscaper.escapeForTerminal($0) }
         return TableDefinitionFile.makeError(
             sorted,
             hint: "Add the regions to the topology: \"regions: [\(all.joined(separator: ", "))]\" "
                 + "in a file for \"atoll up FILE\", or in an experiment; or create the tables in "
-                + "this cluster's regions: atoll table create \(Escape.shell(self.path)) "
+                + "this cluster's regions: atoll table create \(TextEscaper.quoteForShell(self.path)) "
                 + "--regions all"
         )
     }

@@ -10,16 +10,16 @@ import UserText
 public enum TablesCommand {
     public static let all = CommandSpec.parse(
         """
-            table create: create tables from describe-table, CloudFormation, CDK or Terraform
-            ~ tables create
-            FILE…: describe-table output, a template, cdk.out, serverless.yml or Terraform JSON
-            --parameter NAME=VALUE: a parameter of the template; may be repeated
-            --regions REGION,REGION: replica regions (default: those in the files, or all)
-            \(ParsedCommand.encodingOption)
-            \(CommonOptions.clusterAndJSON)
-            $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
-            $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
-            """
+        table create: create tables from describe-table, CloudFormation, CDK or Terraform
+        ~ tables create
+        FILE…: describe-table output, a template, cdk.out, serverless.yml or Terraform JSON
+        --parameter NAME=VALUE: a parameter of the template; may be repeated
+        --regions REGION,REGION: replica regions (default: those in the files, or all)
+        \(ParsedCommand.encodingOption)
+        \(CommonOptions.clusterAndJSON)
+        $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
+        $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -58,7 +58,8 @@ public enum TablesCommand {
             let bytes = request.serialize()
             try MainLoop.run { loop in
                 await withCheckedContinuation { continuation in
-                    loop.sendHTTPRequest(bytes, port: cluster.gatewayPort, timeout: 30_000_000_000) { _ in
+                    loop.sendHTTPRequest(bytes, port: cluster.gatewayPort, timeout: 30_000_000_000)
+                    { _ in
                         continuation.resume()
                     }
                 }
@@ -86,7 +87,7 @@ public enum TablesCommand {
             let names = text == "all" ? regions : text.split(separator: ",").map(String.init)
             guard !names.isEmpty, names.allSatisfy(regions.contains) else {
                 throw ClusterError(
-                    "--regions \(Escape.terminal(text)) includes a region that is not in the "
+                    "--regions \(TextEscaper.escapeForTerminal(text)) includes a region that is not in the "
                         + "cluster",
                     hint: "Use \"all\", or any of \(regions.joined(separator: ", "))."
                 )
@@ -96,7 +97,7 @@ public enum TablesCommand {
         for text in command.optionValues("--parameter") {
             guard let sign = text.firstIndex(of: "="), sign > text.startIndex else {
                 throw ClusterError(
-                    "--parameter \(Escape.terminal(text)) has no value",
+                    "--parameter \(TextEscaper.escapeForTerminal(text)) has no value",
                     hint: "For example: --parameter Stage=dev"
                 )
             }
@@ -127,12 +128,14 @@ struct TableCreationReport {
             ])
         }
         var footer = ReportTable(indent: 2)
-        for line in Self.noteLines(self.notes, self.tables.map(\.0)) { footer.addRow([.dim(line)]) }
+        for line in Self.formatNotes(self.notes, tables: self.tables.map(\.0)) {
+            footer.addRow([.dim(line)])
+        }
         return rows.rendered(style) + footer.rendered(style)
     }
 
     /// Returns the notes, and a line that lists the ignored members with their tables.
-    static func noteLines(_ notes: [String], _ tables: [TableCreationPlan]) -> [String] {
+    static func formatNotes(_ notes: [String], tables: [TableCreationPlan]) -> [String] {
         var (members, owners) = ([String](), [String: [String]]())
         for table in tables {
             for member in table.ignoredMembers {
@@ -142,11 +145,12 @@ struct TableCreationReport {
         }
         let ignored = members.map { member in
             let names = owners[member] ?? []
-            return Escape.terminal(member)
+            return TextEscaper.escapeForTerminal(member)
                 + (names.count == tables.count ? "" : " (\(self.abbreviatedList(names)))")
         }
         let last = "ignored (no effect in Atoll): " + ignored.joined(separator: ", ")
-        return notes.map { Escape.terminal($0, max: 1_000) } + (ignored.isEmpty ? [] : [last])
+        return notes.map { TextEscaper.escapeForTerminal($0, max: 1_000) }
+            + (ignored.isEmpty ? [] : [last])
     }
 
     /// Lists the first few names and counts the rest.

@@ -5,7 +5,7 @@ import YAML
 /// Parses a JSON or YAML file into one kind of tree, with lines and columns.
 enum TemplateDocument {
     /// CloudFormation allows 1 MB, but the JSON of a Terraform plan is often larger.
-    static let limit = InputLimit("a template", mebibytes: 16)
+    static let limit = FileSizeLimit("a template", mebibytes: 16)
     static let valuesMax = 1_000_000
 
     /// Returns the file's value; several JSON values in a row become a list.
@@ -25,7 +25,7 @@ enum TemplateDocument {
             }
         }
         // YAML's flow style looks like JSON, and tolerates trailing commas.
-        var rules = YAMLRules.template
+        var rules = YAMLParserOptions.template
         (rules.bytesMax, rules.nodesMax) = (self.limit.bytes, self.valuesMax)
         do {
             return try YAMLParser.parseDocument(in: file.bytes, rules: rules)
@@ -84,7 +84,9 @@ private struct JSONTreeBuilder {
         case .array:
             var elements: [YAMLNode] = []
             try self.reader.beginArray()
-            while !self.isFull, try self.reader.nextElement() { elements.append(try self.parseNode()) }
+            while !self.isFull, try self.reader.nextElement() {
+                elements.append(try self.parseNode())
+            }
             node.content = .sequence(elements)
         case .object: node.content = .mapping(try self.parseEntries())
         default:
@@ -105,7 +107,9 @@ private struct JSONTreeBuilder {
             let (line, column) = (self.counter.line, self.counter.column)
             guard let name = try self.reader.nextName() else { break }
             let key = self.reader.decodeString(name)
-            entries.append(YAMLEntry(key: key, line: line, column: column, value: try self.parseNode()))
+            entries.append(
+                YAMLEntry(key: key, line: line, column: column, value: try self.parseNode())
+            )
         }
         return entries
     }
@@ -139,7 +143,9 @@ extension YAMLNode {
 
     /// A mapping of tags as a list of keys and values.
     var tagList: YAMLNode {
-        self.makeSequence(self.entries.map { self.makeMapping(members: ["Key": $0.keyNode, "Value": $0.value]) })
+        self.makeSequence(
+            self.entries.map { self.makeMapping(members: ["Key": $0.keyNode, "Value": $0.value]) }
+        )
     }
 
     /// Returns a member, unless it is null or an empty string.

@@ -23,7 +23,8 @@ struct TemplateEvaluator {
     let hasOptions: Bool
     /// The pseudo parameters, such as `AWS::Region`.
     var pseudoParameters = [
-        "AWS::AccountId": EmulatedAccount.id, "AWS::Partition": "aws", "AWS::URLSuffix": "amazonaws.com",
+        "AWS::AccountId": EmulatedAccount.id, "AWS::Partition": "aws",
+        "AWS::URLSuffix": "amazonaws.com",
     ]
     /// The names that were looked up, whether or not they had a value.
     var used: Set<String> = []
@@ -56,7 +57,7 @@ struct TemplateEvaluator {
         }
     }
 
-    mutating func chargeBudget(_ units: Int, at node: YAMLNode) throws(EvaluationError) {
+    mutating func consumeExpansionBudget(_ units: Int, at node: YAMLNode) throws(EvaluationError) {
         self.budget -= units
         guard self.budget >= 0 else {
             throw EvaluationError(node, "the values expand to more than 16 MiB, the template limit")
@@ -73,14 +74,16 @@ struct TemplateEvaluator {
 
     /// Evaluates a node, but not its members or elements; null and `AWS::NoValue` yield nil.
     mutating func evaluateNode(_ node: YAMLNode) throws(EvaluationError) -> YAMLNode? {
-        try self.chargeBudget(8 + (node.text?.utf8.count ?? node.entries.count), at: node)
+        try self.consumeExpansionBudget(8 + (node.text?.utf8.count ?? node.entries.count), at: node)
         self.depth += 1
         defer { self.depth -= 1 }
         guard self.depth <= Self.depthMax else {
             throw EvaluationError(node, "intrinsic functions are circular or too complex")
         }
         if let text = node.text {
-            if text.hasPrefix("{{resolve:") { return node.makeScalar(try self.resolveExternalName(text, at: node)) }
+            if text.hasPrefix("{{resolve:") {
+                return node.makeScalar(try self.resolveExternalName(text, at: node))
+            }
             return node.isNull ? nil : self.service == nil ? node : try self.expandVariables(node)
         }
         guard let call = node.call else { return node }
@@ -96,13 +99,16 @@ struct TemplateEvaluator {
         case "Fn::FindInMap": return try self.evaluateFindInMap(call)
         case "Fn::Split":
             let parts = try self.requireArguments(of: call, count: 2...2)
-            let (separator, text) = (try self.evaluateString(parts[0]), try self.evaluateString(parts[1]))
+            let (separator, text) = (
+                try self.evaluateString(parts[0]), try self.evaluateString(parts[1])
+            )
             let texts = try self.split(text, by: separator, at: node)
             return node.makeSequence(texts.map { node.makeScalar(String($0)) })
         case "Fn::Select":
             let parts = try self.requireArguments(of: call, count: 2...2)
             let list = try self.evaluateList(parts[1])
-            guard let index = Int(try self.evaluateString(parts[0])), list.indices.contains(index) else {
+            guard let index = Int(try self.evaluateString(parts[0])), list.indices.contains(index)
+            else {
                 throw EvaluationError(call.value, "the Fn::Select index is out of range")
             }
             return list[index]
@@ -111,15 +117,19 @@ struct TemplateEvaluator {
         }
     }
 
-    private mutating func evaluateStringFunction(_ call: YAMLEntry) throws(EvaluationError) -> String {
+    private mutating func evaluateStringFunction(_ call: YAMLEntry) throws(EvaluationError)
+        -> String
+    {
         switch call.key {
         case "Fn::Sub": return try self.evaluateSub(call)
         case "Fn::Join":
             let parts = try self.requireArguments(of: call, count: 2...2)
             var texts: [String] = []
-            for element in try self.evaluateList(parts[1]) { texts.append(try self.evaluateString(element)) }
+            for element in try self.evaluateList(parts[1]) {
+                texts.append(try self.evaluateString(element))
+            }
             let separator = try self.evaluateString(parts[0])
-            try self.chargeBudget(separator.utf8.count * texts.count, at: call.value)
+            try self.consumeExpansionBudget(separator.utf8.count * texts.count, at: call.value)
             return texts.joined(separator: separator)
         case "Fn::GetAtt":
             var words: [String] = []
@@ -154,11 +164,14 @@ struct TemplateEvaluator {
 
     /// The elements of the list that a node stands for.
     mutating func evaluateList(_ node: YAMLNode) throws(EvaluationError) -> [YAMLNode] {
-        guard let value = try self.evaluateNode(node), case .sequence(let items) = value.content else {
+        guard let value = try self.evaluateNode(node), case .sequence(let items) = value.content
+        else {
             throw EvaluationError(node, "expected a list")
         }
         var elements: [YAMLNode] = []
-        for item in items { if let element = try self.evaluateNode(item) { elements.append(element) } }
+        for item in items {
+            if let element = try self.evaluateNode(item) { elements.append(element) }
+        }
         return elements
     }
 
@@ -175,13 +188,18 @@ struct TemplateEvaluator {
     // MARK: Names
 
     /// Resolves a name that is not a parameter: a resource, its attribute or an export.
-    private mutating func resolveExternalName(_ name: String, at node: YAMLNode) throws(EvaluationError) -> String {
+    private mutating func resolveExternalName(_ name: String, at node: YAMLNode)
+        throws(EvaluationError) -> String
+    {
         if let text = self.lookUpOverride(name) { return text }
         let id = name.hasSuffix(".Arn") ? String(name.dropLast(4)) : name
         guard let resource = self.resources[id], TableFileReader.isTable(resource) else {
-            throw EvaluationError(node, "\(name) can be resolved only on AWS; \(self.missingValueHint(name))")
+            throw EvaluationError(
+                node,
+                "\(name) can be resolved only on AWS; \(self.missingValueHint(name))"
+            )
         }
-        try self.chargeBudget(resource.entries.count, at: node)
+        try self.consumeExpansionBudget(resource.entries.count, at: node)
         var table = self.lookUpOverride(id)
         if table == nil, let properties = resource["Properties"],
             let name = try self.evaluateNode(properties)?["TableName"]
@@ -196,14 +214,16 @@ struct TemplateEvaluator {
     /// Returns the fix for a name without a value.
     func missingValueHint(_ name: String) -> String {
         self.hasOptions
-            ? "set it: --parameter \(Escape.shell(name + "=VALUE"))" : "write its value in the file"
+            ? "set it: --parameter \(TextEscaper.quoteForShell(name + "=VALUE"))"
+            : "write its value in the file"
     }
 
-    private mutating func evaluateRef(_ name: String, at node: YAMLNode) throws(EvaluationError) -> YAMLNode?
+    private mutating func evaluateRef(_ name: String, at node: YAMLNode) throws(EvaluationError)
+        -> YAMLNode?
     {
         if name == "AWS::NoValue" { return nil }
         let parameter = self.parameters[name]
-        try self.chargeBudget(parameter?.entries.count ?? 0, at: node)
+        try self.consumeExpansionBudget(parameter?.entries.count ?? 0, at: node)
         let type = parameter?["Type"]?.text ?? "String"
         var text = self.lookUpOverride(name) ?? self.pseudoParameters[name]
         if text == nil, let parameter {
@@ -220,11 +240,13 @@ struct TemplateEvaluator {
             text = try self.evaluateString(value)
         }
         guard let text else { return node.makeScalar(try self.resolveExternalName(name, at: node)) }
-        try self.chargeBudget(text.utf8.count, at: node)
+        try self.consumeExpansionBudget(text.utf8.count, at: node)
         guard type.contains("List<") || type.contains("CommaDelimitedList") else {
             return node.makeScalar(text)
         }
-        return node.makeSequence(try self.split(text, by: ",", at: node).map { node.makeScalar($0.trimmed) })
+        return node.makeSequence(
+            try self.split(text, by: ",", at: node).map { node.makeScalar($0.trimmed) }
+        )
     }
 
     /// Splits a text and keeps its empty parts, as CloudFormation does.
@@ -233,18 +255,19 @@ struct TemplateEvaluator {
         by separator: String,
         at node: YAMLNode
     ) throws(EvaluationError) -> [Substring] {
-        try self.chargeBudget(text.utf8.count * (16 + separator.utf8.count), at: node)
+        try self.consumeExpansionBudget(text.utf8.count * (16 + separator.utf8.count), at: node)
         return separator.isEmpty
             ? [text[...]] : text.split(separator: separator, omittingEmptySubsequences: false)
     }
 
-    private mutating func evaluateFindInMap(_ call: YAMLEntry) throws(EvaluationError) -> YAMLNode? {
+    private mutating func evaluateFindInMap(_ call: YAMLEntry) throws(EvaluationError) -> YAMLNode?
+    {
         let parts = try self.requireArguments(of: call, count: 3...4)
         var keys: [String] = []
         for part in parts.prefix(3) { keys.append(try self.evaluateString(part)) }
         let map = self.mappings[keys[0]]
         let searched = (map?.entries.count ?? 0) + (map?[keys[1]]?.entries.count ?? 0)
-        try self.chargeBudget(searched / 8, at: call.value)
+        try self.consumeExpansionBudget(searched / 8, at: call.value)
         if let value = map?[keys[1]]?[keys[2]] ?? parts.dropFirst(3).first?["DefaultValue"] {
             return try self.evaluateNode(value)
         }
@@ -269,7 +292,7 @@ struct TemplateEvaluator {
         {
             result += rest[..<start.lowerBound]
             let name = String(rest[start.upperBound..<end])
-            try self.chargeBudget(8 + values.count, at: call.value)
+            try self.consumeExpansionBudget(8 + values.count, at: call.value)
             if name.first == "!" {
                 result += "${\(name.dropFirst())}"
             } else if let value = values.first(where: { $0.key == name })?.value {
@@ -288,7 +311,9 @@ struct TemplateEvaluator {
     // MARK: Conditions
 
     /// Whether a condition of the template holds.
-    mutating func evaluateCondition(_ name: String, at node: YAMLNode) throws(EvaluationError) -> Bool {
+    mutating func evaluateCondition(_ name: String, at node: YAMLNode) throws(EvaluationError)
+        -> Bool
+    {
         guard let condition = self.conditions[name] else {
             throw EvaluationError(node, "the template has no condition \(name)")
         }
@@ -301,14 +326,18 @@ struct TemplateEvaluator {
         guard self.depth <= Self.depthMax else {
             throw EvaluationError(node, "conditions are circular or too complex")
         }
-        try self.chargeBudget(32, at: node)
-        guard let call = node.call else { return try self.evaluateString(node).lowercased() == "true" }
+        try self.consumeExpansionBudget(32, at: node)
+        guard let call = node.call else {
+            return try self.evaluateString(node).lowercased() == "true"
+        }
         switch call.key {
-        case "Condition": return try self.evaluateCondition(try self.evaluateString(call.value), at: call.value)
+        case "Condition":
+            return try self.evaluateCondition(try self.evaluateString(call.value), at: call.value)
         case "Fn::Equals":
             let parts = try self.requireArguments(of: call, count: 2...2)
             return try self.evaluateString(parts[0]) == self.evaluateString(parts[1])
-        case "Fn::Not": return try !self.isTrue(try self.requireArguments(of: call, count: 1...1)[0])
+        case "Fn::Not":
+            return try !self.isTrue(try self.requireArguments(of: call, count: 1...1)[0])
         case "Fn::And", "Fn::Or":
             let isAll = call.key == "Fn::And"
             for part in try self.requireArguments(of: call, count: 2...10)

@@ -45,7 +45,9 @@ extension TemplateMemberType {
                 .members(["AttributeName": .text, "AttributeType": .text])
             ),
             "LocalSecondaryIndexes": .list(.members(mergeMembers(index, projection))),
-            "GlobalSecondaryIndexes": .list(.members(mergeMembers(index, projection, capacity, reads))),
+            "GlobalSecondaryIndexes": .list(
+                .members(mergeMembers(index, projection, capacity, reads))
+            ),
             "VectorIndexes": .list(.members(mergeMembers(projection, vector))),
             "BillingMode": .text,
             "StreamSpecification": .members(["StreamEnabled": .flag, "StreamViewType": .text]),
@@ -58,11 +60,15 @@ extension TemplateMemberType {
 
     static let tag = TemplateMemberType.optional(.members(["Key": .text, "Value": .text]))
 
-    private static func mergeMembers(_ parts: [String: TemplateMemberType]...) -> [String: TemplateMemberType] {
+    private static func mergeMembers(_ parts: [String: TemplateMemberType]...) -> [String:
+        TemplateMemberType]
+    {
         parts.reduce(into: [:]) { $0.merge($1) { $1 } }
     }
 
-    private static let regionMembers: [String: TemplateMemberType] = ["Region": .region, "RegionName": .region]
+    private static let regionMembers: [String: TemplateMemberType] = [
+        "Region": .region, "RegionName": .region,
+    ]
     private static let index: [String: TemplateMemberType] = [
         "KeySchema": .list(.members(["AttributeName": .text, "KeyType": .text]))
     ]

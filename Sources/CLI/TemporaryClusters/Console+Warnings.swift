@@ -11,7 +11,7 @@ extension Console {
         )
     }
 
-    func warnOfDifferences(from emulator: Emulator) {
+    func warnOfEmulatorDifferences(from emulator: ThirdPartyEmulator) {
         self.printError(
             "note: tests that rely on these details of \(emulator.title) fail even with --like",
             hint:

@@ -59,9 +59,14 @@ import Topology
             )
             return self.notFound
         }
-        let adapter = try LanguageAdapter.select(named: command.optionValue("--adapter"), for: command.program)
+        let adapter = try LanguageAdapter.select(
+            named: command.optionValue("--adapter"),
+            for: command.program
+        )
         let defaultName = emulator == nil ? StartCommand.defaultTopology : "local"
-        let source = try TopologySource.resolve(nameOrPath: command.positional(at: 0) ?? defaultName)
+        let source = try TopologySource.resolve(
+            nameOrPath: command.positional(at: 0) ?? defaultName
+        )
         if emulator != nil { try source.topology.checkAllowsEmulation() }
         guard !source.topology.hasHosts else {
             throw ClusterError(
@@ -81,7 +86,7 @@ import Topology
 
     private func run(
         on topology: Topology,
-        like emulator: Emulator?,
+        like emulator: ThirdPartyEmulator?,
         port: UInt16?,
         adapter: LanguageAdapter?
     )
@@ -111,26 +116,32 @@ import Topology
             try InstalledLanguageAdapter(kind, in: temporary.root)
         }
         let added =
-            installed?.environmentVariables(ownPorts: temporary.ports + [port].compactMap { $0 }) ?? [:]
+            installed?.environmentVariables(ownPorts: temporary.ports + [port].compactMap { $0 })
+            ?? [:]
         // Any other local port may be the user's own proxy, mock or second cluster.
         let isLimited = installed != nil && !self.command.hasOption("--adapter")
         let limit: KeyValuePairs = isLimited ? ["ATOLL_LOCAL_PORTS": Self.emulatorPorts] : [:]
         let status = await self.runProgram(
             (installed?.launcher ?? []) + self.command.program,
-            with: variables.settingVariables(["ATOLL_EXEC": "1"]).settingVariables(added).settingVariables(limit)
+            with: variables.settingVariables(["ATOLL_EXEC": "1"]).settingVariables(added)
+                .settingVariables(limit)
         )
         for notice in installed?.notices ?? [] { self.console.printError("warning: " + notice) }
         // A status above 128 means that a signal interrupted the command.
         if status <= 128, await cluster.hasNoRequests(since: before) {
             self.console.warnOfNoRequests()
         } else if let emulator, (1...128).contains(status) {
-            self.console.warnOfDifferences(from: emulator)
+            self.console.warnOfEmulatorDifferences(from: emulator)
         }
         Files.write(Array(await temporary.stop().utf8), to: STDERR_FILENO)
         return status
     }
 
-    private func startCluster(_ topology: Topology, emulating emulator: Emulator?, port: UInt16?)
+    private func startCluster(
+        _ topology: Topology,
+        emulating emulator: ThirdPartyEmulator?,
+        port: UInt16?
+    )
         async throws(ClusterError) -> TemporaryCluster
     {
         try await self.checkPortIsFree(port)
@@ -153,13 +164,16 @@ import Topology
     }
 
     private func checkPortIsFree(_ port: UInt16?) async throws(ClusterError) {
-        guard let port, let taken = await PortCheck(on: self.loop).findConflicts([(port, "--port")]).first
+        guard let port,
+            let taken = await PortConflictChecker(on: self.loop).findConflicts([(port, "--port")])
+                .first
         else { return }
         throw ClusterError(taken.text, hint: "Free the port, or choose another with --port.")
     }
 
     /// Returns the exit status as a shell would report it.
-    private func runProgram(_ arguments: [String], with variables: ClientEnvironment) async -> Int32 {
+    private func runProgram(_ arguments: [String], with variables: ClientEnvironment) async -> Int32
+    {
         var program = ChildProcess.Command(arguments[0], Array(arguments.dropFirst()))
         program.environment = variables.lines
         program.input = STDIN_FILENO
@@ -180,7 +194,9 @@ import Topology
     private func handle(signal number: Int32) {
         guard let child = self.child else { exit(128 + number) }
         // A terminal delivers Ctrl-C to the command too. `with-atoll` never forwards SIGINT.
-        if number == SIGINT, Self.isInForeground || self.command.hasOption("--with-atoll") { return }
+        if number == SIGINT, Self.isInForeground || self.command.hasOption("--with-atoll") {
+            return
+        }
         try? child.kill(number)
     }
 

@@ -14,7 +14,7 @@ struct ExecEnvironment {
 
     /// The variables for a cluster in `root`, which also has `atoll` in its folder `bin`.
     func makeEnvironment(root: String) -> ClientEnvironment {
-        let access = ClusterClientAccess(
+        let access = ClusterClientCredentials(
             self.topology.security,
             directory: self.state.directory,
             read: readFileBytes
@@ -25,33 +25,46 @@ struct ExecEnvironment {
             region: self.isWrapped ? self.state.regions[0].name : region
         )
         if !self.keepsCredentials {
-            result = access.addingCredentials(to: result.withDummyKey.withoutCredentialProviders(in: root))
+            result = access.addingCredentials(
+                to: result.withDummyKey.withoutCredentialProviders(in: root)
+            )
         } else if self.inherited.realCredentialSource != nil {
-            result = self.restoringInherited(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], in: result)
+            result = self.restoringInheritedVariables(
+                ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"],
+                in: result
+            )
         }
         if self.isWrapped {
-            result = self.restoringInherited(["AWS_ENDPOINT_URL_DAX"], in: result)
+            result = self.restoringInheritedVariables(["AWS_ENDPOINT_URL_DAX"], in: result)
             if result.defaultProfileSettings.contains("region") {
-                result = self.restoringInherited(["AWS_REGION", "AWS_DEFAULT_REGION"], in: result)
+                result = self.restoringInheritedVariables(
+                    ["AWS_REGION", "AWS_DEFAULT_REGION"],
+                    in: result
+                )
             }
         }
-        return self.bypassingProxies(result).settingVariables([
+        return self.addingLoopbackToNoProxy(result).settingVariables([
             "ATOLL_DIR": root, "PATH": "\(root)/bin:\(self.inherited.searchPath)",
         ])
     }
 
-    private func restoringInherited(_ names: [String], in other: ClientEnvironment) -> ClientEnvironment {
+    private func restoringInheritedVariables(_ names: [String], in other: ClientEnvironment)
+        -> ClientEnvironment
+    {
         names.reduce(other) { result, name in
-            self.inherited[name].map { result.settingVariables([name: $0]) } ?? result.removingVariable(name)
+            self.inherited[name].map { result.settingVariables([name: $0]) }
+                ?? result.removingVariable(name)
         }
     }
 
     /// A proxy cannot reach this machine's loopback address.
-    private func bypassingProxies(_ other: ClientEnvironment) -> ClientEnvironment {
+    private func addingLoopbackToNoProxy(_ other: ClientEnvironment) -> ClientEnvironment {
         func proxyVariable(_ name: String) -> String? {
             [other[name], other[name.uppercased()]].compactMap { $0 }.first { !$0.isEmpty }
         }
-        let hasProxy = ["http_proxy", "https_proxy", "all_proxy"].contains { proxyVariable($0) != nil }
+        let hasProxy = ["http_proxy", "https_proxy", "all_proxy"].contains {
+            proxyVariable($0) != nil
+        }
         guard hasProxy, proxyVariable("no_proxy") != "*" else { return other }
         let hosts = (proxyVariable("no_proxy") ?? "localhost") + ",127.0.0.1"
         return other.settingVariables(["no_proxy": hosts, "NO_PROXY": hosts])

@@ -8,12 +8,12 @@ import UserText
 public enum JavaCommandShim {
     public static let all = CommandSpec.parse(
         """
-            (stand-in): write a java command that serves DynamoDBLocal.jar from a cluster
-            FOLDER: the folder for the command, which belongs first on the PATH
-            --endpoint URL: the cluster's shared endpoint on this machine (required)
-            --port PORT: a further port that the cluster already serves
-            $ atoll stand-in bin --endpoint http://127.0.0.1:9000 # writes bin/java
-            """
+        (stand-in): write a java command that serves DynamoDBLocal.jar from a cluster
+        FOLDER: the folder for the command, which belongs first on the PATH
+        --endpoint URL: the cluster's shared endpoint on this machine (required)
+        --port PORT: a further port that the cluster already serves
+        $ atoll stand-in bin --endpoint http://127.0.0.1:9000 # writes bin/java
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -42,7 +42,7 @@ public enum JavaCommandShim {
               case "$previous ${word##*/}" in
                 "-jar DynamoDBLocal"*.jar | *dynamodb*.local.main.ServerRunner)
                   shift "$count"
-                  exec \(local.map(Escape.shell).joined(separator: " ")) "$@" ;;
+                  exec \(local.map(TextEscaper.quoteForShell).joined(separator: " ")) "$@" ;;
               esac
               previous=$word
             done

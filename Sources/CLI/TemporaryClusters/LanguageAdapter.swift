@@ -40,7 +40,7 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
         guard let name else { return self.detect(for: command) }
         guard name == "none" || Self(rawValue: name) != nil else {
             throw UsageError(
-                "--adapter \(Escape.terminal(name)) is not valid",
+                "--adapter \(TextEscaper.escapeForTerminal(name)) is not valid",
                 hint: "Use one of \(self.allCases.map(\.rawValue).joined(separator: ", ")), none."
             )
         }
@@ -112,6 +112,6 @@ public struct InstalledLanguageAdapter: Sendable {
     public var notices: [String] {
         let bytes = Files.readTail(self.workFolder + "/notices", limit: Self.noticeBytesMax)
         let lines = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline)
-        return Set(lines.map { Escape.terminal($0, max: 300) }).sorted()
+        return Set(lines.map { TextEscaper.escapeForTerminal($0, max: 300) }).sorted()
     }
 }

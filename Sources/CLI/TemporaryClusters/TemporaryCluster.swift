@@ -11,10 +11,10 @@ public import Topology
     /// The cluster's `ATOLL_DIR`.
     public let root: String
     private let topology: Topology
-    private let emulator: Emulator?
+    private let emulator: ThirdPartyEmulator?
 
     /// Starts a cluster in immediate mode that records no history.
-    public init(yaml: String, name: String, like emulator: Emulator?, on loop: EventLoop)
+    public init(yaml: String, name: String, like emulator: ThirdPartyEmulator?, on loop: EventLoop)
         async throws(ClusterError)
     {
         let root = try Self.createRootDirectory(name, on: loop)
@@ -42,7 +42,7 @@ public import Topology
         root: String,
         isImmediate: Bool,
         isRecorded: Bool,
-        like emulator: Emulator?,
+        like emulator: ThirdPartyEmulator?,
         extraPort: UInt16? = nil,
         on loop: EventLoop
     )
@@ -71,21 +71,28 @@ public import Topology
     }
 
     /// Whether a program can be started with ``clientEnvironment(keepsCredentials:isWrapped:)``.
-    public nonisolated static func canRunProgram(_ program: String, emulating emulator: Emulator?) -> Bool {
+    public nonisolated static func canRunProgram(
+        _ program: String,
+        emulating emulator: ThirdPartyEmulator?
+    ) -> Bool {
         let searchPath = ClientEnvironment.current.searchPath
         return program == "atoll" || program == "java" && emulator == .dynamoDBLocal
             || Files.isProgram(program, searchPath: searchPath, directory: ".")
     }
 
     /// The environment in which AWS SDKs and `atoll` use this cluster.
-    public func clientEnvironment(keepsCredentials: Bool, isWrapped: Bool = false) -> ClientEnvironment {
+    public func clientEnvironment(keepsCredentials: Bool, isWrapped: Bool = false)
+        -> ClientEnvironment
+    {
         ExecEnvironment(
             topology: self.topology,
             state: self.cluster.state,
             keepsCredentials: keepsCredentials,
             isWrapped: isWrapped
-        ).makeEnvironment(root: self.root).removingVariable("ATOLL_EXEC").removingVariable("ATOLL_LIKE")
-            .settingVariables(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
+        ).makeEnvironment(root: self.root).removingVariable("ATOLL_EXEC").removingVariable(
+            "ATOLL_LIKE"
+        )
+        .settingVariables(self.emulator.map { ["ATOLL_LIKE": $0.rawValue] } ?? [:])
     }
 
     /// The ports at which the cluster serves DynamoDB.
@@ -109,10 +116,13 @@ public import Topology
     }
 
     /// Creates a directory that has `atoll` in its folder `bin`.
-    static func createRootDirectory(_ name: String, on loop: EventLoop) throws(ClusterError) -> String {
+    static func createRootDirectory(_ name: String, on loop: EventLoop) throws(ClusterError)
+        -> String
+    {
         let root = try Files.createTemporaryDirectory(name)
         self.removeAfterExit(root, on: loop)
-        guard mkdir(root + "/bin", 0o755) == 0, symlink(AtollBinary.ownPath, root + "/bin/atoll") == 0
+        guard mkdir(root + "/bin", 0o755) == 0,
+            symlink(AtollBinary.ownPath, root + "/bin/atoll") == 0
         else { throw ClusterError(FileError("write", root + "/bin")) }
         return root
     }

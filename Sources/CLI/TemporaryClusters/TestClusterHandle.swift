@@ -26,7 +26,7 @@ import UserText
         on loop: EventLoop,
         _ process: ChildProcess? = nil
     ) {
-        state.restrictConnectionsIfClosed()
+        state.applyInternalAccessPolicy()
         self.state = state
         self.records =
             [recording.clients] + state.nodes.map { recording.nodeFilePath(of: $0.name) }
@@ -74,7 +74,8 @@ import UserText
     ) async throws(ClusterError) -> TestClusterHandle {
         let log = open(launch.log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         defer { close(log) }
-        let arguments = launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
+        let arguments =
+            launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
         let environment = ClientEnvironment.current.settingVariables(["ATOLL_DIR": launch.root])
         let command = ChildProcess.Command(
             AtollBinary.ownPath,
@@ -93,7 +94,12 @@ import UserText
         let deadline = loop.now + Self.startNanoseconds
         while !hasEnded, loop.now < deadline {
             if let state = ClusterState.read(from: directory), state.phase == .ready {
-                return TestClusterHandle(state, HistoryRecordingFiles(launch.record), on: loop, process)
+                return TestClusterHandle(
+                    state,
+                    HistoryRecordingFiles(launch.record),
+                    on: loop,
+                    process
+                )
             }
             await loop.sleep(milliseconds: 20)
         }
@@ -102,7 +108,7 @@ import UserText
             throw ClusterError(
                 "the cluster was not ready after \(DisplayFormat.duration(Self.startNanoseconds))",
                 hint: "Check free disk space (df -h "
-                    + "\(Escape.shell(Files.parentDirectory(of: launch.log)))) and the "
+                    + "\(TextEscaper.quoteForShell(Files.parentDirectory(of: launch.log)))) and the "
                     + "log: \(launch.log)"
             )
         }
@@ -150,7 +156,7 @@ import UserText
     }
 
     /// Calls a route, by default of the supervisor, and throws its error if the request fails.
-    @discardableResult public func call<Request, Response>(
+    @discardableResult public func callControlAPI<Request, Response>(
         _ route: ControlAPI.Route<Request, Response>,
         _ request: Request = Request(),
         port: UInt16? = nil,
@@ -231,7 +237,9 @@ import UserText
 
     /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
     public func hasRequestsInFlight() async -> Bool {
-        guard let status = await Self.fetchGatewayStatus(of: self.state, using: self.http) else { return false }
+        guard let status = await Self.fetchGatewayStatus(of: self.state, using: self.http) else {
+            return false
+        }
         return status.regions.contains { region in
             (region.lateRequests ?? 0) > 0 || region.nodes.contains { $0.asked > 0 }
         }
@@ -245,13 +253,16 @@ import UserText
     /// Starts the period over which table usage is measured.
     public func startTrafficMeasurement() async {
         self.trafficSince = self.loop.now
-        _ = try? await self.call(SupervisorAPI.collectUsage, timeoutMilliseconds: 10_000)
+        _ = try? await self.callControlAPI(SupervisorAPI.collectUsage, timeoutMilliseconds: 10_000)
     }
 
     /// Returns the tables' usage in that period as JSON; nil if the cluster does not respond.
     public func fetchTrafficUsage() async -> [UInt8]? {
         let elapsed = (self.loop.now - self.trafficSince) / 1_000_000
-        return await self.fetchRawResponse(SupervisorAPI.traffic, request: .init { $0.lastMs = elapsed })
+        return await self.fetchRawResponse(
+            SupervisorAPI.traffic,
+            request: .init { $0.lastMs = elapsed }
+        )
     }
 
     /// Returns a response as it was sent, without parsing it.

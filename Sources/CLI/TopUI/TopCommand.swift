@@ -8,16 +8,16 @@ import Glibc
 public enum TopCommand {
     public static let all = CommandSpec.parse(
         """
-            top: monitor the cluster in the terminal, and inject faults with single keys
-            --once: print one screen as text and exit (the default without a terminal)
-            \(CommonOptions.cluster)
-            $ atoll top # regions, replication, faults and events; ? shows the keys
-            $ atoll top --once # plain text, for a bug report
+        top: monitor the cluster in the terminal, and inject faults with single keys
+        --once: print one screen as text and exit (the default without a terminal)
+        \(CommonOptions.cluster)
+        $ atoll top # regions, replication, faults and events; ? shows the keys
+        $ atoll top --once # plain text, for a bug report
 
-            (terminal-guardian): restore the terminal after "atoll top" was killed
-            --modes DIGITS: the original terminal modes
-            $ atoll terminal-guardian --modes 00 # "atoll top" starts one
-            """
+        (terminal-guardian): restore the terminal after "atoll top" was killed
+        --modes DIGITS: the original terminal modes
+        $ atoll terminal-guardian --modes 00 # "atoll top" starts one
+        """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -26,7 +26,12 @@ public enum TopCommand {
         if !command.hasOption("--once"), let size = TerminalDevice.size, !Self.isDumb,
             isatty(STDIN_FILENO) == 1, let modes = TerminalModes(of: STDIN_FILENO)
         {
-            return try Self.runInteractive(cluster, modes: modes, size: size, isColored: console.style.isColored)
+            return try Self.runInteractive(
+                cluster,
+                modes: modes,
+                size: size,
+                isColored: console.style.isColored
+            )
         }
         console.print(try Self.renderSnapshot(of: cluster, width: console.style.width))
         return ExitCode.success
@@ -39,7 +44,7 @@ public enum TopCommand {
         isColored: Bool
     ) throws(ClusterError) -> Int32 {
         let failure = try MainLoop.run { loop -> ClusterError? in
-            var timeline = TimelineMirror()
+            var timeline = ClientSideTimeline()
             timeline.title = cluster.name
             var screen = TopScreen(timeline: timeline, size: size, now: 0)
             screen.charset = Self.charset
@@ -62,15 +67,16 @@ public enum TopCommand {
         width: Int?
     ) throws(ClusterError) -> String {
         let json = try ControlClient(cluster: cluster)
-            .call(SupervisorAPI.timeline, .init { $0.last = 600 }).json
-        guard let timeline = TimelineMirror(json) else {
+            .callRoute(SupervisorAPI.timeline, .init { $0.last = 600 }).json
+        guard let timeline = ClientSideTimeline(json) else {
             throw ClusterError(
                 "the supervisor returned no valid timeline",
                 hint: "Restart the cluster."
             )
         }
         let columns = min(max(width ?? 100, TopScreen.sizeMin.columns), TopScreen.columnsWide - 1)
-        return TopScreen.makeStaticScreen(timeline, columns: columns, charset: Self.charset).frame.text
+        return TopScreen.makeStaticScreen(timeline, columns: columns, charset: Self.charset).frame
+            .text
     }
 
     // MARK: The terminal's kind
@@ -83,7 +89,8 @@ public enum TopCommand {
     private static var isDumb: Bool { ["dumb", nil].contains(Self.environmentVariable("TERM")) }
 
     private static var charset: Charset {
-        let locale = ["LC_ALL", "LC_CTYPE", "LANG"].lazy.compactMap(Self.environmentVariable).first ?? "C"
+        let locale =
+            ["LC_ALL", "LC_CTYPE", "LANG"].lazy.compactMap(Self.environmentVariable).first ?? "C"
         let name = locale.lowercased()
         return name.contains("utf-8") || name.contains("utf8") ? .unicode : .ascii
     }

@@ -10,28 +10,28 @@ import Topology
 enum AboutCommands {
     static let all = CommandSpec.parse(
         """
-            version: print the version, the build, and the supported data formats
-            \(CommonOptions.json)
-            $ atoll version # print the version
+        version: print the version, the build, and the supported data formats
+        \(CommonOptions.json)
+        $ atoll version # print the version
 
-            operations: list the DynamoDB and DAX operations and whether Atoll supports them
-            (--markdown): print the manual's page of operations
-            $ atoll operations # name, support and notes
+        operations: list the DynamoDB and DAX operations and whether Atoll supports them
+        (--markdown): print the manual's page of operations
+        $ atoll operations # name, support and notes
 
-            completion: print a shell completion script
-            SHELL: bash, zsh or fish
-            $ atoll completion bash # in ~/.bashrc: source <(atoll completion bash)
-            $ atoll completion fish # into ~/.config/fish/completions/atoll.fish
+        completion: print a shell completion script
+        SHELL: bash, zsh or fish
+        $ atoll completion bash # in ~/.bashrc: source <(atoll completion bash)
+        $ atoll completion fish # into ~/.config/fish/completions/atoll.fish
 
-            (complete): print the completions of the last word
-            -- WORDS: the command line so far
-            $ atoll complete -- fault k # kill
+        (complete): print the completions of the last word
+        -- WORDS: the command line so far
+        $ atoll complete -- fault k # kill
 
-            (manual): print the manual page
-            $ atoll manual # for man -l -
+        (manual): print the manual page
+        $ atoll manual # for man -l -
 
-            \(SimRealAgreementCommand.specification)
-            """
+        \(SimulationParityCommand.specification)
+        """
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -41,9 +41,12 @@ enum AboutCommands {
             let isPage = command.hasOption("--markdown")
             console.print(isPage ? OperationsReference.markdown : OperationsReference.text)
         case "completion": console.print(try ShellCompletion.script(for: command.positionals[0]))
-        case "agree": return try SimRealAgreementCommand.run(command, console)
+        case "agree": return try SimulationParityCommand.run(command, console)
         case "complete":
-            let completion = ShellCompletion(commands: Atoll.commands, values: self.completionValues)
+            let completion = ShellCompletion(
+                commands: Atoll.commands,
+                values: self.completionValues
+            )
             let found = completion.candidates(for: command.program)
             console.print(found.map { "\($0.word)\t\($0.help)\n" }.joined())
         default: console.print(ManualPage.render(commands: Atoll.commands, version: Atoll.version))
@@ -56,13 +59,16 @@ enum AboutCommands {
         json["version"] = .string(Atoll.version)
         json["features"] = .array(AtollBinary.own.features.map { .string($0) })
         json["isOptimized"] = .bool(BuildConfiguration.isOptimized)
-        return (asJSON ? json.prettyPrinted() : "atoll \(Atoll.version), \(AtollBinary.own.text)") + "\n"
+        return (asJSON ? json.prettyPrinted() : "atoll \(Atoll.version), \(AtollBinary.own.text)")
+            + "\n"
     }
 
     /// Lists a placeholder's values from files only, so that a frozen cluster cannot hang a shell.
-    private static func completionValues(of placeholder: String, after arguments: [String]) -> [String] {
+    private static func completionValues(of placeholder: String, after arguments: [String])
+        -> [String]
+    {
         switch placeholder {
-        case "EFFECT": return RequestEffect.names
+        case "EFFECT": return RequestFaultEffect.names
         case "SHELL": return ["bash", "fish", "zsh"]
         case "EXPERIMENT": return ExperimentCommands.names
         case "DEMO": return Demo.all.map(\.name)

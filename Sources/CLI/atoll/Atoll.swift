@@ -37,11 +37,15 @@ import TopUI
                     guard command.spec.name == "up" else {
                         return try SupervisorCommands.run(command, console)
                     }
-                    let start = try SnapshotCommands.installSnapshotIfRequested(command, console, .stores)
+                    let start = try SnapshotCommands.installSnapshotIfRequested(
+                        command,
+                        console,
+                        .stores
+                    )
                     return try UpCommand(command: start, console: console).run(.stores)
                 }
             ),
-            (LocalCommand.all, LocalCommand.run),
+            (DynamoDBLocalCommand.all, DynamoDBLocalCommand.run),
             (JavaCommandShim.all, JavaCommandShim.run),
             (TopCommand.all, TopCommand.run),
             (SQLCommand.all, SQLCommand.run),
@@ -80,7 +84,8 @@ import TopUI
 
     /// An installed program has its topologies and experiments in `../share/atoll`.
     private static func setDefaultHomeDirectory() {
-        let home = Files.parentDirectory(of: Files.resolvingSymlinks("/proc/self/exe")) + "/../share/atoll"
+        let home =
+            Files.parentDirectory(of: Files.resolvingSymlinks("/proc/self/exe")) + "/../share/atoll"
         if Files.isDirectory(home) { setenv("ATOLL_HOME", Files.resolvingSymlinks(home), 0) }
     }
 
@@ -89,11 +94,14 @@ import TopUI
         do {
             let help = HelpText(commands: self.commands, style: console.style)
             let parser = ArgumentParser(commands: self.commands)
-            switch try parser.parse(LocalCommand.normalizeFlags(arguments), warn: { console.printError($0) }) {
+            switch try parser.parse(
+                DynamoDBLocalCommand.normalizeFlags(arguments),
+                warn: { console.printError($0) }
+            ) {
             case .help(let path): console.print(try help.render(for: path))
             case .manual(let path): console.print(try help.render(for: path, isFull: true))
             case .run(let command):
-                ClusterSearch.locateCluster(command, console)
+                ClusterLocator.locateCluster(command, console)
                 if self.synchronousCommands.contains(command.spec.name) { atoll_forgo_tasks() }
                 let handler = self.handlers.first {
                     $0.commands.contains { $0.path == command.spec.path }

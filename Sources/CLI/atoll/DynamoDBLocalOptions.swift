@@ -18,7 +18,7 @@ struct DynamoDBLocalOptions {
     let isShared: Bool
     let delaysStatuses: Bool
     let compacts: Bool
-    let emulator: Emulator?
+    let emulator: ThirdPartyEmulator?
     /// The cluster's directory, if it is a further database of another `atoll local`.
     let database: String?
     /// The command that starts this instance again, as a line for a shell.
@@ -45,9 +45,10 @@ struct DynamoDBLocalOptions {
         self.compacts = command.hasOption("-optimizeDbBeforeStartup")
         self.database = command.optionValue("--database")
         let arguments = command.options.flatMap { name, value in
-            value.isEmpty ? [name] : [name, name == "-dbPath" ? Files.resolvingSymlinks(value) : value]
+            value.isEmpty
+                ? [name] : [name, name == "-dbPath" ? Files.resolvingSymlinks(value) : value]
         }
-        self.commandLine = (["atoll", "local"] + arguments.map(Escape.shell))
+        self.commandLine = (["atoll", "local"] + arguments.map(TextEscaper.quoteForShell))
             .joined(separator: " ")
         try self.validate()
     }
@@ -86,7 +87,7 @@ struct DynamoDBLocalOptions {
         Initializing DynamoDB Local with the following configuration:
         Port:\t\(self.port)
         InMemory:\t\(self.isInMemory)
-        DbPath:\t\(Escape.terminal(self.folder ?? "null", max: 4_096))
+        DbPath:\t\(TextEscaper.escapeForTerminal(self.folder ?? "null", max: 4_096))
         SharedDb:\t\(self.isShared)
         shouldDelayTransientStatuses:\t\(self.delaysStatuses)
         CorsParams:\t\(self.origins)

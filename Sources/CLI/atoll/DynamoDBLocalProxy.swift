@@ -22,7 +22,7 @@ struct DynamoDBLocalProxy {
             return
         }
         try MainLoop.run { (loop) throws(ClusterError) in
-            try await self.discardEarlierTables(at: target, on: loop)
+            try await self.deleteStaleInMemoryTables(at: target, on: loop)
             if !self.clusterPorts.contains(self.options.port) {
                 do throws(LoopError) {
                     _ = try loop.listenOnLocalhost(port: self.options.port) {
@@ -40,13 +40,20 @@ struct DynamoDBLocalProxy {
     }
 
     /// Deletes the tables of an earlier instance with `-inMemory`, which may have been killed.
-    @MainLoop private func discardEarlierTables(at port: UInt16, on loop: EventLoop)
+    @MainLoop private func deleteStaleInMemoryTables(at port: UInt16, on loop: EventLoop)
         async throws(ClusterError)
     {
         let marker = self.folder + "/.in-memory"
         if Files.exists(marker) {
             let response = await HTTPClient(loop)
-                .send(.init("POST", Emulator.resetPath, port: port, timeoutMilliseconds: 60_000))
+                .send(
+                    .init(
+                        "POST",
+                        ThirdPartyEmulator.resetPath,
+                        port: port,
+                        timeoutMilliseconds: 60_000
+                    )
+                )
             guard response.okJSON != nil else {
                 throw ClusterError(
                     "cannot delete the tables of the previous -inMemory instance",

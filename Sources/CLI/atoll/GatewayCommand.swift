@@ -12,31 +12,31 @@ import Topology
 enum GatewayCommand {
     static let all = CommandSpec.parse(
         """
-            (gateway): run the gateway ("atoll up" starts it)
-            --topology FILE: the topology (required)
-            --record FOLDER: append to the recording in FOLDER
-            (--history FILE): like --record, in the file layout of "atoll up --history"
-            --recording ID: the ID in the header of each file of the recording
-            --listen ADDRESS: as for "atoll up"
-            --traces ADDRESS: as for "atoll up"
-            --trace-share PERCENT: as for "atoll up"
-            --global-endpoint VALUE: as for "atoll up"
-            (--local ORIGINS): as for "atoll up"
-            (--separate-databases): as for "atoll up"
-            (--like EMULATOR): as for "atoll up"
-            (--delay-indexes): as for "atoll up"
-            (--extra-port PORT): as for "atoll up"
-            --routes JSON: which regions are switched off, and whether health checks run
-            --endpoints JSON: endpoint faults that are active at startup
-            --request-rules JSON: request faults that are active at startup
-            --keys FILE: users, roles and access keys, if signatures are checked
-            --audit FILE: the audit log, if the topology enables it
-            --certificates FOLDER: where TLS certificates are stored or created
-            --charter FILE: the membership file, with the IDs of regions and nodes
-            --die-with-parent: exit when standard input closes
-            \(CommonOptions.offset)
-            $ atoll gateway --topology t.yaml # the gateway by hand
-            """
+        (gateway): run the gateway ("atoll up" starts it)
+        --topology FILE: the topology (required)
+        --record FOLDER: append to the recording in FOLDER
+        (--history FILE): like --record, in the file layout of "atoll up --history"
+        --recording ID: the ID in the header of each file of the recording
+        --listen ADDRESS: as for "atoll up"
+        --traces ADDRESS: as for "atoll up"
+        --trace-share PERCENT: as for "atoll up"
+        --global-endpoint VALUE: as for "atoll up"
+        (--local ORIGINS): as for "atoll up"
+        (--separate-databases): as for "atoll up"
+        (--like EMULATOR): as for "atoll up"
+        (--delay-indexes): as for "atoll up"
+        (--extra-port PORT): as for "atoll up"
+        --routes JSON: which regions are switched off, and whether health checks run
+        --endpoints JSON: endpoint faults that are active at startup
+        --request-rules JSON: request faults that are active at startup
+        --keys FILE: users, roles and access keys, if signatures are checked
+        --audit FILE: the audit log, if the topology enables it
+        --certificates FOLDER: where TLS certificates are stored or created
+        --charter FILE: the membership file, with the IDs of regions and nodes
+        --die-with-parent: exit when standard input closes
+        \(CommonOptions.offset)
+        $ atoll gateway --topology t.yaml # the gateway by hand
+        """
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
@@ -50,7 +50,10 @@ enum GatewayCommand {
         let (topology, first) = try files.read()
         var configuration = first
         configuration.traces = traces
-        configuration.local = LocalCommand.makeLocalEndpoint(for: command, topology: topology)
+        configuration.local = DynamoDBLocalCommand.makeLocalEndpoint(
+            for: command,
+            topology: topology
+        )
         configuration.emulation = try EmulationSettings(command, topology)
         configuration.extraPort = try command.parsePort("--extra-port")
         configuration.servesAnyRegion = topology.servesAnyRegion
@@ -81,7 +84,12 @@ enum GatewayCommand {
         if let address = command.optionValue("--listen").flatMap({ ListenAddress($0) }) {
             configuration.address = address
         }
-        try self.serve(configuration, history: history, security: topology.security, command: command)
+        try self.serve(
+            configuration,
+            history: history,
+            security: topology.security,
+            command: command
+        )
         return ExitCode.success
     }
 
@@ -102,7 +110,9 @@ enum GatewayCommand {
                 // A cluster keeps its topology's file in a folder of the cluster's name.
                 let folder = self.topology.split(separator: "/").dropLast().last.map { String($0) }
                 var file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
-                if let routing { file = try file.overridingRouting(with: routing, checksRegions: false) }
+                if let routing {
+                    file = try file.overridingRouting(with: routing, checksRegions: false)
+                }
                 let stored = try self.membership.map { (path) throws(TopologyError) in
                     try ClusterMembership.load(path: path)
                 }
@@ -115,7 +125,14 @@ enum GatewayCommand {
                 )
             }
             let ports = try ClusterPorts.makeValidated(topology, offset: self.portOffset)
-            return (topology, GatewayCommand.makeConfiguration(topology: topology, membership: membership, ports: ports))
+            return (
+                topology,
+                GatewayCommand.makeConfiguration(
+                    topology: topology,
+                    membership: membership,
+                    ports: ports
+                )
+            )
         }
     }
 
@@ -127,7 +144,9 @@ enum GatewayCommand {
     ) throws(ClusterError) {
         do throws(GatewayError) {
             var configuration = configuration
-            if let faults = command.optionValue("--endpoints") { try configuration.setFaults(faults) }
+            if let faults = command.optionValue("--endpoints") {
+                try configuration.setFaults(faults)
+            }
             if let rules = command.optionValue("--request-rules") {
                 try configuration.setRequestRules(rules)
             }
@@ -187,12 +206,14 @@ enum GatewayCommand {
         func operationTargets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
             Set(OperationRegistry.all.filter(isMeant).map { Array($0.target.utf8) })
         }
-        configuration.operations = OperationKinds(
+        configuration.operations = OperationNamesByKind(
             reads: operationTargets { $0.accessKind == .read },
             writes: operationTargets { $0.accessKind == .write },
             statements: operationTargets { $0.capacity == .statements }
         )
-        configuration.operations.backups = operationTargets(where: OperationRegistry.backupServiceOperations.contains)
+        configuration.operations.backups = operationTargets(
+            where: OperationRegistry.backupServiceOperations.contains
+        )
         configuration.operations.all = operationTargets { _ in true }
         return configuration
     }

@@ -9,35 +9,35 @@ import Topology
 enum NodeCommand {
     static let all = CommandSpec.parse(
         """
-            (node): run one replica node ("atoll up" starts these)
-            --topology FILE: the topology (required)
-            --node NAME: the node to run (required)
-            --data FOLDER: the data directory (required)
-            --bootstrap: first start of a new cluster, or of a node that joins one
-            --cluster NAME: the cluster's name (default atoll)
-            --charter FILE: the membership file, with the IDs of regions and nodes
-            --record FOLDER: append to the recording in FOLDER
-            (--history FILE): like --record, in the file layout of "atoll up --history"
-            (--apply-log FILE): deprecated; use --record FOLDER
-            --recording ID: the ID in the header of each file of the recording
-            --replication DELAY: as for "atoll up"
-            --immediate: as for "atoll up"
-            --time FACTOR: as for "atoll up"
-            --traces ADDRESS: as for "atoll up"
-            --functions FOLDER: the definitions of trigger functions
-            --together: all nodes are starting: elect at once, replicate only on command
-            --vault FOLDER: where archives and backups are kept
-            --gateway-format N: the newest data format that the gateway reads
-            --cluster-key FILE: the key that authenticates nodes to each other
-            --storage-keys FILE: the keys for encryption at rest
-            --listen ADDRESS: the address that accepts connections from other hosts
-            --founding NAME: the cluster's identity; peers must have the same value
-            --clock-origin NS: offset that aligns the monotonic clocks of all hosts
-            --last-start N: reject data whose start and stop counter is below N
-            --die-with-parent: exit when standard input closes
-            \(CommonOptions.offset)
-            $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # by hand
-            """
+        (node): run one replica node ("atoll up" starts these)
+        --topology FILE: the topology (required)
+        --node NAME: the node to run (required)
+        --data FOLDER: the data directory (required)
+        --bootstrap: first start of a new cluster, or of a node that joins one
+        --cluster NAME: the cluster's name (default atoll)
+        --charter FILE: the membership file, with the IDs of regions and nodes
+        --record FOLDER: append to the recording in FOLDER
+        (--history FILE): like --record, in the file layout of "atoll up --history"
+        (--apply-log FILE): deprecated; use --record FOLDER
+        --recording ID: the ID in the header of each file of the recording
+        --replication DELAY: as for "atoll up"
+        --immediate: as for "atoll up"
+        --time FACTOR: as for "atoll up"
+        --traces ADDRESS: as for "atoll up"
+        --functions FOLDER: the definitions of trigger functions
+        --together: all nodes are starting: elect at once, replicate only on command
+        --vault FOLDER: where archives and backups are kept
+        --gateway-format N: the newest data format that the gateway reads
+        --cluster-key FILE: the key that authenticates nodes to each other
+        --storage-keys FILE: the keys for encryption at rest
+        --listen ADDRESS: the address that accepts connections from other hosts
+        --founding NAME: the cluster's identity; peers must have the same value
+        --clock-origin NS: offset that aligns the monotonic clocks of all hosts
+        --last-start N: reject data whose start and stop counter is below N
+        --die-with-parent: exit when standard input closes
+        \(CommonOptions.offset)
+        $ atoll node --topology t.yaml --node us-east-1-a --data /tmp/a --bootstrap # by hand
+        """
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32 {
@@ -53,7 +53,8 @@ enum NodeCommand {
         options.portOffset = try command.parsePortOffset()
         options.diesWithParent = command.hasOption("--die-with-parent")
         options.applyLog =
-            command.optionValue("--apply-log") ?? HistoryRecordingFiles(for: command)?.nodeFilePath(of: options.node)
+            command.optionValue("--apply-log")
+            ?? HistoryRecordingFiles(for: command)?.nodeFilePath(of: options.node)
         options.recording = command.optionValue("--recording")
         options.membershipFile = command.optionValue("--charter")
         options.functions = command.optionValue("--functions")

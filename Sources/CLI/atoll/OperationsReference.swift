@@ -31,7 +31,9 @@ enum OperationsReference {
             name + String(repeating: " ", count: 38 - name.count) + here
                 + String(repeating: " ", count: 8 - here.count) + note + "\n"
         }
-        let database = OperationRegistry.all.map { formatRow($0.name, $0.isPartial ? "partly" : "yes", $0.note) }
+        let database = OperationRegistry.all.map {
+            formatRow($0.name, $0.isPartial ? "partly" : "yes", $0.note)
+        }
         return (database + self.dax.map { formatRow("dax:" + $0.name, "yes", $0.note) }).joined()
     }
 }

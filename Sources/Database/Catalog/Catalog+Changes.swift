@@ -22,7 +22,9 @@ extension Catalog {
     }
 
     /// Replaces a table's record, provided that `record` was derived from the current version.
-    mutating func replaceTable(at position: Int, with record: TableRecord, version: UInt64) -> CommandEffect {
+    mutating func replaceTable(at position: Int, with record: TableRecord, version: UInt64)
+        -> CommandResult
+    {
         let present = self.tables[position]
         guard record.version == present.version else {
             if self.bug == .changeHalfMade {

@@ -36,7 +36,9 @@ extension Catalog {
     // MARK: Partitions
 
     /// The IDs of all tables, indexes and sealed tables whose partitions nodes host.
-    public var hostedTableIDs: [TableID] { self.tableAndIndexIDs + self.retainedDeleted.tables.map(\.id) }
+    public var hostedTableIDs: [TableID] {
+        self.tableAndIndexIDs + self.retainedDeleted.tables.map(\.id)
+    }
 
     /// The table or index that a partition belongs to, also a sealed table.
     public func tableID(of partition: PartitionID) -> TableID? {
@@ -51,7 +53,7 @@ extension Catalog {
     // MARK: Changes
 
     /// Deletes a table, but retains its record if it has served and has a stream or Kinesis export.
-    mutating func deleteTable(at position: Int, time: WallTime, version: UInt64) -> CommandEffect {
+    mutating func deleteTable(at position: Int, time: WallTime, version: UInt64) -> CommandResult {
         let removed = self.tables.remove(at: position)
         self.rebuildNameLookup()
         var partitions = removed.options.globals.flatMap { self.removePartitions(of: $0.id) }
@@ -72,11 +74,14 @@ extension Catalog {
     }
 
     /// Changes the triggers and stream policies of a sealed table; nothing else can change.
-    mutating func updateDeletedTable(_ record: TableRecord, version: UInt64) -> CommandEffect {
-        guard let index = self.retainedDeleted.tables.firstIndex(where: { $0.id == record.id }) else {
+    mutating func updateDeletedTable(_ record: TableRecord, version: UInt64) -> CommandResult {
+        guard let index = self.retainedDeleted.tables.firstIndex(where: { $0.id == record.id })
+        else {
             return .noSuchTable
         }
-        guard self.retainedDeleted.tables[index].version == record.version else { return .stale(record.id) }
+        guard self.retainedDeleted.tables[index].version == record.version else {
+            return .stale(record.id)
+        }
         self.retainedDeleted.tables[index].options.triggers = record.options.triggers
         self.retainedDeleted.tables[index].options.streamPolicies = record.options.streamPolicies
         self.retainedDeleted.tables[index].version = version
@@ -90,8 +95,11 @@ extension Catalog {
         return self.retainedDeleted.map.removeTable(id).map(\.id)
     }
 
-    func checkDeletedTables(_ broken: inout InvariantViolations) {
-        broken.append(contentsOf: self.retainedDeleted.map.checkInvariants(), context: "map of sealed tables")
+    func checkDeletedTableInvariants(_ broken: inout InvariantViolations) {
+        broken.append(
+            contentsOf: self.retainedDeleted.map.checkInvariants(),
+            context: "map of sealed tables"
+        )
         let count = self.retainedDeleted.tables.count
         broken.expect(count <= Self.deletedTablesMax, "\(count) sealed tables")
         for table in self.retainedDeleted.tables {
@@ -119,7 +127,9 @@ extension TableRecord {
         let export = self.exportsSince.map {
             StreamDescription(view: .newAndOldImages, enabledAt: $0)
         }
-        if let stream = self.settings.stream ?? export { sealed.options.retireStream(stream, at: time) }
+        if let stream = self.settings.stream ?? export {
+            sealed.options.retireStream(stream, at: time)
+        }
         sealed.settings.stream = nil
         sealed.global = nil
         return sealed

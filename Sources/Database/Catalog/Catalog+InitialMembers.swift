@@ -31,7 +31,9 @@ extension Catalog {
     /// Replaces the partitions of a new table and all its indexes, or of the `lost` indexes only.
     ///
     /// Data of the old partitions may survive, so only new partition IDs are sure to start empty.
-    mutating func recreatePartitions(ofTableAt position: Int, lost: [TableID], at version: UInt64) -> CommandEffect {
+    mutating func recreatePartitions(ofTableAt position: Int, lost: [TableID], at version: UInt64)
+        -> CommandResult
+    {
         let table = self.tables[position]
         let isTableLost = lost.contains(table.id)
         let dropped = isTableLost ? [table.id] + table.options.globals.map(\.id) : lost

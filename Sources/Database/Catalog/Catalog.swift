@@ -51,7 +51,9 @@ public struct Catalog: Sendable {
 
     /// Returns the named table if its items may be read and written in this region.
     public func servingTable(named name: String) -> TableRecord? {
-        guard let table = self.table(named: name), table.isServing(in: self.region) else { return nil }
+        guard let table = self.table(named: name), table.isServing(in: self.region) else {
+            return nil
+        }
         return table
     }
 
@@ -85,7 +87,7 @@ public struct Catalog: Sendable {
     }
 
     /// Whether a replica lies on the disk that its node has now.
-    public func isOnCurrentDisk(_ replica: ReplicaID) -> Bool {
+    public func isOnCurrentNodeIncarnation(_ replica: ReplicaID) -> Bool {
         replica.isSameNodeIncarnation(as: self.currentReplica(on: replica.node))
     }
 
@@ -104,7 +106,7 @@ public struct Catalog: Sendable {
     public var ownership: [(node: NodeID, partsPerMillion: UInt32)] { self.ring.ownershipShares() }
 
     /// The effect of a command, for the node to act on.
-    public enum CommandEffect: Equatable, Sendable {
+    public enum CommandResult: Equatable, Sendable {
         case none
         case tableExists
         case noSuchTable
@@ -119,7 +121,7 @@ public struct Catalog: Sendable {
         case nodeReplaced(NodeID)
         /// Node phases changed, or the replicas or preferred leaders of these partitions did.
         case ring([PartitionID])
-        case repartitioned(RepartitionEffect)
+        case repartitioned(RaftGroupChanges)
     }
 
     /// The changes to a table's placement.
@@ -132,8 +134,8 @@ public struct Catalog: Sendable {
         public var partitions: [PartitionID] = []
     }
 
-    /// Applies the command at `findGlobalIndex`; deterministic, so every node comes to the same catalog.
-    public mutating func apply(_ command: CatalogCommand, at index: UInt64) -> CommandEffect {
+    /// Applies the command at `index`; deterministic, so every node comes to the same catalog.
+    public mutating func apply(_ command: CatalogCommand, at index: UInt64) -> CommandResult {
         precondition(index > self.version, "catalog commands apply once and in order")
         self.version = index
         defer {
@@ -152,14 +154,20 @@ public struct Catalog: Sendable {
             guard let position = self.tablePosition(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
             return self.deleteTable(at: position, time: time, version: index)
-        case .removeSealed(let id): return .sealedTableRemoved(partitions: self.purgeDeletedTable(id))
+        case .removeSealed(let id):
+            return .sealedTableRemoved(partitions: self.purgeDeletedTable(id))
         case .lineage(let command): return self.apply(command).map { .repartitioned($0) } ?? .none
         case .recreatePartitions(let id, let lost, let version):
             guard let position = self.tablePosition(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
             return self.recreatePartitions(ofTableAt: position, lost: lost, at: index)
         case .registerNode(let replica, let boot):
-            guard self.nodeList.registerIncarnation(replica, boot: boot, firstPlaced: self.map.nextPartition)
+            guard
+                self.nodeList.registerIncarnation(
+                    replica,
+                    boot: boot,
+                    firstPlaced: self.map.nextPartition
+                )
             else { return .none }
             self.moves.replaceIncarnation(with: replica, at: index)
             _ = self.map.replaceIncarnation(with: replica)
@@ -173,7 +181,7 @@ public struct Catalog: Sendable {
     public func checkInvariants() -> [String] {
         var broken = InvariantViolations()
         broken.append(contentsOf: self.map.checkInvariants(), context: "map")
-        self.checkDeletedTables(&broken)
+        self.checkDeletedTableInvariants(&broken)
         self.checkMoveInvariants(&broken)
         self.checkLineageInvariants(&broken)
         broken.expect(self.tables.count <= TableLimits.tablesMax, "\(self.tables.count) tables")
@@ -204,7 +212,7 @@ public struct Catalog: Sendable {
             for partition in self.raftGroups(of: table.id) {
                 for replica in partition.replicas {
                     broken.expect(
-                        self.isOnCurrentDisk(replica),
+                        self.isOnCurrentNodeIncarnation(replica),
                         "partition \(partition.id.number) is placed on a former incarnation"
                     )
                 }
@@ -216,7 +224,8 @@ public struct Catalog: Sendable {
         return broken.list
     }
 
-    private mutating func createTable(_ record: TableRecord, version index: UInt64) -> CommandEffect {
+    private mutating func createTable(_ record: TableRecord, version index: UInt64) -> CommandResult
+    {
         guard self.positionByName[self.lookupKey(of: record)] == nil else { return .tableExists }
         var record = record
         record.id = TableID(index)
@@ -314,7 +323,10 @@ extension Catalog {
         let moves = try PartitionMoves(decoding: &reader)
         let map = try PartitionMap(from: &reader)
         let sealedTables = try reader.readList(TableRecord.init(decoding:))
-        let sealed = RetainedDeletedTables(tables: sealedTables, map: try PartitionMap(from: &reader))
+        let sealed = RetainedDeletedTables(
+            tables: sealedTables,
+            map: try PartitionMap(from: &reader)
+        )
         self.lineage = try PartitionLineage(from: &reader)
         self.map = map
         self.retainedDeleted = sealed

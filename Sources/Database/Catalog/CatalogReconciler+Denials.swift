@@ -35,7 +35,9 @@ extension CatalogReconciler {
     }
 
     /// Returns the command that starts a table's denial, ends it, or makes it permanent.
-    func reconcileReplicationDenial(of table: TableRecord, global: GlobalTableState) -> CatalogCommand? {
+    func reconcileReplicationDenial(of table: TableRecord, global: GlobalTableState)
+        -> CatalogCommand?
+    {
         // After a restart, an unknown permission must not count as granted.
         guard let denied, let own = global[self.region], !own.isLost else { return nil }
         let isDenied =
@@ -44,11 +46,15 @@ extension CatalogReconciler {
         guard own.status == .active || !isDenied else { return nil }
         var next = table
         guard isDenied, own.deniedSince != nil else {
-            next.global?.updateReplica(in: self.region) { $0.deniedSince = isDenied ? self.unskewedTime : nil }
+            next.global?.updateReplica(in: self.region) {
+                $0.deniedSince = isDenied ? self.unskewedTime : nil
+            }
             return next == table ? nil : self.makeChangeCommand(from: table, to: next)
         }
-        guard table.timeUntilPermanentDenial(in: self.region, at: self.unskewedTime, scale: self.time) == 0,
-            self.isDenialKnownToPeer(of: table, global: global)
+        guard
+            table.timeUntilPermanentDenial(in: self.region, at: self.unskewedTime, scale: self.time)
+                == 0,
+            self.peerKnowsReplicationIsDenied(of: table, global: global)
         else { return nil }
         guard !table.isWitness(in: self.region) else { return self.makeDeleteCommand(for: table) }
         let id = GlobalTableID(region: self.region, table: table.id, createdAt: self.unskewedTime)
@@ -61,10 +67,12 @@ extension CatalogReconciler {
     }
 
     /// Whether a remaining region knows of the denial and will therefore poll this replica.
-    private func isDenialKnownToPeer(of table: TableRecord, global: GlobalTableState) -> Bool {
+    private func peerKnowsReplicationIsDenied(of table: TableRecord, global: GlobalTableState)
+        -> Bool
+    {
         let others = global.replicas.filter { $0.region != self.region }
         let staying = others.filter { $0.deniedSince == nil }
-        let informed = self.confirmations.regions(with: global.version, of: table.id)
+        let informed = self.confirmations.confirmingRegions(atLeast: global.version, of: table.id)
         return (staying.isEmpty ? others : staying).contains { informed.contains($0.region) }
     }
 }
@@ -82,7 +90,11 @@ extension TableRecord {
     }
 
     /// How long a region's permission can still be given back; nil while it has it, or is lost.
-    public func timeUntilPermanentDenial(in region: RegionID, at now: WallTime, scale time: TimeScale) -> Nanoseconds? {
+    public func timeUntilPermanentDenial(
+        in region: RegionID,
+        at now: WallTime,
+        scale time: TimeScale
+    ) -> Nanoseconds? {
         guard let since = self.global?[region]?.deniedSince, !self.isLost else { return nil }
         let passed = now.nanoseconds - min(now.nanoseconds, since.nanoseconds)
         let span = time.scaledDuration(of: self.isStrong ? .strongDenial : .denial)

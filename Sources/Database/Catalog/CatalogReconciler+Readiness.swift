@@ -10,12 +10,16 @@ extension CatalogReconciler {
             && table.options.globals.allSatisfy {
                 $0.status == .deleting || self.isIndexBackfilled($0, of: table, in: catalog)
             }
-            && self.isTransitionDue(table.id, part: .table)
+            && self.isStatusTransitionDue(table.id, part: .table)
     }
 
     /// Whether every partition of a table that is being made has a leader.
     func allPartitionsHaveLeaders(of table: TableRecord, in catalog: Catalog) -> Bool {
-        self.readiness.isReady(table.id, partitions: catalog.partitions(of: table.id), now: self.now)
+        self.readiness.isReady(
+            table.id,
+            partitions: catalog.partitions(of: table.id),
+            now: self.now
+        )
     }
 
     /// Whether every partition of the index has had a leader.
@@ -24,15 +28,19 @@ extension CatalogReconciler {
     }
 
     /// Whether the index has all that its table held when it was made.
-    func isIndexBackfilled(_ index: IndexRecord, of table: TableRecord, in catalog: Catalog) -> Bool {
+    func isIndexBackfilled(_ index: IndexRecord, of table: TableRecord, in catalog: Catalog) -> Bool
+    {
         let partitions = [index.id, table.id].flatMap { catalog.partitions(of: $0) }
         return self.readiness.isReady(index.id, partitions: partitions, now: self.now)
     }
 
     /// Whether a new replica's indexes cover all backfilled items.
-    func areIndexesCaughtUp(of table: TableRecord, global: GlobalTableState, in catalog: Catalog) -> Bool {
+    func areIndexesCaughtUp(of table: TableRecord, global: GlobalTableState, in catalog: Catalog)
+        -> Bool
+    {
         table.options.globals.allSatisfy(\.isAdded)
-            || self.regionsWithProgress(.indexed, of: table.id, global: global, in: catalog).contains(self.region)
+            || self.regionsThatReported(.indexed, of: table.id, global: global, in: catalog)
+                .contains(self.region)
     }
 
     /// Whether a partition is leaderless and a majority of its initial members have lost their
@@ -41,7 +49,9 @@ extension CatalogReconciler {
         var isLost = false
         for partition in catalog.partitions(of: id) where catalog.lacksInitialQuorum(partition) {
             // Check every partition in every pass; do not stop at the first.
-            if self.readiness.hasReportTimedOut(id, partition: partition.id, now: self.now) { isLost = true }
+            if self.readiness.hasReportTimedOut(id, partition: partition.id, now: self.now) {
+                isLost = true
+            }
         }
         return isLost
     }
@@ -53,7 +63,8 @@ extension CatalogReconciler {
         in catalog: Catalog
     ) -> RegionID? {
         let replica = global.replicas.first { replica in
-            replica.backfillSource == self.region && replica.status == .creating && !replica.isBackfilled
+            replica.backfillSource == self.region && replica.status == .creating
+                && !replica.isBackfilled
                 && global.backfillCandidates(for: replica.region).contains { $0 != self.region }
         }
         guard let replica, self.hasLostPartition(table, in: catalog) else { return nil }
@@ -63,14 +74,17 @@ extension CatalogReconciler {
     /// Returns the new table or indexes with a leaderless partition that lost its initial quorum.
     ///
     /// Returns the table itself if it cannot serve without a lost index.
-    mutating func idsLostDuringCreation(of table: TableRecord, in catalog: Catalog) -> [TableID] {
+    mutating func newTableIDsWithLostQuorum(of table: TableRecord, in catalog: Catalog) -> [TableID]
+    {
         let isNew = table.canRecreatePartitions(in: self.region)
         var indexes: [IndexRecord] = []
         for index in table.options.globals
         where index.status == .creating || isNew && index.status != .deleting {
             if self.hasLostPartition(index.id, in: catalog) { indexes.append(index) }
         }
-        let isTableLost = isNew && (self.hasLostPartition(table.id, in: catalog) || !indexes.allSatisfy(\.isAdded))
+        let isTableLost =
+            isNew
+            && (self.hasLostPartition(table.id, in: catalog) || !indexes.allSatisfy(\.isAdded))
         return isTableLost ? [table.id] : indexes.map(\.id)
     }
 }

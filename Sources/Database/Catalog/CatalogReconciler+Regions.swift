@@ -20,14 +20,21 @@ extension CatalogReconciler {
         into table: TableRecord,
         catalog: Catalog
     ) -> RecordMergeAction {
-        self.recordConfirmedVersion(global.version, digest: record.sharedDigest, of: table, in: region)
+        self.recordConfirmedVersion(
+            global.version,
+            digest: record.sharedDigest,
+            of: table,
+            in: region
+        )
         var next = table.merged(with: record)
         guard next != table, let merged = next.global else {
             guard table.global?[region] != nil else { return .sendRecord(table.shared) }
             return .confirm(table.global?.version ?? global.version, digest: table.sharedDigest)
         }
         if self.delay > 0 { next.keepPreviousCapacity(of: table, in: self.region) }
-        if let kept = self.resumingDisassociation(of: table, in: next) ?? self.revertingProtectedDeletion(of: next) {
+        if let kept = self.restoringDisassociation(of: table, in: next)
+            ?? self.reactivatingProtectedReplica(of: next)
+        {
             return .propose(self.makeChangeCommand(from: next, to: kept))
         }
         // If the backfill source is gone, the next pass selects another.
@@ -41,7 +48,8 @@ extension CatalogReconciler {
             filled: [],
             complete: [],
             isReady: next.status != .creating && next.options.globals.allSatisfy(\.isAdded)
-                && !next.needsNewBackfill(in: self.region) && self.allPartitionsHaveLeaders(of: table, in: catalog)
+                && !next.needsNewBackfill(in: self.region)
+                && self.allPartitionsHaveLeaders(of: table, in: catalog)
         )
         switch step {
         case .wait: return .propose(.changeTable(next))
@@ -55,7 +63,7 @@ extension CatalogReconciler {
 
     /// Reactivates a deletion-protected replica that another region deleted before it learned of
     /// the protection.
-    private func revertingProtectedDeletion(of table: TableRecord) -> TableRecord? {
+    private func reactivatingProtectedReplica(of table: TableRecord) -> TableRecord? {
         guard table.settings.isDeletionProtected, !table.isStrong,
             table.global?.status(of: self.region) == .deleting
         else { return nil }
@@ -74,7 +82,8 @@ extension CatalogReconciler {
         in region: RegionID,
         catalog: Catalog
     ) {
-        guard let table = catalog.table(named: name, globalID: id) ?? catalog.table(named: name) else {
+        guard let table = catalog.table(named: name, globalID: id) ?? catalog.table(named: name)
+        else {
             return
         }
         if table.global?.id == id {
@@ -82,7 +91,7 @@ extension CatalogReconciler {
         } else if catalog.bug == .namesakeConfirmed {
             // As late as where the changes of each table are counted from one on.
             let late = VersionVector(HybridTimestamp(time: .max, region: self.region))
-            self.confirmations.record(late, of: table.id, in: region)
+            self.confirmations.recordConfirmation(late, of: table.id, in: region)
         }
     }
 
@@ -97,7 +106,7 @@ extension CatalogReconciler {
     ) -> CatalogCommand? {
         // Ignore a late response if the replica's entry has changed since.
         guard let table = catalog.table(named: name, globalID: id), let global = table.global,
-            global[region] != nil, global.timestamp(of: .replica(region)) == listed
+            global[region] != nil, global.lastChangeTimestamp(of: .replica(region)) == listed
         else { return nil }
         var next = table
         next.global?.removeRegion(region)

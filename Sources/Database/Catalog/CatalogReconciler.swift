@@ -9,7 +9,7 @@ public import Primitives
 /// unfinished tables and returns at most one catalog command per table, plus records to send to
 /// other regions. All state is soft: a new leader rebuilds it from the reports.
 public struct CatalogReconciler {
-    public enum Step: Equatable {
+    public enum ReconcileAction: Equatable {
         case propose(CatalogCommand)
         /// Sends a region this region's copy of a table.
         case sendRecord(RegionID, TableRecord)
@@ -17,10 +17,10 @@ public struct CatalogReconciler {
 
     /// A part of a table or index in a transitional state.
     struct StatusTransition: Hashable {
-        enum Subject: UInt8, CaseIterable { case table, index, timeToLive, capacity, archive }
+        enum TablePart: UInt8, CaseIterable { case table, index, timeToLive, capacity, archive }
 
         var id: TableID
-        var part: Subject
+        var part: TablePart
     }
 
     let region: RegionID
@@ -75,20 +75,23 @@ public struct CatalogReconciler {
     }
 
     /// Drops all state of a removed table or index.
-    public mutating func removeState(of id: TableID) {
+    public mutating func removeTableState(of id: TableID) {
         self.confirmations.removeTable(id)
         self.reports[id] = nil
         self.readiness.removeTable(id)
-        for part in StatusTransition.Subject.allCases { self.clearTransitionTimer(id, part: part) }
+        for part in StatusTransition.TablePart.allCases {
+            self.clearTransitionTimer(id, part: part)
+        }
     }
 
-    public mutating func recordReport(_ report: PartitionProgressReport, of table: TableID) {
+    public mutating func recordProgressReport(_ report: PartitionProgressReport, of table: TableID)
+    {
         guard self.reports[table]?.contains(report) != true else { return }
         self.reports[table, default: []].append(report)
     }
 
     /// Whether this node received a report while it led the catalog.
-    public func hasReport(_ report: PartitionProgressReport, of table: TableID) -> Bool {
+    public func hasProgressReport(_ report: PartitionProgressReport, of table: TableID) -> Bool {
         self.reports[table]?.contains(report) == true
     }
 
@@ -100,7 +103,11 @@ public struct CatalogReconciler {
     }
 
     /// Records a node's report that its replica of a partition cannot yield a leader.
-    public mutating func recordReplicaLost(_ partition: PartitionID, of id: TableID, by node: NodeID) {
+    public mutating func recordReplicaLost(
+        _ partition: PartitionID,
+        of id: TableID,
+        by node: NodeID
+    ) {
         self.readiness.recordReplicaLost(partition, of: id, by: node, now: self.now)
     }
 
@@ -114,20 +121,20 @@ public struct CatalogReconciler {
         // If the same version has different content there, keep resending until the records
         // converge (``TableRecord/merged(with:)``).
         guard version != table.global?.version || digest == table.sharedDigest else { return }
-        self.confirmations.record(version, of: table.id, in: region)
+        self.confirmations.recordConfirmation(version, of: table.id, in: region)
     }
 
     /// Whether every other replica has confirmed this version of the table's global state.
     public func isConfirmedByAllRegions(_ table: TableRecord) -> Bool {
         guard let global = table.global else { return true }
-        let informed = self.confirmations.regions(with: global.version, of: table.id)
+        let informed = self.confirmations.confirmingRegions(atLeast: global.version, of: table.id)
         return global.replicas.allSatisfy {
             $0.region == self.region || informed.contains($0.region)
         }
     }
 
     /// Returns the regions for which every partition of the table has reported `progress`.
-    func regionsWithProgress(
+    func regionsThatReported(
         _ progress: PartitionProgressReport.Progress,
         of table: TableID,
         global: GlobalTableState,
@@ -137,17 +144,19 @@ public struct CatalogReconciler {
         var partitions = catalog.partitions(of: table)
         if progress == .passedOn {
             // Do not wait for lost partitions.
-            partitions = catalog.partitionsWithWrites(of: table).filter {
+            partitions = catalog.servingAndRetiredPartitions(of: table).filter {
                 !self.readiness.isPermanentlyLost(table, partition: $0, now: self.now)
             }
         }
-        let boundary = progress == .passedOn ? global.drainBoundary(of: self.region) : nil
+        let boundary = progress == .passedOn ? global.drainCutoffTimestamp(of: self.region) : nil
         return global.destinations.filter { replica in
             partitions.allSatisfy { partition in
                 let drained = boundary.map {
                     PartitionProgressReport(partition.id, drainedTo: replica, at: $0)
                 }
-                return reports.contains(drained ?? PartitionProgressReport(progress, partition.id, replica))
+                return reports.contains(
+                    drained ?? PartitionProgressReport(progress, partition.id, replica)
+                )
             }
         }.map(\.region)
     }
@@ -161,7 +170,7 @@ public struct CatalogReconciler {
     ///
     /// An index takes twice as long: DynamoDB allocates it while the table is UPDATING and
     /// backfills it afterwards.
-    mutating func isTransitionDue(_ id: TableID, part: StatusTransition.Subject) -> Bool {
+    mutating func isStatusTransitionDue(_ id: TableID, part: StatusTransition.TablePart) -> Bool {
         let delay =
             part == .archive ? Self.archiveTimeout : part == .index ? 2 * self.delay : self.delay
         guard delay > 0 else { return true }
@@ -178,11 +187,16 @@ public struct CatalogReconciler {
 
     /// Whether a table that is being deleted has been so for long enough, and is archived.
     private mutating func canRemoveTable(_ table: TableRecord, in catalog: Catalog) -> Bool {
-        let isDue = self.isTransitionDue(table.id, part: .table)
-        guard table.awaitsArchive(in: self.region) else { return isDue }
-        let writers = catalog.partitionsWithWrites(of: table.id)
-        let isArchived = self.isProgressReported(.archived, of: table.id, at: table.createdAt, by: writers)
-        return (isArchived || self.isTransitionDue(table.id, part: .archive)) && isDue
+        let isDue = self.isStatusTransitionDue(table.id, part: .table)
+        guard table.isDeletionAwaitingBackup(in: self.region) else { return isDue }
+        let writers = catalog.servingAndRetiredPartitions(of: table.id)
+        let isArchived = self.haveAllPartitionsReported(
+            .archived,
+            of: table.id,
+            at: table.createdAt,
+            by: writers
+        )
+        return (isArchived || self.isStatusTransitionDue(table.id, part: .archive)) && isDue
     }
 
     /// Whether the table and its indexes are fully loaded.
@@ -190,11 +204,16 @@ public struct CatalogReconciler {
         guard let load = table.options.load else { return true }
         let partitions = catalog.partitions(of: table.id)
         return load.isFilled
-            && self.isProgressReported(.indexed, of: table.id, at: table.createdAt, by: partitions)
+            && self.haveAllPartitionsReported(
+                .indexed,
+                of: table.id,
+                at: table.createdAt,
+                by: partitions
+            )
     }
 
     /// Whether all `partitions` have reported `progress` for the operation that began at `time`.
-    private func isProgressReported(
+    private func haveAllPartitionsReported(
         _ progress: PartitionProgressReport.Progress,
         of table: TableID,
         at time: WallTime,
@@ -206,8 +225,10 @@ public struct CatalogReconciler {
         }
     }
 
-    private mutating func clearTransitionTimer(_ id: TableID, part: StatusTransition.Subject) {
-        if !self.transitionStarts.isEmpty { self.transitionStarts[StatusTransition(id: id, part: part)] = nil }
+    private mutating func clearTransitionTimer(_ id: TableID, part: StatusTransition.TablePart) {
+        if !self.transitionStarts.isEmpty {
+            self.transitionStarts[StatusTransition(id: id, part: part)] = nil
+        }
     }
 
     /// Clears the reports and timers of completed transitions, so that later ones start from zero.
@@ -217,7 +238,7 @@ public struct CatalogReconciler {
             self.reports[table.id]?.removeAll { $0.progress == .passedOn }
         }
         if !table.isStrong { self.reports[table.id]?.removeAll { $0.progress == .occupied } }
-        if !table.awaitsArchive(in: self.region) {
+        if !table.isDeletionAwaitingBackup(in: self.region) {
             self.reports[table.id]?.removeAll { $0.progress == .archived }
             self.clearTransitionTimer(table.id, part: .archive)
         }
@@ -243,8 +264,10 @@ public struct CatalogReconciler {
     // MARK: Reconciliation
 
     /// Returns the next steps for all tables that are not in their desired state.
-    public mutating func reconcile(_ catalog: Catalog, onlyGlobalTables: Bool = false) -> [Step] {
-        var steps: [Step] = []
+    public mutating func reconcile(_ catalog: Catalog, onlyGlobalTables: Bool = false)
+        -> [ReconcileAction]
+    {
+        var steps: [ReconcileAction] = []
         // This loop skips thousands of tables, so avoid copying their records.
         for position in catalog.tables.indices
         where catalog.tables[position].global != nil
@@ -264,16 +287,20 @@ public struct CatalogReconciler {
     }
 
     /// Returns one table's next steps, which include at most one catalog command.
-    public mutating func nextSteps(for table: TableRecord, in catalog: Catalog) -> [Step] {
+    public mutating func nextSteps(for table: TableRecord, in catalog: Catalog) -> [ReconcileAction]
+    {
         if table.status == .deleting, !table.isGlobal {
-            return self.canRemoveTable(table, in: catalog) ? [.propose(self.makeDeleteCommand(for: table))] : []
+            return self.canRemoveTable(table, in: catalog)
+                ? [.propose(self.makeDeleteCommand(for: table))] : []
         }
-        let lost = self.idsLostDuringCreation(of: table, in: catalog)
+        let lost = self.newTableIDsWithLostQuorum(of: table, in: catalog)
         guard lost.isEmpty else {
             return [.propose(.recreatePartitions(table.id, lost: lost, version: table.version))]
         }
         var next = table
-        if table.status == .creating, self.isCreationComplete(table, in: catalog), self.isTableLoaded(table, in: catalog) {
+        if table.status == .creating, self.isCreationComplete(table, in: catalog),
+            self.isTableLoaded(table, in: catalog)
+        {
             next.status = .active
             next.options.load = nil
             for slot in next.options.globals.indices
@@ -287,14 +314,18 @@ public struct CatalogReconciler {
         guard let global = table.global else {
             return next == table ? [] : [.propose(self.makeChangeCommand(from: table, to: next))]
         }
-        if self.endMRSCIfNeeded(&next, global: global) || self.rejoinRegionIfNeeded(&next, global: global, in: catalog) {
+        if self.endMRSCIfNeeded(&next, global: global)
+            || self.rejoinOrDropRegion(&next, global: global, in: catalog)
+        {
             return [.propose(self.makeChangeCommand(from: table, to: next))]
         }
-        if let command = self.reconcileReplicationDenial(of: table, global: global) { return [.propose(command)] }
+        if let command = self.reconcileReplicationDenial(of: table, global: global) {
+            return [.propose(command)]
+        }
         if let command = self.reconcileDisassociation(of: table, global: global, in: catalog) {
             return [.propose(command)]
         }
-        let informed = self.confirmations.regions(with: global.version, of: table.id)
+        let informed = self.confirmations.confirmingRegions(atLeast: global.version, of: table.id)
         // Keep sending to a leaving or denied replica until it reports that it has left. Keep
         // sending to the backfill source too: a late message may have reported this replica as
         // absent.
@@ -303,13 +334,19 @@ public struct CatalogReconciler {
             $0.region != self.region
                 && (!informed.contains($0.region) || $0.status == .deleting
                     || $0.deniedSince != nil || $0.disassociation != nil || $0.region == source)
-        }.map { Step.sendRecord($0.region, table) }
+        }.map { ReconcileAction.sendRecord($0.region, table) }
         let step = global.nextMembershipStep(
             in: self.region,
             informed: informed,
-            filled: self.regionsWithProgress(.filled, of: table.id, global: global, in: catalog),
-            complete: self.regionsWithProgress(.passedOn, of: table.id, global: global, in: catalog),
-            isReady: next.status != .creating && self.allPartitionsHaveLeaders(of: table, in: catalog)
+            filled: self.regionsThatReported(.filled, of: table.id, global: global, in: catalog),
+            complete: self.regionsThatReported(
+                .passedOn,
+                of: table.id,
+                global: global,
+                in: catalog
+            ),
+            isReady: next.status != .creating
+                && self.allPartitionsHaveLeaders(of: table, in: catalog)
                 && self.areIndexesCaughtUp(of: table, global: global, in: catalog)
         )
         switch step {
@@ -322,7 +359,8 @@ public struct CatalogReconciler {
             }
         case .leave:
             return steps
-                + (self.canRemoveTable(table, in: catalog) ? [.propose(self.makeDeleteCommand(for: table))] : [])
+                + (self.canRemoveTable(table, in: catalog)
+                    ? [.propose(self.makeDeleteCommand(for: table))] : [])
         case .change(let changed): next.global = changed
         }
         if next != table { steps.append(.propose(self.makeChangeCommand(from: table, to: next))) }
@@ -334,7 +372,7 @@ public struct CatalogReconciler {
     }
 
     func makeChangeCommand(from table: TableRecord, to next: TableRecord) -> CatalogCommand {
-        .changeTable(next.timestampingChanges(from: table, by: self.region, at: self.wall))
+        .changeTable(next.withChangeTimestamps(from: table, by: self.region, at: self.wall))
     }
 
     /// Ends strong consistency if only this region remains or the table turns out to have items.
@@ -358,8 +396,12 @@ public struct CatalogReconciler {
     /// survivor.
     ///
     /// Nothing else removes regions from a strong table that has served.
-    public func makeDropPeersCommand(of table: TableRecord, by report: PartitionProgressReport) -> CatalogCommand? {
-        guard let global = table.global, table.isStrong, !global.isOnlyRemainingReplica(self.region),
+    public func makeRemoveOtherRegionsCommand(
+        of table: TableRecord,
+        by report: PartitionProgressReport
+    ) -> CatalogCommand? {
+        guard let global = table.global, table.isStrong,
+            !global.isOnlyRemainingReplica(self.region),
             report.joined.time == global.id.sharedLog
         else { return nil }
         var next = table
@@ -368,7 +410,7 @@ public struct CatalogReconciler {
     }
 
     /// Makes a region rejoin, or drops a former region, and returns whether it did either.
-    private mutating func rejoinRegionIfNeeded(
+    private mutating func rejoinOrDropRegion(
         _ next: inout TableRecord,
         global: GlobalTableState,
         in catalog: Catalog
@@ -384,24 +426,35 @@ public struct CatalogReconciler {
             next.global?.restartBackfill(of: self.region, by: self.region, at: self.wall)
             return true
         }
-        guard let region = self.regionWithStuckBackfill(of: next.id, global: global, in: catalog) else { return false }
-        next.global?.restartBackfill(of: region, by: self.region, at: self.wall, avoiding: self.region)
+        guard let region = self.regionWithStuckBackfill(of: next.id, global: global, in: catalog)
+        else { return false }
+        next.global?.restartBackfill(
+            of: region,
+            by: self.region,
+            at: self.wall,
+            avoiding: self.region
+        )
         return true
     }
 
     /// Completes the due transitions of a table's status, capacity and time to live.
     private mutating func completeOptionChanges(of table: inout TableRecord) {
-        if table.status == .updating, self.isTransitionDue(table.id, part: .table) { table.status = .active }
+        if table.status == .updating, self.isStatusTransitionDue(table.id, part: .table) {
+            table.status = .active
+        }
         for holder in table.capacityOwners where table[holder].state.former != nil {
-            guard self.isTransitionDue(table.tableOrIndexID(of: holder), part: .capacity), table.status != .updating else {
+            guard self.isStatusTransitionDue(table.tableOrIndexID(of: holder), part: .capacity),
+                table.status != .updating
+            else {
                 continue
             }
             table[holder].state.former = nil
         }
         switch table.options.timeToLive?.status {
-        case .enabling where self.isTransitionDue(table.id, part: .timeToLive):
+        case .enabling where self.isStatusTransitionDue(table.id, part: .timeToLive):
             table.options.timeToLive?.status = .enabled
-        case .disabling where self.isTransitionDue(table.id, part: .timeToLive): table.options.timeToLive = nil
+        case .disabling where self.isStatusTransitionDue(table.id, part: .timeToLive):
+            table.options.timeToLive = nil
         case .enabling, .disabling, .enabled, .disabled, nil: break
         }
     }
@@ -409,10 +462,15 @@ public struct CatalogReconciler {
     /// Activates a stream or Kinesis export once every partition records its writes for it.
     private func activateReadyStreams(of table: inout TableRecord, in catalog: Catalog) {
         let (id, partitions) = (table.id, catalog.partitions(of: table.id))
-        func allPartitionsReported(_ progress: PartitionProgressReport.Progress, since time: WallTime) -> Bool {
-            self.isProgressReported(progress, of: id, at: time, by: partitions)
+        func allPartitionsReported(
+            _ progress: PartitionProgressReport.Progress,
+            since time: WallTime
+        ) -> Bool {
+            self.haveAllPartitionsReported(progress, of: id, at: time, by: partitions)
         }
-        if table.openingStream.map({ allPartitionsReported(.streamed, since: $0.enabledAt) }) != false {
+        if table.openingStream.map({ allPartitionsReported(.streamed, since: $0.enabledAt) })
+            != false
+        {
             table.options.isStreamOpening = false
         }
         if let slot = table.options.kinesis.firstIndex(where: { $0.status == .enabling }),
@@ -431,7 +489,7 @@ public struct CatalogReconciler {
             case .creating where !self.isIndexBackfilled(index, of: table, in: catalog): continue
             case .creating, .updating, .deleting: break
             }
-            guard self.isTransitionDue(index.id, part: .index),
+            guard self.isStatusTransitionDue(index.id, part: .index),
                 let slot = table.options.globals.firstIndex(where: { $0.id == index.id })
             else { continue }
             if index.status == .deleting {

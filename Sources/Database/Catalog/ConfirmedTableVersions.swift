@@ -17,19 +17,23 @@ struct ConfirmedTableVersions {
     /// The tables of which anything is known.
     var tables: [TableID] { Array(self.entries.keys) + Array(self.reconciled.keys) }
 
-    mutating func record(_ version: VersionVector, of table: TableID, in region: RegionID) {
+    mutating func recordConfirmation(
+        _ version: VersionVector,
+        of table: TableID,
+        in region: RegionID
+    ) {
         self.reconciled[table] = nil
         self.entries[table, default: []].removeAll { $0.region == region }
         self.entries[table, default: []].append(Entry(region: region, version: version))
     }
 
     /// Returns the regions that have confirmed this version or a later one.
-    func regions(with version: VersionVector, of table: TableID) -> [RegionID] {
+    func confirmingRegions(atLeast version: VersionVector, of table: TableID) -> [RegionID] {
         (self.entries[table] ?? []).filter { $0.version.dominates(version) }.map(\.region)
     }
 
     /// The regions that have confirmed this version and no later one.
-    func regions(withExactly version: VersionVector, of table: TableID) -> [RegionID] {
+    func confirmingRegions(exactly version: VersionVector, of table: TableID) -> [RegionID] {
         (self.entries[table] ?? [])
             .filter { $0.version.dominates(version) && version.dominates($0.version) }.map(\.region)
     }
@@ -39,7 +43,9 @@ struct ConfirmedTableVersions {
 
     mutating func clearReconciled() { self.reconciled = [:] }
 
-    func isReconciled(_ table: TableID, at version: UInt64) -> Bool { self.reconciled[table] == version }
+    func isReconciled(_ table: TableID, at version: UInt64) -> Bool {
+        self.reconciled[table] == version
+    }
 
     mutating func removeTable(_ table: TableID) {
         self.entries[table] = nil

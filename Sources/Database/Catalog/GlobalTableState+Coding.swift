@@ -36,7 +36,10 @@ extension GlobalTableState {
         self.replicas = try reader.readList(Replica.init(decoding:))
         self.repairCount = try reader.readVarint()
         self.changes = try reader.readList { reader throws(DecodingError) in
-            SettingChange(part: try ReplicatedTableSetting(decoding: &reader), timestamp: try HybridTimestamp(from: &reader))
+            SettingChange(
+                part: try ReplicatedTableSetting(decoding: &reader),
+                timestamp: try HybridTimestamp(from: &reader)
+            )
         }
     }
 }
@@ -54,7 +57,9 @@ extension GlobalTableState.Replica {
         writer.writeBool(self.isBackfilled)
         let denial = self.deniedSince == nil ? 0 : Self.deniedBit
         let phase = self.disassociation?.rawValue ?? 0
-        writer.writeU8((self.isProtected ? 1 : 0) | denial | (self.isLost ? Self.lostBit : 0) | phase)
+        writer.writeU8(
+            (self.isProtected ? 1 : 0) | denial | (self.isLost ? Self.lostBit : 0) | phase
+        )
         if let since = self.deniedSince { writer.writeU64(since.nanoseconds) }
     }
 

@@ -21,9 +21,9 @@ public struct GlobalTableID: Hashable, Sendable {
 
 /// The membership and version of a global table, as one region's catalog knows them.
 ///
-/// Any region may change its copy at any time. Each ``ReplicatedTableSetting`` keeps the timestamp of its last
-/// change, and copies merge part by part with last writer wins. Regions therefore converge in any
-/// message order, and changes to different parts never conflict.
+/// Any region may change its copy at any time. Each ``ReplicatedTableSetting`` keeps the timestamp
+/// of its last change, and copies merge part by part with last writer wins. Regions therefore
+/// converge in any message order, and changes to different parts never conflict.
 ///
 /// A removed part keeps the timestamp of the removed value. The removal beats that change and all
 /// earlier ones, and loses to a later one.
@@ -123,12 +123,16 @@ public struct GlobalTableState: Equatable, Sendable {
     /// It exceeds all that this copy has seen and otherwise follows the wall clock, so the last
     /// writer wins among disconnected regions.
     func nextTimestamp(by region: RegionID, at wall: WallTime) -> HybridTimestamp {
-        HybridTimestamp(time: max(self.version.timestamp.time + 1, wall.nanoseconds), region: region)
+        HybridTimestamp(
+            time: max(self.version.timestamp.time + 1, wall.nanoseconds),
+            region: region
+        )
     }
 
     /// Returns the timestamp of the last change to a current or removed part.
-    public func timestamp(of part: ReplicatedTableSetting) -> HybridTimestamp {
-        self.changes.first { $0.part == part }?.timestamp ?? HybridTimestamp(time: 1, region: self.id.region)
+    public func lastChangeTimestamp(of part: ReplicatedTableSetting) -> HybridTimestamp {
+        self.changes.first { $0.part == part }?.timestamp
+            ?? HybridTimestamp(time: 1, region: self.id.region)
     }
 
     mutating func recordChange(of part: ReplicatedTableSetting, at timestamp: HybridTimestamp) {
@@ -139,9 +143,17 @@ public struct GlobalTableState: Equatable, Sendable {
         self.changes.insert(SettingChange(part: part, timestamp: timestamp), at: index)
     }
 
-    public mutating func addRegion(_ region: RegionID, backfillSource: RegionID, at wall: WallTime) {
+    public mutating func addRegion(_ region: RegionID, backfillSource: RegionID, at wall: WallTime)
+    {
         let joined = self.nextTimestamp(by: backfillSource, at: wall)
-        self.upsertReplica(Replica(region: region, status: .creating, backfillSource: backfillSource, joined: joined))
+        self.upsertReplica(
+            Replica(
+                region: region,
+                status: .creating,
+                backfillSource: backfillSource,
+                joined: joined
+            )
+        )
     }
 
     /// Restarts a region's backfill after its data or its backfill source was lost.
@@ -160,7 +172,8 @@ public struct GlobalTableState: Equatable, Sendable {
             Replica(
                 region: region,
                 status: .creating,
-                backfillSource: isThere ? former.backfillSource : candidates.first ?? former.backfillSource,
+                backfillSource: isThere
+                    ? former.backfillSource : candidates.first ?? former.backfillSource,
                 joined: self.nextTimestamp(by: own, at: wall)
             )
         )
@@ -175,12 +188,18 @@ public struct GlobalTableState: Equatable, Sendable {
     ///
     /// If one of them was backfilling `own`, another region takes over. If there is none, `own`
     /// keeps the items it has, which are the only copy.
-    public mutating func removeFormerRegions(_ former: [RegionID], in own: RegionID, at wall: WallTime) {
+    public mutating func removeFormerRegions(
+        _ former: [RegionID],
+        in own: RegionID,
+        at wall: WallTime
+    ) {
         // Request the repair only once: peers receive a version without these regions.
         if former.contains(where: { self[$0] != nil }) { self.requestRepair() }
         for region in former { self.removeRegion(region) }
         guard self.hasLostBackfillSource(own, among: former) else { return }
-        guard self.backfillCandidates(for: own).isEmpty else { return self.restartBackfill(of: own, by: own, at: wall) }
+        guard self.backfillCandidates(for: own).isEmpty else {
+            return self.restartBackfill(of: own, by: own, at: wall)
+        }
         self.updateReplica(in: own) { $0.isBackfilled = true }
     }
 
@@ -196,7 +215,7 @@ public struct GlobalTableState: Equatable, Sendable {
     }
 
     private func joinTimestamp(of replica: Replica) -> HybridTimestamp {
-        max(replica.joined, self.timestamp(of: .repair))
+        max(replica.joined, self.lastChangeTimestamp(of: .repair))
     }
 
     /// The replicas with the join timestamps that senders use (``joinTimestamp(of:)``).
@@ -211,7 +230,8 @@ public struct GlobalTableState: Equatable, Sendable {
     /// Whether a region still awaits a backfill from a region that has left the cluster.
     public func hasLostBackfillSource(_ region: RegionID, among former: [RegionID]) -> Bool {
         guard let replica = self[region] else { return false }
-        return replica.status == .creating && !replica.isBackfilled && former.contains(replica.backfillSource)
+        return replica.status == .creating && !replica.isBackfilled
+            && former.contains(replica.backfillSource)
     }
 
     /// Inserts or replaces a region's replica.
@@ -270,7 +290,8 @@ extension GlobalTableState {
             }
         }
         if next != self { return .change(next) }
-        return mine.status == .deleting ? self.nextStepToLeave(of: own, informed: informed, complete: complete) : .wait
+        return mine.status == .deleting
+            ? self.nextRegionRemovalStep(of: own, informed: informed, complete: complete) : .wait
     }
 
     /// Whether a new replica's backfill source has left, so that it could never serve.
@@ -290,7 +311,7 @@ extension GlobalTableState {
     ///
     /// One other region must know of the departure, to propagate it. All remaining regions must
     /// have its writes, or they would diverge permanently.
-    private func nextStepToLeave(
+    private func nextRegionRemovalStep(
         of own: RegionID,
         informed: [RegionID],
         complete: [RegionID]
@@ -333,8 +354,10 @@ extension GlobalTableState {
     /// Removing them all would lose the items unintentionally. Regions that delete their own
     /// replicas do not count.
     private var lastRemoved: RegionID? {
-        self.replicas.map { (region: $0.region, timestamp: self.timestamp(of: .replica($0.region))) }
-            .filter { $0.timestamp.region != $0.region && $0.region != self.strong?.witness }
-            .max { $0.timestamp < $1.timestamp }?.region
+        self.replicas.map {
+            (region: $0.region, timestamp: self.lastChangeTimestamp(of: .replica($0.region)))
+        }
+        .filter { $0.timestamp.region != $0.region && $0.region != self.strong?.witness }
+        .max { $0.timestamp < $1.timestamp }?.region
     }
 }

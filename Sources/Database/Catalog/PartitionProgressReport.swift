@@ -40,7 +40,8 @@ public struct PartitionProgressReport: Equatable, Sendable {
         self.joined = joined
     }
 
-    public init(_ progress: Progress, _ partition: PartitionID, _ replica: GlobalTableState.Replica) {
+    public init(_ progress: Progress, _ partition: PartitionID, _ replica: GlobalTableState.Replica)
+    {
         self.init(progress, partition, to: replica.region, since: replica.joined)
     }
 

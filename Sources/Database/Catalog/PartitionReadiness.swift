@@ -30,7 +30,7 @@ struct PartitionReadiness {
     ///
     /// - Returns: whether there was no fresh report before.
     mutating func recordReady(_ partition: PartitionID, for id: TableID, now: Instant) -> Bool {
-        let index = self.findOrAddStatus(of: partition, in: id, now: now)
+        let index = self.findOrAddReportState(of: partition, in: id, now: now)
         let before = self.statuses[id]![index].receivedAt
         self.statuses[id]![index].receivedAt = now
         return !Self.isReportFresh(before, now: now)
@@ -50,7 +50,7 @@ struct PartitionReadiness {
     /// Whether a continuously polled partition has not reported within the timeout, and so has no
     /// leader.
     mutating func hasReportTimedOut(_ id: TableID, partition: PartitionID, now: Instant) -> Bool {
-        let index = self.findOrAddStatus(of: partition, in: id, now: now)
+        let index = self.findOrAddReportState(of: partition, in: id, now: now)
         let status = self.statuses[id]![index]
         let hasPaused = !Self.isReportFresh(status.checkedAt, now: now)
         if hasPaused { self.statuses[id]![index].awaitedSince = now }
@@ -67,7 +67,9 @@ struct PartitionReadiness {
         now: Instant
     ) {
         self.losses[id, default: []].removeAll { $0.partition == partition && $0.node == node }
-        self.losses[id]!.append(ReplicaLossReport(partition: partition, node: node, receivedAt: now))
+        self.losses[id]!.append(
+            ReplicaLossReport(partition: partition, node: node, receivedAt: now)
+        )
     }
 
     /// Whether every replica's node reports the partition as lost.
@@ -95,7 +97,11 @@ struct PartitionReadiness {
         time.map { now.since($0) <= Self.reportTimeout } == true
     }
 
-    private mutating func findOrAddStatus(of partition: PartitionID, in id: TableID, now: Instant) -> Int {
+    private mutating func findOrAddReportState(
+        of partition: PartitionID,
+        in id: TableID,
+        now: Instant
+    ) -> Int {
         if let index = self.statuses[id]?.firstIndex(where: { $0.partition == partition }) {
             return index
         }

@@ -35,7 +35,7 @@ extension TableRecord {
 ///
 /// The section is also present if a replica lifts its table's on-demand read limit. That override
 /// is stored as zero in the capacity state, which an older node would take for a limit.
-enum ReplicaOverridesSection: TableRecordSection {
+enum ReplicaOverridesRecordSection: TableRecordSection {
     static let tag: UInt8 = 1
 
     static func isUsed(by table: TableRecord) -> Bool {

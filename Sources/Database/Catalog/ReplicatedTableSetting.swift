@@ -53,11 +53,13 @@ extension TableRecord {
             writer.writeList(self.options.classChanges) { $0.writeU64($1.nanoseconds) }
             // Without overrides, the digest equals that of older nodes.
             if !self.options.classOverrides.isEmpty {
-                ReplicaOverridesSection.encode(self, into: &writer)
+                ReplicaOverridesRecordSection.encode(self, into: &writer)
             }
         case .encryption: writer.writeOptional(self.options.encryption) { $1.encode(into: &$0) }
         case .timeToLive:
-            writer.writeOptional(self.options.timeToLive?.desiredAttribute) { $0.writeSizedBytes($1) }
+            writer.writeOptional(self.options.timeToLive?.desiredAttribute) {
+                $0.writeSizedBytes($1)
+            }
             writer.writeOptional(self.options.timeToLiveChangedAt) { $0.writeU64($1.nanoseconds) }
         case .repair: writer.writeVarint(self.global?.repairCount ?? 0)
         case .index(let name):
@@ -107,18 +109,27 @@ extension TableRecord {
             self.options.timeToLiveChangedAt = other.options.timeToLiveChangedAt
         case .repair: self.global?.repairCount = other.global?.repairCount ?? 0
         case .index(let name):
-            if let index = other.options.liveGlobalIndex(named: name) { self.options.applyRemoteIndex(index) }
+            if let index = other.options.liveGlobalIndex(named: name) {
+                self.options.applyRemoteIndex(index)
+            }
         }
-        if let timestamp = other.global?.timestamp(of: part) { self.global?.recordChange(of: part, at: timestamp) }
+        if let timestamp = other.global?.lastChangeTimestamp(of: part) {
+            self.global?.recordChange(of: part, at: timestamp)
+        }
     }
 
     /// Removes a part and keeps the timestamp of its last change as a tombstone.
-    private mutating func removeSetting(_ part: ReplicatedTableSetting, changedAt timestamp: HybridTimestamp) {
+    private mutating func removeSetting(
+        _ part: ReplicatedTableSetting,
+        changedAt timestamp: HybridTimestamp
+    ) {
         switch part {
         case .replica(let region): self.global?.removeRegion(region)
         case .index(let name):
-            for position in self.options.globals.indices where self.options.globals[position].name == name
-            { self.options.globals[position].status = .deleting }
+            for position in self.options.globals.indices
+            where self.options.globals[position].name == name {
+                self.options.globals[position].status = .deleting
+            }
         case .capacity, .stream, .tableClass, .encryption, .timeToLive, .repair:
             preconditionFailure("a setting can be empty, and is there all the same")
         }
@@ -142,18 +153,22 @@ extension TableRecord {
         let goneParts = theirs.changes.map(\.part).filter { !otherParts.contains($0) }
         for part in otherParts + goneParts {
             let isThere = otherParts.contains(part)
-            let timestamp = theirs.timestamp(of: part)
+            let timestamp = theirs.lastChangeTimestamp(of: part)
             let isKnown = ownParts.contains(part) || mine.changes.contains { $0.part == part }
-            let own = isKnown ? mine.timestamp(of: part) : .zero
+            let own = isKnown ? mine.lastChangeTimestamp(of: part) : .zero
             // The removal of a part beats the change that it removed, also where copies differ.
             let isGone = !isThere && own == timestamp
             let isBack = isThere && own == timestamp && !ownParts.contains(part)
             guard own < timestamp || isGone || losesDigestTie && !isBack else { continue }
-            if isThere { next.copySetting(part, from: other) } else { next.removeSetting(part, changedAt: timestamp) }
+            if isThere {
+                next.copySetting(part, from: other)
+            } else {
+                next.removeSetting(part, changedAt: timestamp)
+            }
         }
         if losesDigestTie {
             for part in ownParts where !otherParts.contains(part) {
-                next.removeSetting(part, changedAt: mine.timestamp(of: part))
+                next.removeSetting(part, changedAt: mine.lastChangeTimestamp(of: part))
             }
         }
         next.global?.version = mine.version.merging(theirs.version)
@@ -169,11 +184,15 @@ extension TableRecord {
         var keys = self.schema.attributes + self.options.locals.flatMap(\.keys.attributes)
         let indexes = self.options.globals.filter { $0.status != .deleting }
             .map { (part: ReplicatedTableSetting.index($0.name), definition: $0.definition) }
-            .sorted { global.timestamp(of: $0.part) < global.timestamp(of: $1.part) }
+            .sorted {
+                global.lastChangeTimestamp(of: $0.part) < global.lastChangeTimestamp(of: $1.part)
+            }
         var kept: [IndexDefinition] = []
         for index in indexes {
             let all = kept + [index.definition]
-            let isFree = !index.definition.definedAttributes.contains { keys.hasTypeConflict(with: $0) }
+            let isFree = !index.definition.definedAttributes.contains {
+                keys.hasTypeConflict(with: $0)
+            }
             let conflict = (self.options.locals + all)
                 .vectorConflictError(in: self.schema, self.settings.billingMode)
             let count = all.count { $0.vector == nil }
@@ -181,20 +200,25 @@ extension TableRecord {
                 keys += index.definition.definedAttributes
                 kept = all
             } else {
-                self.removeSetting(index.part, changedAt: global.timestamp(of: index.part))
+                self.removeSetting(
+                    index.part,
+                    changedAt: global.lastChangeTimestamp(of: index.part)
+                )
             }
         }
     }
 
     /// Returns this record with a new timestamp on each shared part that differs from `old`.
-    public func timestampingChanges(
+    public func withChangeTimestamps(
         from old: TableRecord,
         by region: RegionID,
         at wall: WallTime
     ) -> TableRecord {
         guard self.global != nil else { return self }
         var next = self
-        next.global?.updateReplica(in: region) { $0.isProtected = self.settings.isDeletionProtected }
+        next.global?.updateReplica(in: region) {
+            $0.isProtected = self.settings.isDeletionProtected
+        }
         let parts = next.replicatedSettings
         let former = old.replicatedSettings
         let timestamp = next.global!.nextTimestamp(by: region, at: wall)
@@ -202,11 +226,11 @@ extension TableRecord {
         for part in parts + former.filter({ !parts.contains($0) })
         where next.encodeSetting(part) != old.encodeSetting(part) {
             isChanged = true
-            let last = parts.contains(part) ? timestamp : next.global!.timestamp(of: part)
+            let last = parts.contains(part) ? timestamp : next.global!.lastChangeTimestamp(of: part)
             next.global!.recordChange(of: part, at: last)
         }
         guard isChanged else { return self }
-        next.global!.version = next.global!.version.successor(at: timestamp)
+        next.global!.version = next.global!.version.addingWrite(at: timestamp)
         next.pruneIndexTombstones()
         return next
     }

@@ -32,7 +32,7 @@ extension TableRecord {
 }
 
 /// Stores the policies of a table's streams.
-enum StreamPolicySection: TableRecordSection {
+enum StreamPolicyRecordSection: TableRecordSection {
     static let tag: UInt8 = 4
 
     static func isUsed(by table: TableRecord) -> Bool { !table.options.streamPolicies.isEmpty }
@@ -48,7 +48,10 @@ enum StreamPolicySection: TableRecordSection {
         throws(DecodingError)
     {
         table.options.streamPolicies = try reader.readList { reader throws(DecodingError) in
-            StreamPolicy(stream: try reader.readWallTime(), policy: try ResourcePolicy(decoding: &reader))
+            StreamPolicy(
+                stream: try reader.readWallTime(),
+                policy: try ResourcePolicy(decoding: &reader)
+            )
         }
     }
 }

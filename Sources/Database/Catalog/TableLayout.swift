@@ -33,7 +33,7 @@ public final class TableLayout: Sendable {
         self.isCreatingIndexes =
             table.isBeingCreated(in: region) || self.globals.contains { $0.status == .creating }
         self.awaitsLoadOrArchive =
-            table.options.load?.isFilled == true || table.awaitsArchive(in: region)
+            table.options.load?.isFilled == true || table.isDeletionAwaitingBackup(in: region)
         self.version = table.version
         self.key = key
         self.serves = table.isServing(in: region)
@@ -42,7 +42,8 @@ public final class TableLayout: Sendable {
             || table.global?.replicas.contains {
                 $0.status == .creating || $0.status == .deleting || $0.disassociation != nil
             } == true
-        if let global = table.global, let joined = global.joinTimestamp(of: region), !table.isStrong,
+        if let global = table.global, let joined = global.joinTimestamp(of: region),
+            !table.isStrong,
             !table.needsNewBackfill(in: region)
         {
             self.membership = (global.id, joined)

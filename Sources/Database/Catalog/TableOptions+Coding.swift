@@ -29,8 +29,12 @@ extension TableOptions {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        for _ in 0..<(try reader.readU8()) { self.locals.append(try IndexDefinition(from: &reader)) }
-        for _ in 0..<(try reader.readU8()) { self.globals.append(try IndexRecord(decoding: &reader)) }
+        for _ in 0..<(try reader.readU8()) {
+            self.locals.append(try IndexDefinition(from: &reader))
+        }
+        for _ in 0..<(try reader.readU8()) {
+            self.globals.append(try IndexRecord(decoding: &reader))
+        }
         self.timeToLive = try reader.readBool() ? try TimeToLive(decoding: &reader) : nil
         self.onDemand = try reader.readBool() ? try OnDemandThroughput(decoding: &reader) : nil
         self.warm = try reader.readBool() ? try WarmThroughput(decoding: &reader) : nil
@@ -43,10 +47,14 @@ extension TableOptions {
         self.streamTags = try reader.readTags()
         for _ in 0..<(try reader.readCount()) {
             let stream = try StreamDescription(decoding: &reader)
-            self.formerStreams.append(DisabledStream(stream: stream, disabledAt: try reader.readWallTime()))
+            self.formerStreams.append(
+                DisabledStream(stream: stream, disabledAt: try reader.readWallTime())
+            )
         }
         self.policy = try reader.readBool() ? try ResourcePolicy(decoding: &reader) : nil
-        for _ in 0..<(try reader.readCount()) { self.triggers.append(try Trigger(decoding: &reader)) }
+        for _ in 0..<(try reader.readCount()) {
+            self.triggers.append(try Trigger(decoding: &reader))
+        }
         for _ in 0..<(try reader.readCount()) {
             self.kinesis.append(try KinesisDestination(decoding: &reader))
         }

@@ -39,7 +39,7 @@ public struct TableOptions: Equatable, Sendable {
     /// Whether UpdateTable rejects disassociating this region's replica.
     public var isDisassociationProtected = true
     /// The restore or import that fills the table before it serves.
-    public var load: TableLoadJob?
+    public var load: RestoreOrImportJob?
     /// Streams that were switched off in this region, the last at the end.
     public internal(set) var formerStreams: [DisabledStream] = []
 

@@ -70,7 +70,9 @@ public struct TableRecord: Equatable, Sendable {
 
     /// Whether items may be read and written in a region, which excludes creation, backfill and
     /// deletion.
-    public func isServing(in region: RegionID) -> Bool { self.status.isServing(in: region, global: self.global) }
+    public func isServing(in region: RegionID) -> Bool {
+        self.status.isServing(in: region, global: self.global)
+    }
 
     /// Whether a region does not serve the table yet.
     public func isBeingCreated(in region: RegionID) -> Bool {

@@ -22,8 +22,10 @@ extension TableRecord {
     /// Every section, in the order of their tags.
     private static var sections: [any TableRecordSection.Type] {
         [
-            ReplicaOverridesSection.self, DisassociationSection.self, VectorIndexRecordSection.self,
-            StreamPolicySection.self, TriggerRecordSection.self, SettingsReplicationSection.self,
+            ReplicaOverridesRecordSection.self, DisassociationRecordSection.self,
+            VectorIndexRecordSection.self,
+            StreamPolicyRecordSection.self, TriggerRecordSection.self,
+            ReplicationModeRecordSection.self,
         ]
     }
 

@@ -22,11 +22,11 @@ public struct AttributeMap: Equatable, Sendable {
     /// The value of a name; nil when absent, and setting nil removes the entry.
     public subscript(name: [UInt8]) -> AttributeValue? {
         get {
-            let (index, isFound) = self.position(of: name)
+            let (index, isFound) = self.searchForName(name)
             return isFound ? self.entries[index].value : nil
         }
         set {
-            let (index, isFound) = self.position(of: name)
+            let (index, isFound) = self.searchForName(name)
             if let newValue {
                 if isFound {
                     self.entries[index].value = newValue
@@ -40,7 +40,7 @@ public struct AttributeMap: Equatable, Sendable {
     }
 
     /// Where a name is, or where it would have to be inserted.
-    private func position(of name: [UInt8]) -> (index: Int, isFound: Bool) {
+    private func searchForName(_ name: [UInt8]) -> (index: Int, isFound: Bool) {
         // Entries mostly arrive in order, so try the end first.
         guard let last = self.entries.last, !ByteComparison.isLess(last.name, name) else {
             return (self.entries.count, false)

@@ -53,7 +53,7 @@ public enum AttributeValue: Equatable, Sendable {
 
     /// How two numbers, two strings or two binaries compare; nil for other types and for a pair of
     /// different types.
-    public func compare(to other: AttributeValue) -> ScalarOrder? {
+    public func compare(to other: AttributeValue) -> ScalarComparisonResult? {
         switch (self, other) {
         case (.number(let left), .number(let right)):
             left == right ? .equal : left < right ? .less : .greater

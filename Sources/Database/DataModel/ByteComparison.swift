@@ -1,5 +1,5 @@
 /// The order of two values.
-public enum ScalarOrder: Sendable {
+public enum ScalarComparisonResult: Sendable {
     case less
     case equal
     case greater
@@ -13,7 +13,7 @@ public enum ByteComparison {
     public static func compare(
         _ lhs: UnsafeRawBufferPointer,
         _ rhs: UnsafeRawBufferPointer
-    ) -> ScalarOrder {
+    ) -> ScalarComparisonResult {
         let shared = min(lhs.count, rhs.count)
         var offset = 0
         while offset + 8 <= shared {
@@ -30,7 +30,7 @@ public enum ByteComparison {
         return lhs.count < rhs.count ? .less : .greater
     }
 
-    public static func compare(_ lhs: [UInt8], _ rhs: [UInt8]) -> ScalarOrder {
+    public static func compare(_ lhs: [UInt8], _ rhs: [UInt8]) -> ScalarComparisonResult {
         lhs.withUnsafeBytes { left in rhs.withUnsafeBytes { self.compare(left, $0) } }
     }
 

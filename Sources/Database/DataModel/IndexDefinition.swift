@@ -23,7 +23,7 @@ public struct IndexKeys: Hashable, Sendable {
 
     public var attributes: [KeyAttribute] { self.partition + self.sort }
 
-    public func isKey(_ name: [UInt8]) -> Bool {
+    public func isKeyAttribute(_ name: [UInt8]) -> Bool {
         self.partition.contains { $0.name == name } || self.sort.contains { $0.name == name }
     }
 }
@@ -50,7 +50,7 @@ public struct IndexDefinition: Hashable, Sendable {
     }
 
     /// The attributes that entries have; nil for all of the item.
-    public func projectedNames(_ table: KeySchema) -> [[UInt8]]? {
+    public func projectedAttributeNames(_ table: KeySchema) -> [[UInt8]]? {
         var keys = (table.attributes + self.keys.attributes).map(\.name)
         if let vector { keys += [vector.attribute] + vector.filters.map(\.name) }
         switch self.projection {
@@ -62,7 +62,7 @@ public struct IndexDefinition: Hashable, Sendable {
 
     /// Returns the item's projection into this index.
     public func projectItem(_ item: Item, tableSchema table: KeySchema) -> Item {
-        let image = self.projectedNames(table).map { item.projected($0) } ?? item
+        let image = self.projectedAttributeNames(table).map { item.projected($0) } ?? item
         return self.vector?.encodingVector(in: image) ?? image
     }
 }

@@ -5,11 +5,19 @@ extension IndexDefinition {
         let prefix = key.partitionPrefix
         var map = AttributeMap()
         if self.keys.partition.count == 1 {
-            Self.decodeKeyAttribute(prefix[ItemKey.bytesMin...], as: self.keys.partition[0], into: &map)
+            Self.decodeKeyAttribute(
+                prefix[ItemKey.bytesMin...],
+                as: self.keys.partition[0],
+                into: &map
+            )
         } else {
             var rest = prefix[ItemKey.bytesMin...]
             for attribute in self.keys.partition {
-                Self.decodeKeyAttribute(Self.readKeyComponent(&rest)[...], as: attribute, into: &map)
+                Self.decodeKeyAttribute(
+                    Self.readKeyComponent(&rest)[...],
+                    as: attribute,
+                    into: &map
+                )
             }
         }
         var rest = key.bytes[prefix.count...]
@@ -24,11 +32,17 @@ extension IndexDefinition {
         let prefix = ItemKey(trusted: Array(key[1...])).partitionPrefix
         var rest = key[(1 + prefix.count)...]
         var map = AttributeMap()
-        Self.decodeKeyAttribute(Self.readKeyComponent(&rest)[...], as: self.keys.sort[0], into: &map)
+        Self.decodeKeyAttribute(
+            Self.readKeyComponent(&rest)[...],
+            as: self.keys.sort[0],
+            into: &map
+        )
         return self.addingTableKey(ItemKey(trusted: prefix + rest), schema: table, to: map)
     }
 
-    private func addingTableKey(_ key: ItemKey, schema table: KeySchema, to map: AttributeMap) -> Item {
+    private func addingTableKey(_ key: ItemKey, schema table: KeySchema, to map: AttributeMap)
+        -> Item
+    {
         var map = map
         let attributes = key.decodeAttributes(schema: table)
         for attribute in table.attributes {

@@ -17,7 +17,7 @@ extension IndexDefinition {
     }
 
     /// The key of a replaced item's entry, from its key attributes and a stand-in for its vector.
-    public func oldEntryKey(of keys: Item, at key: ItemKey) -> ItemKey? {
+    public func replacedItemEntryKey(of keys: Item, at key: ItemKey) -> ItemKey? {
         if let vector, keys[vector.attribute] == nil { return nil }
         return self.encodeEntryKey(of: keys, at: key)
     }
@@ -82,7 +82,9 @@ extension IndexDefinition {
     }
 
     private func appendPartitionKey(_ value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
-        guard self.keys.partition.count == 1 else { return Self.appendKeyComponent(value, to: &bytes) }
+        guard self.keys.partition.count == 1 else {
+            return Self.appendKeyComponent(value, to: &bytes)
+        }
         bytes.append(contentsOf: value)
     }
 
@@ -144,11 +146,16 @@ extension IndexDefinition {
         return try self.keyBounds(for: range, prefix: [number] + prefix)
     }
 
-    private func keyBounds(for range: IndexKeyCondition, prefix: [UInt8]) throws(KeyError) -> KeyBounds {
+    private func keyBounds(for range: IndexKeyCondition, prefix: [UInt8]) throws(KeyError)
+        -> KeyBounds
+    {
         var start = prefix
         for (attribute, value) in zip(self.keys.sort, range.equal) {
             let value = PackedValue(value)
-            Self.appendKeyComponent(try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true), to: &start)
+            Self.appendKeyComponent(
+                try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true),
+                to: &start
+            )
         }
         let position = range.equal.count
         let end = KeyBounds.upperBound(ofPrefix: start)
@@ -157,7 +164,10 @@ extension IndexDefinition {
         let closed = { (value: AttributeValue) throws(KeyError) -> [UInt8] in
             var bytes = start
             let value = PackedValue(value)
-            Self.appendKeyComponent(try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true), to: &bytes)
+            Self.appendKeyComponent(
+                try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true),
+                to: &bytes
+            )
             return bytes
         }
         switch range.last {
@@ -172,11 +182,17 @@ extension IndexDefinition {
             return KeyBounds(from: KeyBounds.upperBound(ofPrefix: try closed(value)), to: end)
         case .greaterOrEqual(let value): return KeyBounds(from: try closed(value), to: end)
         case .between(let low, let high):
-            return KeyBounds(from: try closed(low), to: KeyBounds.upperBound(ofPrefix: try closed(high)))
+            return KeyBounds(
+                from: try closed(low),
+                to: KeyBounds.upperBound(ofPrefix: try closed(high))
+            )
         case .beginsWith(let value):
             let value = PackedValue(value)
             var first = start
-            Self.appendEscaped(try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true), to: &first)
+            Self.appendEscaped(
+                try ItemKey.validatedKeyBytes(value, attribute, isSortKey: true),
+                to: &first
+            )
             return KeyBounds(from: first, to: KeyBounds.upperBound(ofPrefix: first))
         }
     }

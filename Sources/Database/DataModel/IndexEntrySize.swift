@@ -41,7 +41,9 @@ extension IndexDefinition {
         }
     }
 
-    private func projectsAttribute(_ name: UnsafeRawBufferPointer, tableSchema table: KeySchema) -> Bool {
+    private func projectsAttribute(_ name: UnsafeRawBufferPointer, tableSchema table: KeySchema)
+        -> Bool
+    {
         let isIt = { (other: [UInt8]) in
             other.withUnsafeBytes { ByteComparison.areEqual($0, name) }
         }

@@ -18,7 +18,10 @@ extension IndexDefinition {
     /// allowed.
     public func validateKeys(of item: Item) throws(IndexKeyError) {
         if let vector, let error = vector.validationError(in: item) {
-            var keyError = IndexKeyError(index: self.name, keyError: .extraAttribute(vector.attribute))
+            var keyError = IndexKeyError(
+                index: self.name,
+                keyError: .extraAttribute(vector.attribute)
+            )
             keyError.vectorError = error
             throw keyError
         }
@@ -39,14 +42,16 @@ extension IndexDefinition {
 
 extension Item {
     /// Whether the item and its local index entries together exceed DynamoDB's item size limit.
-    public func isTooLarge(with locals: [IndexDefinition], _ schema: KeySchema) -> Bool {
+    public func exceedsSizeLimit(withIndexes locals: [IndexDefinition], schema: KeySchema) -> Bool {
         // An entry holds no more than the item.
         guard !locals.isEmpty, self.bytes.count * 2 > ItemLimits.itemBytesMax / (locals.count + 1)
         else { return self.isTooLarge }
         let entries = locals.filter { index in
             index.keys.sort.allSatisfy { self[$0.name] != nil }
         }
-        let size = entries.reduce(self.size) { $0 + $1.projectedSize(of: self, tableSchema: schema) }
+        let size = entries.reduce(self.size) {
+            $0 + $1.projectedSize(of: self, tableSchema: schema)
+        }
         return size > ItemLimits.itemBytesMax
     }
 }

@@ -12,9 +12,14 @@ extension Item {
         entry.append(contentsOf: name)
         entry.append(contentsOf: value.bytes[value.range])
         switch self.findAttribute(name) {
-        case .found(let old, _): return self.replacingBytes(in: old, with: entry, attributeCount: self.count)
+        case .found(let old, _):
+            return self.replacingBytes(in: old, with: entry, attributeCount: self.count)
         case .absent(let position):
-            return self.replacingBytes(in: position..<position, with: entry, attributeCount: self.count + 1)
+            return self.replacingBytes(
+                in: position..<position,
+                with: entry,
+                attributeCount: self.count + 1
+            )
         }
     }
 
@@ -47,7 +52,9 @@ extension Item {
         return Item(trusted: bytes)
     }
 
-    private func replacingBytes(in old: Range<Int>, with entry: [UInt8], attributeCount: Int) -> Item {
+    private func replacingBytes(in old: Range<Int>, with entry: [UInt8], attributeCount: Int)
+        -> Item
+    {
         let contentStart = Varint.encodedSize(of: self.count)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(self.bytes.count - old.count + entry.count + 1)

@@ -84,7 +84,7 @@ public struct Item: Equatable, Sendable {
     /// The deepest nesting of lists and maps in any attribute.
     public var depth: Int { self.entries.reduce(0) { max($0, $1.value.depth) } }
 
-    func findAttribute(_ name: [UInt8]) -> EntrySearchResult {
+    func findAttribute(_ name: [UInt8]) -> AttributeSearchResult {
         self.bytes.withUnsafeBytes { buffer in
             var cursor = PackedValueCursor(buffer, at: 0)
             let count = cursor.readVarint()

@@ -48,7 +48,11 @@ public struct ItemKey: Hashable, Comparable, Sendable {
             self.bytes = Self.encodePartitionPrefix(partition, extraCapacity: 0)
             return
         }
-        let sort = try Self.validatedKeyBytes(Self.requireKeyValue(sortKey, in: item), sortKey, isSortKey: true)
+        let sort = try Self.validatedKeyBytes(
+            Self.requireKeyValue(sortKey, in: item),
+            sortKey,
+            isSortKey: true
+        )
         var bytes = Self.encodePartitionPrefix(partition, extraCapacity: sort.count)
         sort.withUnsafeBytes { bytes.append(contentsOf: $0) }
         self.bytes = bytes
@@ -58,7 +62,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
     public init(_ schema: KeySchema, keyAttributes item: Item) throws(KeyError) {
         try self.init(schema, from: item)
         if item.count > (schema.sortKey == nil ? 1 : 2) {
-            for entry in item.entries where !schema.isKey(entry.name) {
+            for entry in item.entries where !schema.isKeyAttribute(entry.name) {
                 throw .extraAttribute(entry.name)
             }
         }
@@ -102,7 +106,9 @@ public struct ItemKey: Hashable, Comparable, Sendable {
     }
 
     /// An item that consists of the key's attributes.
-    public func keyOnlyItem(schema: KeySchema) -> Item { Item(self.decodeAttributes(schema: schema)) }
+    public func keyOnlyItem(schema: KeySchema) -> Item {
+        Item(self.decodeAttributes(schema: schema))
+    }
 
     public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         ByteComparison.isLess(lhs.bytes, rhs.bytes)
@@ -133,7 +139,9 @@ public struct ItemKey: Hashable, Comparable, Sendable {
     }
 
     /// Returns the token, length and bytes of a partition key, with spare capacity for a sort key.
-    private static func encodePartitionPrefix(_ key: ArraySlice<UInt8>, extraCapacity: Int) -> [UInt8] {
+    private static func encodePartitionPrefix(_ key: ArraySlice<UInt8>, extraCapacity: Int)
+        -> [UInt8]
+    {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.bytesMin + key.count + extraCapacity)
         let header = (self.hashToken(of: key).bigEndian, UInt16(key.count).bigEndian)
@@ -177,7 +185,8 @@ public struct ItemKey: Hashable, Comparable, Sendable {
         return value
     }
 
-    static func decodeKeyValue(_ bytes: ArraySlice<UInt8>, as type: ScalarKeyType) -> AttributeValue {
+    static func decodeKeyValue(_ bytes: ArraySlice<UInt8>, as type: ScalarKeyType) -> AttributeValue
+    {
         switch type {
         case .string: .string(Array(bytes))
         case .binary: .binary(Array(bytes))

@@ -59,13 +59,25 @@ public struct KeyBounds: Equatable, Sendable {
             let key = prefix + (try Self.encodeSortKey(schema: schema, value: value))
             self.init(from: key, to: key + [0])
         case .less(let value):
-            self.init(from: prefix, to: prefix + (try Self.encodeSortKey(schema: schema, value: value)))
+            self.init(
+                from: prefix,
+                to: prefix + (try Self.encodeSortKey(schema: schema, value: value))
+            )
         case .lessOrEqual(let value):
-            self.init(from: prefix, to: prefix + (try Self.encodeSortKey(schema: schema, value: value)) + [0])
+            self.init(
+                from: prefix,
+                to: prefix + (try Self.encodeSortKey(schema: schema, value: value)) + [0]
+            )
         case .greater(let value):
-            self.init(from: prefix + (try Self.encodeSortKey(schema: schema, value: value)) + [0], to: end)
+            self.init(
+                from: prefix + (try Self.encodeSortKey(schema: schema, value: value)) + [0],
+                to: end
+            )
         case .greaterOrEqual(let value):
-            self.init(from: prefix + (try Self.encodeSortKey(schema: schema, value: value)), to: end)
+            self.init(
+                from: prefix + (try Self.encodeSortKey(schema: schema, value: value)),
+                to: end
+            )
         case .between(let low, let high):
             self.init(
                 from: prefix + (try Self.encodeSortKey(schema: schema, value: low)),

@@ -48,7 +48,7 @@ public struct KeySchema: Hashable, Sendable {
         if let sortKey { [self.partitionKey, sortKey] } else { [self.partitionKey] }
     }
 
-    public func isKey(_ name: [UInt8]) -> Bool {
+    public func isKeyAttribute(_ name: [UInt8]) -> Bool {
         self.partitionKey.name == name || self.sortKey?.name == name
     }
 }

@@ -23,7 +23,9 @@ public struct KeyTextCodec: Equatable, Sendable {
     public func parseKey(_ text: String) -> [UInt8]? {
         let parts = text.split(separator: "|", omittingEmptySubsequences: false)
         let count = self.keys.partition.count
-        let values = zip(parts, self.keys.attributes).compactMap { Self.parseKeyValue($0, as: $1.type) }
+        let values = zip(parts, self.keys.attributes).compactMap {
+            Self.parseKeyValue($0, as: $1.type)
+        }
         guard values.count == parts.count, values.count >= count else { return nil }
         let sort = Array(values[count...])
         let range = IndexKeyCondition(partition: Array(values[..<count]), equal: sort, last: .all)
@@ -45,10 +47,14 @@ public struct KeyTextCodec: Equatable, Sendable {
         let keys = self.keys
         var parts =
             keys.partition.count == 1
-            ? [Array(partition)] : keys.partition.map { _ in IndexDefinition.readKeyComponent(&partition) }
+            ? [Array(partition)]
+            : keys.partition.map { _ in IndexDefinition.readKeyComponent(&partition) }
         parts +=
-            self.index == nil ? [Array(sort)] : keys.sort.map { _ in IndexDefinition.readKeyComponent(&sort) }
-        let values = zip(parts, keys.attributes).prefix { ItemKey.isValidKeyValue($0[...], as: $1.type) }
+            self.index == nil
+            ? [Array(sort)] : keys.sort.map { _ in IndexDefinition.readKeyComponent(&sort) }
+        let values = zip(parts, keys.attributes).prefix {
+            ItemKey.isValidKeyValue($0[...], as: $1.type)
+        }
         return ItemKey.formatValues(values.map { ItemKey.decodeKeyValue($0[...], as: $1.type) })
     }
 
@@ -58,7 +64,8 @@ public struct KeyTextCodec: Equatable, Sendable {
         return self.formatKey(Array(key.bytes.prefix(count)))
     }
 
-    private static func parseKeyValue(_ text: Substring, as type: ScalarKeyType) -> AttributeValue? {
+    private static func parseKeyValue(_ text: Substring, as type: ScalarKeyType) -> AttributeValue?
+    {
         switch type {
         case .string:
             var bytes: [UInt8] = []

@@ -38,7 +38,9 @@ struct NumberScanner {
         if exponent > ItemLimits.numberExponents.upperBound { return .failure(.overflow) }
         if exponent < ItemLimits.numberExponents.lowerBound { return .failure(.underflow) }
         if scanner.lastNonzero > ItemLimits.numberDigitsMax { return .failure(.tooManyDigits) }
-        return .success(DecimalNumber(scanner.base100Digits(exponent: exponent, isNegative: isNegative)))
+        return .success(
+            DecimalNumber(scanner.base100Digits(exponent: exponent, isNegative: isNegative))
+        )
     }
 
     private mutating func scanMantissa(

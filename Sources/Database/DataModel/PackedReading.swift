@@ -71,7 +71,8 @@ struct PackedValueValidator {
         }
     }
 
-    private mutating func validateContainer(_ type: AttributeType, depth: Int) throws(DecodingError) {
+    private mutating func validateContainer(_ type: AttributeType, depth: Int) throws(DecodingError)
+    {
         switch type {
         case .list:
             guard depth <= ItemLimits.nestingMax else { throw self.invalid }
@@ -236,7 +237,9 @@ struct PackedValueCursor {
     ///
     /// Stops early at a greater name. Returns the ranges of the whole entry and of its value, or
     /// where it would have to be inserted.
-    mutating func findEntry(_ name: UnsafeRawBufferPointer, among count: Int) -> EntrySearchResult {
+    mutating func findEntry(_ name: UnsafeRawBufferPointer, among count: Int)
+        -> AttributeSearchResult
+    {
         for _ in 0..<count {
             let start = self.offset
             let candidate = self.readSizedRange()
@@ -308,7 +311,7 @@ extension PackedValueCursor {
 }
 
 /// The result of searching a packed map or item for a name.
-enum EntrySearchResult {
+enum AttributeSearchResult {
     case found(entry: Range<Int>, value: Range<Int>)
     case absent(insertAt: Int)
 }

@@ -64,7 +64,10 @@ public struct PackedMapEntry: Sendable {
     public func isNamed(_ name: [UInt8]) -> Bool {
         self.value.bytes.withUnsafeBytes { buffer in
             name.withUnsafeBytes {
-                ByteComparison.areEqual(UnsafeRawBufferPointer(rebasing: buffer[self.nameRange]), $0)
+                ByteComparison.areEqual(
+                    UnsafeRawBufferPointer(rebasing: buffer[self.nameRange]),
+                    $0
+                )
             }
         }
     }

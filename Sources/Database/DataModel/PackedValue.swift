@@ -132,9 +132,11 @@ public struct PackedValue: Equatable, Sendable {
 
     /// How two numbers, two strings or two binaries compare; nil for other types and for a pair of
     /// different types.
-    public func compare(to other: PackedValue) -> ScalarOrder? {
+    public func compare(to other: PackedValue) -> ScalarComparisonResult? {
         let tag = self.tag
-        guard tag == other.tag, tag > PackedTypeTag.isTrue, tag < PackedTypeTag.list else { return nil }
+        guard tag == other.tag, tag > PackedTypeTag.isTrue, tag < PackedTypeTag.list else {
+            return nil
+        }
         return self.comparePayloads(other, ByteComparison.compare)
     }
 

@@ -75,7 +75,9 @@ public struct PackedValueWriter: Sendable {
         self.writeSizedBytes(value)
     }
 
-    public mutating func writeString(_ value: [UInt8]) { value.withUnsafeBytes { self.writeString($0) } }
+    public mutating func writeString(_ value: [UInt8]) {
+        value.withUnsafeBytes { self.writeString($0) }
+    }
 
     public mutating func writeBinary(_ value: UnsafeRawBufferPointer) {
         self.willAppendValue()
@@ -83,7 +85,9 @@ public struct PackedValueWriter: Sendable {
         self.writeSizedBytes(value)
     }
 
-    public mutating func writeBinary(_ value: [UInt8]) { value.withUnsafeBytes { self.writeBinary($0) } }
+    public mutating func writeBinary(_ value: [UInt8]) {
+        value.withUnsafeBytes { self.writeBinary($0) }
+    }
 
     /// Appends a copy of a packed value; the caller must check the nesting depth.
     public mutating func writePackedValue(_ value: PackedValue) {
@@ -130,7 +134,9 @@ public struct PackedValueWriter: Sendable {
         self.beginMember(member)
     }
 
-    public mutating func writeSetMember(_ member: [UInt8]) { member.withUnsafeBytes { self.writeSetMember($0) } }
+    public mutating func writeSetMember(_ member: [UInt8]) {
+        member.withUnsafeBytes { self.writeSetMember($0) }
+    }
 
     /// Appends a member to a number set.
     public mutating func writeSetMember(_ member: DecimalNumber) {
@@ -140,7 +146,9 @@ public struct PackedValueWriter: Sendable {
 
     public mutating func endList() {
         precondition(self.top.content == .list)
-        if let error = self.closeContainer() { preconditionFailure("a list cannot be wrong: \(error)") }
+        if let error = self.closeContainer() {
+            preconditionFailure("a list cannot be wrong: \(error)")
+        }
     }
 
     public mutating func endMap() throws(ValueError) {
@@ -217,7 +225,9 @@ public struct PackedValueWriter: Sendable {
     }
 
     private mutating func closeContainerOrTrap() {
-        if let error = self.closeContainer() { preconditionFailure("a tree cannot be packed: \(error)") }
+        if let error = self.closeContainer() {
+            preconditionFailure("a tree cannot be packed: \(error)")
+        }
     }
 
     // MARK: Layout
@@ -295,7 +305,9 @@ public struct PackedValueWriter: Sendable {
         let byteLength = Varint.encodedSize(of: frame.count) + contentCount
         var header = InlineArray<10, UInt8>(repeating: 0)
         var headerCount = 0
-        if frame.content != .item { Self.encodeVarint(byteLength, into: &header, count: &headerCount) }
+        if frame.content != .item {
+            Self.encodeVarint(byteLength, into: &header, count: &headerCount)
+        }
         Self.encodeVarint(frame.count, into: &header, count: &headerCount)
 
         let extra = headerCount - reserved
@@ -366,7 +378,9 @@ public struct PackedValueWriter: Sendable {
         return nil
     }
 
-    private static func collectMembers(of frame: OpenContainer, in buffer: UnsafeRawBufferPointer) -> [Member] {
+    private static func collectMembers(of frame: OpenContainer, in buffer: UnsafeRawBufferPointer)
+        -> [Member]
+    {
         var members: [Member] = []
         members.reserveCapacity(frame.count)
         let hasValues = frame.content == .map || frame.content == .item

@@ -5,7 +5,7 @@ public enum VectorDistance: UInt8, Sendable, CaseIterable {
     /// Scores two vectors of equal length, rounded to 32 bits unless that would overflow.
     ///
     /// The cosine distance to a zero vector is 1.
-    public func score(_ one: [Float], _ other: [Float]) -> Double {
+    public func score(between one: [Float], and other: [Float]) -> Double {
         precondition(one.count == other.count)
         var (sum, oneSquared, otherSquared) = (0.0, 0.0, 0.0)
         for position in one.indices {

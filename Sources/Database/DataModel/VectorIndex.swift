@@ -30,7 +30,12 @@ public final class VectorIndex: Hashable, Sendable {
     public let distance: VectorDistance
     public let schema: [SearchSchemaElement]
 
-    public init(attribute: [UInt8], dimensions: Int, distance: VectorDistance, schema: [SearchSchemaElement]) {
+    public init(
+        attribute: [UInt8],
+        dimensions: Int,
+        distance: VectorDistance,
+        schema: [SearchSchemaElement]
+    ) {
         self.attribute = attribute
         self.dimensions = dimensions
         self.distance = distance
@@ -56,7 +61,9 @@ public final class VectorIndex: Hashable, Sendable {
 
     /// Describes an invalid vector or search attribute in DynamoDB's words; absent ones are valid.
     func validationError(in item: Item) -> String? {
-        if let error = item[self.attribute].flatMap(self.validationError(inVector:)) { return error }
+        if let error = item[self.attribute].flatMap(self.validationError(inVector:)) {
+            return error
+        }
         for element in self.schema {
             let expected = element.attribute.type.attributeType
             guard let actual = item[element.attribute.name]?.type, actual != expected else {
@@ -91,7 +98,9 @@ public final class VectorIndex: Hashable, Sendable {
 
     /// The bytes by which a valid vector counts for less as floats than as a list of numbers.
     public func bytesSavedAsFloats(in item: Item) -> Int {
-        guard let value = item[self.attribute], self.validationError(inVector: value) == nil else { return 0 }
+        guard let value = item[self.attribute], self.validationError(inVector: value) == nil else {
+            return 0
+        }
         return value.storedSize - 4 * self.dimensions
     }
 
@@ -162,7 +171,12 @@ public final class VectorIndex: Hashable, Sendable {
             guard let type = ScalarKeyType(rawValue: try reader.readU8()) else {
                 throw DecodingError(offset: reader.offset)
             }
-            schema.append(SearchSchemaElement(KeyAttribute(name: name, type: type), isHash: try reader.readBool()))
+            schema.append(
+                SearchSchemaElement(
+                    KeyAttribute(name: name, type: type),
+                    isHash: try reader.readBool()
+                )
+            )
         }
         return VectorIndex(
             attribute: attribute,

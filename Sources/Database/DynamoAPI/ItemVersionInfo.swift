@@ -31,6 +31,7 @@ public final class ItemVersionInfo: Equatable, Sendable {
 
     public static func == (lhs: ItemVersionInfo, rhs: ItemVersionInfo) -> Bool {
         lhs.timestamp == rhs.timestamp && lhs.write == rhs.write
-            && lhs.previousTimestamp == rhs.previousTimestamp && lhs.previousWrite == rhs.previousWrite
+            && lhs.previousTimestamp == rhs.previousTimestamp
+            && lhs.previousWrite == rhs.previousWrite
     }
 }

@@ -24,7 +24,7 @@ public indirect enum OperationResponse: Equatable, Sendable {
     case preencoded([UInt8])
 
     /// A body with the members that `write` adds.
-    static func preencoded(_ write: (inout JSONWriter) -> Void) -> OperationResponse {
+    static func encodedJSONObject(_ write: (inout JSONWriter) -> Void) -> OperationResponse {
         var writer = JSONWriter(reserving: 512)
         writer.beginObject()
         write(&writer)

@@ -50,10 +50,10 @@ public struct ServiceError: Error, Equatable, Sendable {
     }
 
     /// The fields are boxed because every `try` on the request path moves the error.
-    private var fields: Boxed<Fields>
+    private var fields: HeapBox<Fields>
 
     public init(_ kind: Kind, _ message: String, item: Item? = nil) {
-        self.fields = Boxed(Fields(kind: kind, message: message, item: item))
+        self.fields = HeapBox(Fields(kind: kind, message: message, item: item))
     }
 
     public var kind: Kind {
@@ -180,7 +180,7 @@ extension ServiceError {
 
     /// Returns a validation error with the prefix that single-item writes use for request-level
     /// errors.
-    public static func singleViolation(_ message: String) -> ServiceError {
+    public static func singleValidationError(_ message: String) -> ServiceError {
         .validation("1 validation error detected: " + message)
     }
 

@@ -18,13 +18,18 @@ extension ConditionExpression {
             return self.evaluateNode(Int(left), item) || self.evaluateNode(Int(right), item)
         case .not(let inner): return !self.evaluateNode(Int(inner), item)
         case .compare(let comparator, let left, let right):
-            return Self.compare(comparator, self.evaluateOperand(left, on: item), self.evaluateOperand(right, on: item))
+            return Self.evaluateComparison(
+                comparator,
+                left: self.evaluateOperand(left, on: item),
+                right: self.evaluateOperand(right, on: item)
+            )
         case .between(let operand, let low, let high):
-            guard let value = self.evaluateOperand(operand, on: item), let low = self.evaluateOperand(low, on: item),
+            guard let value = self.evaluateOperand(operand, on: item),
+                let low = self.evaluateOperand(low, on: item),
                 let high = self.evaluateOperand(high, on: item)
             else { return false }
-            return Self.compare(.greaterOrEqual, value, low)
-                && Self.compare(.lessOrEqual, value, high)
+            return Self.evaluateComparison(.greaterOrEqual, left: value, right: low)
+                && Self.evaluateComparison(.lessOrEqual, left: value, right: high)
         case .isIn(let operand, let start, let count):
             guard let value = self.evaluateOperand(operand, on: item) else { return false }
             for position in Int(start)..<Int(start) + Int(count)
@@ -34,16 +39,23 @@ extension ConditionExpression {
             return false
         case .isAmong(let path, let start, let count):
             guard let value = self.paths.value(at: path, in: item) else { return false }
-            return Self.binarySearch(for: value, in: self.values[Int(start)..<Int(start) + Int(count)])
+            return Self.binarySearch(
+                for: value,
+                in: self.values[Int(start)..<Int(start) + Int(count)]
+            )
         case .attributeExists(let path): return self.paths.value(at: path, in: item) != nil
         case .attributeNotExists(let path): return self.paths.value(at: path, in: item) == nil
-        case .attributeType(let operand, let type): return self.evaluateOperand(operand, on: item)?.type == type
+        case .attributeType(let operand, let type):
+            return self.evaluateOperand(operand, on: item)?.type == type
         case .beginsWith(let operand, let prefix):
-            guard let value = self.evaluateOperand(operand, on: item), let prefix = self.evaluateOperand(prefix, on: item)
+            guard let value = self.evaluateOperand(operand, on: item),
+                let prefix = self.evaluateOperand(prefix, on: item)
             else { return false }
             return value.hasPrefix(prefix)
         case .contains(let operand, let part):
-            guard let value = self.evaluateOperand(operand, on: item), let part = self.evaluateOperand(part, on: item) else {
+            guard let value = self.evaluateOperand(operand, on: item),
+                let part = self.evaluateOperand(part, on: item)
+            else {
                 return false
             }
             return value.contains(part)
@@ -51,7 +63,9 @@ extension ConditionExpression {
         }
     }
 
-    private static func binarySearch(for value: PackedValue, in ascending: ArraySlice<PackedValue>) -> Bool {
+    private static func binarySearch(for value: PackedValue, in ascending: ArraySlice<PackedValue>)
+        -> Bool
+    {
         var (low, high) = (ascending.startIndex, ascending.endIndex)
         while low < high {
             let middle = low + (high - low) / 2
@@ -86,10 +100,10 @@ extension ConditionExpression {
         }
     }
 
-    private static func compare(
+    private static func evaluateComparison(
         _ comparator: Comparator,
-        _ left: PackedValue?,
-        _ right: PackedValue?
+        left: PackedValue?,
+        right: PackedValue?
     ) -> Bool {
         switch comparator {
         case .equal: return left != nil && left == right

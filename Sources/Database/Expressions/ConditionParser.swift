@@ -6,7 +6,7 @@ import Primitives
 /// Parentheses may hold a condition or an operand, depending on what follows. The same functions
 /// therefore parse both, and the ``ConditionOrOperand`` result is checked where it is used.
 struct ConditionParser: ~Copyable {
-    var core: Parser
+    var core: ExpressionParserState
     private(set) var nodes: [ConditionNode] = []
     private(set) var lists: [Operand] = []
 
@@ -17,7 +17,7 @@ struct ConditionParser: ~Copyable {
         /// A call of a function that is a condition: its node, and its name for error texts.
         case call(UInt16, name: Token)
         case operand(Operand)
-        /// A call of `makeSizeOperand`: an operand, but not a mere path.
+        /// A call of `size`: an operand, but not a mere path.
         case size(Operand, name: Token)
     }
 
@@ -26,7 +26,7 @@ struct ConditionParser: ~Copyable {
         _ kind: ExpressionKind,
         _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
-        self.core = try Parser(text, kind, .condition, &substitutions)
+        self.core = try ExpressionParserState(text, kind, .condition, &substitutions)
         self.nodes.reserveCapacity(4)
     }
 
@@ -97,7 +97,9 @@ struct ConditionParser: ~Copyable {
         }
     }
 
-    private mutating func parseBetween(_ value: Operand) throws(ExpressionError) -> ConditionOrOperand {
+    private mutating func parseBetween(_ value: Operand) throws(ExpressionError)
+        -> ConditionOrOperand
+    {
         self.core.countOperator()
         self.core.advance()
         let low = try self.parseOperand()
@@ -138,7 +140,9 @@ struct ConditionParser: ~Copyable {
         self.core.advance()
         let inner = try self.parseOr()
         try self.core.closeParenthesis(openedAt: open)
-        if case .operand(.path(let path)) = inner { return .operand(try self.parsePathSuffix(path)) }
+        if case .operand(.path(let path)) = inner {
+            return .operand(try self.parsePathSuffix(path))
+        }
         return inner
     }
 
@@ -159,7 +163,8 @@ struct ConditionParser: ~Copyable {
     }
 
     /// A path that was in parentheses, with what follows them: `(a).b`.
-    private mutating func parsePathSuffix(_ path: PathReference) throws(ExpressionError) -> Operand {
+    private mutating func parsePathSuffix(_ path: PathReference) throws(ExpressionError) -> Operand
+    {
         var path = path
         try self.core.parsePathSuffix(&path)
         return .path(path)
@@ -201,7 +206,9 @@ struct ConditionParser: ~Copyable {
     }
 
     /// Requires a parse result to be an operand.
-    private mutating func requireOperand(_ parsed: ConditionOrOperand) throws(ExpressionError) -> Operand {
+    private mutating func requireOperand(_ parsed: ConditionOrOperand) throws(ExpressionError)
+        -> Operand
+    {
         switch parsed {
         case .operand(let operand), .size(let operand, _): return operand
         case .condition(let node) where self.core.isPartiQL: return .truth(node)
@@ -224,7 +231,9 @@ struct ConditionParser: ~Copyable {
     // MARK: Functions
 
     /// A call whose name is consumed; the current token is the parenthesis.
-    private mutating func parseFunctionCall(_ name: Token) throws(ExpressionError) -> ConditionOrOperand {
+    private mutating func parseFunctionCall(_ name: Token) throws(ExpressionError)
+        -> ConditionOrOperand
+    {
         self.core.countOperator()
         try self.core.increaseDepth()
         self.core.advance()
@@ -311,7 +320,9 @@ struct ConditionParser: ~Copyable {
         }
     }
 
-    private mutating func makeAttributeTypeNode(_ first: Operand, _ second: Operand) -> ConditionNode {
+    private mutating func makeAttributeTypeNode(_ first: Operand, _ second: Operand)
+        -> ConditionNode
+    {
         self.checkOperandsDiffer("attribute_type", first, second)
         guard case .value(let index) = second else {
             if second != .invalid {
@@ -384,7 +395,9 @@ extension ConditionParser {
     /// Records an error for an operand that is not a number, string or binary.
     private mutating func checkOrderableType(_ name: String, operand: Operand) {
         guard let type = self.staticType(of: operand) else { return }
-        if type != .number && type != .string && type != .binary { self.recordTypeError(name, type) }
+        if type != .number && type != .string && type != .binary {
+            self.recordTypeError(name, type)
+        }
     }
 
     /// Records an error for `BETWEEN` bounds that no value can satisfy.

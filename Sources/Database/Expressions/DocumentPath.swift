@@ -22,7 +22,8 @@ enum PathElement: Equatable, Sendable {
         case (.index, .name): true
         case (.name, .index): false
         // Equality first: it is instant for the many paths that begin with one long `#name`.
-        case (.name(let left), .name(let right)): left != right && ByteComparison.isLess(left, right)
+        case (.name(let left), .name(let right)):
+            left != right && ByteComparison.isLess(left, right)
         }
     }
 }

@@ -33,7 +33,11 @@ public struct ExpressionPlaceholders: Sendable {
         self.isPartiQL = isPartiQL
         if let names {
             let keys = names.map(\.key)
-            try Self.validateKeys(keys, parameter: "ExpressionAttributeNames", sign: UInt8(ascii: "#"))
+            try Self.validateKeys(
+                keys,
+                parameter: "ExpressionAttributeNames",
+                sign: UInt8(ascii: "#")
+            )
             for name in names where name.name.isEmpty {
                 throw ExpressionError(
                     "ExpressionAttributeNames contains invalid value: Empty attribute name for key "
@@ -45,14 +49,20 @@ public struct ExpressionPlaceholders: Sendable {
         }
         if let values {
             let keys = values.map(\.key)
-            try Self.validateKeys(keys, parameter: "ExpressionAttributeValues", sign: UInt8(ascii: ":"))
+            try Self.validateKeys(
+                keys,
+                parameter: "ExpressionAttributeValues",
+                sign: UInt8(ascii: ":")
+            )
             self.valueKeys = PlaceholderTable(keys)
             self.values = Self.packValues(values)
         }
     }
 
     /// The values packed in one buffer that they share: as the elements of a list.
-    private static func packValues(_ values: [(key: [UInt8], value: AttributeValue)]) -> [PackedValue] {
+    private static func packValues(_ values: [(key: [UInt8], value: AttributeValue)])
+        -> [PackedValue]
+    {
         var writer = PackedValueWriter(reserving: 64 + 32 * values.count)
         do {
             try writer.beginList()
@@ -161,7 +171,9 @@ private struct PlaceholderTable: Sendable {
     private func index(of wanted: UnsafeRawBufferPointer) -> Int? {
         if self.order.isEmpty {
             for index in self.keys.indices {
-                let isFound = self.keys[index].withUnsafeBytes { ByteComparison.areEqual($0, wanted) }
+                let isFound = self.keys[index].withUnsafeBytes {
+                    ByteComparison.areEqual($0, wanted)
+                }
                 if isFound { return index }
             }
             return nil
@@ -189,7 +201,9 @@ private struct PlaceholderTable: Sendable {
 }
 
 /// Bytes for an error text; what is not UTF-8 is repaired.
-func decodeUTF8(_ bytes: some Collection<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
+func decodeUTF8(_ bytes: some Collection<UInt8>) -> String {
+    String(decoding: bytes, as: UTF8.self)
+}
 
 extension ExpressionPlaceholders {
     /// Returns the condition from the expression text or, without one, from the legacy parameter.

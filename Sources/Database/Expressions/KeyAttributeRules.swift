@@ -9,7 +9,7 @@ extension DocumentPathTable {
     func rejectPathsIntoKeys(_ paths: [PathReference], schema: KeySchema) throws(ExpressionError) {
         for path in paths where path.count > 1 {
             let name = self.rootAttribute(of: path)
-            guard schema.isKey(name) else { continue }
+            guard schema.isKeyAttribute(name) else { continue }
             throw ExpressionError(
                 "Key attributes must be scalars; list random access '[]' and map lookup '.' are "
                     + "not allowed: Key: \(decodeUTF8(name))"
@@ -68,7 +68,9 @@ extension ConditionExpression {
             case .between(let value, let low, let high): collectPaths(value, low, high)
             case .isIn(let value, let start, let count):
                 collectPaths(value)
-                for position in Int(start)..<Int(start) + Int(count) { collectPaths(self.lists[position]) }
+                for position in Int(start)..<Int(start) + Int(count) {
+                    collectPaths(self.lists[position])
+                }
             case .attributeExists(let path), .attributeNotExists(let path),
                 .isAmong(let path, _, _):
                 found.append(path)

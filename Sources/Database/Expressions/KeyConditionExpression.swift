@@ -20,7 +20,7 @@ public struct KeyConditionExpression: Sendable {
 
     /// Parses the text with the general condition grammar.
     ///
-    /// The rules for key conditions are checked later by ``resolveIndexRange(schema:)``, because DynamoDB
+    /// Key condition rules are checked later by ``resolveKeyRange(schema:)``, because DynamoDB
     /// first checks the other expressions and unused substitutions.
     ///
     /// - Throws: DynamoDB's error for an invalid expression.
@@ -116,11 +116,17 @@ extension KeyConditionExpression {
         switch self.source {
         case .text(let condition):
             var parts: [KeyAttributeCondition] = []
-            try KeyConditionTree(condition: condition).collectConditions(condition.root, into: &parts)
+            try KeyConditionTree(condition: condition).collectConditions(
+                condition.root,
+                into: &parts
+            )
             return parts
         case .legacy(let conditions):
             return try conditions.map { (condition) throws(ExpressionError) in
-                KeyAttributeCondition(name: condition.attribute, bounds: try Self.sortKeyBounds(for: condition))
+                KeyAttributeCondition(
+                    name: condition.attribute,
+                    bounds: try Self.sortKeyBounds(for: condition)
+                )
             }
         }
     }
@@ -168,7 +174,9 @@ private struct KeyConditionTree {
     }
 
     /// Takes the tree apart at its `AND`s.
-    func collectConditions(_ index: Int, into parts: inout [KeyAttributeCondition]) throws(ExpressionError) {
+    func collectConditions(_ index: Int, into parts: inout [KeyAttributeCondition])
+        throws(ExpressionError)
+    {
         let part: KeyAttributeCondition
         switch self.condition.nodes[index] {
         case .and(let left, let right):
@@ -180,10 +188,18 @@ private struct KeyConditionTree {
         case .compare(let comparator, let left, let right):
             part = try self.convertComparison(comparator, left: left, right: right)
         case .between(let operand, let low, let high):
-            let (name, values) = try self.extractKeyAndValues(of: "BETWEEN", first: operand, others: [low, high])
+            let (name, values) = try self.extractKeyAndValues(
+                of: "BETWEEN",
+                first: operand,
+                others: [low, high]
+            )
             part = KeyAttributeCondition(name: name, bounds: .between(values[0], values[1]))
         case .beginsWith(let operand, let prefix):
-            let (name, values) = try self.extractKeyAndValues(of: "begins_with", first: operand, others: [prefix])
+            let (name, values) = try self.extractKeyAndValues(
+                of: "begins_with",
+                first: operand,
+                others: [prefix]
+            )
             part = KeyAttributeCondition(name: name, bounds: .beginsWith(values[0]))
         case .invalid: preconditionFailure("a condition with a mistake was evaluated")
         }
@@ -232,7 +248,9 @@ private struct KeyConditionTree {
         return found
     }
 
-    private static var noKey: ExpressionError { Self.invalidConditionError("No key attribute specified") }
+    private static var noKey: ExpressionError {
+        Self.invalidConditionError("No key attribute specified")
+    }
 
     /// The one attribute among operands, and the values in their order.
     private func extractNameAndValues(
@@ -244,7 +262,9 @@ private struct KeyConditionTree {
             switch operand {
             case .path(let path):
                 guard name == nil else {
-                    throw Self.invalidConditionError("Multiple attribute names used in one condition")
+                    throw Self.invalidConditionError(
+                        "Multiple attribute names used in one condition"
+                    )
                 }
                 guard path.count == 1 else {
                     throw ExpressionError(

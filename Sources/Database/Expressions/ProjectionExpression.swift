@@ -21,7 +21,7 @@ public struct ProjectionExpression: Sendable {
         parsing text: [UInt8],
         _ substitutions: inout ExpressionPlaceholders
     ) throws(ExpressionError) {
-        var parser = try Parser(text, .projection, .projection, &substitutions)
+        var parser = try ExpressionParserState(text, .projection, .projection, &substitutions)
         defer { swap(&parser.substitutions, &substitutions) }
         var paths: [PathReference] = []
         repeat { paths.append(try parser.parsePath()) } while parser.accept(.comma)
@@ -31,7 +31,7 @@ public struct ProjectionExpression: Sendable {
     }
 }
 
-extension Parser {
+extension ExpressionParserState {
     /// Records an error for the first two paths that overlap or conflict.
     mutating func recordPathConflict(among paths: [PathReference]) {
         guard let clash = self.paths.firstConflict(among: paths) else { return }
@@ -49,10 +49,13 @@ extension Parser {
 
 extension PackedMapEntry {
     /// Compares a name with this entry's name.
-    func compareName(_ name: [UInt8]) -> ScalarOrder {
+    func compareName(_ name: [UInt8]) -> ScalarComparisonResult {
         name.withUnsafeBytes { name in
             self.value.bytes.withUnsafeBytes { bytes in
-                ByteComparison.compare(name, UnsafeRawBufferPointer(rebasing: bytes[self.nameRange]))
+                ByteComparison.compare(
+                    name,
+                    UnsafeRawBufferPointer(rebasing: bytes[self.nameRange])
+                )
             }
         }
     }
@@ -91,7 +94,9 @@ extension ProjectionExpression {
         var next = 0
         for entry in item.entries {
             guard next < self.order.count else { break }
-            while next < self.order.count, self.pathPrecedes(self.order[next], entry: entry) { next += 1 }
+            while next < self.order.count, self.pathPrecedes(self.order[next], entry: entry) {
+                next += 1
+            }
             var end = next
             while end < self.order.count,
                 entry.isNamed(self.paths.rootAttribute(of: self.order[end]))
@@ -146,7 +151,9 @@ extension ProjectionExpression {
     /// any.
     ///
     /// Recursion depth is bounded by the path length.
-    private func projectValue(_ value: PackedValue, paths range: Range<Int>, depth: Int) -> ProjectedValue? {
+    private func projectValue(_ value: PackedValue, paths range: Range<Int>, depth: Int)
+        -> ProjectedValue?
+    {
         if Int(self.order[range.lowerBound].count) == depth { return .whole(value) }
         var elements: [AttributeValue] = []
         var entries: [(name: [UInt8], value: AttributeValue)] = []
@@ -154,7 +161,9 @@ extension ProjectionExpression {
         while start < range.upperBound {
             let element = self.pathElement(at: start, depth: depth)
             var end = start + 1
-            while end < range.upperBound, self.pathElement(at: end, depth: depth) == element { end += 1 }
+            while end < range.upperBound, self.pathElement(at: end, depth: depth) == element {
+                end += 1
+            }
             switch element {
             case .index(let index):
                 if let child = value[index],

@@ -109,7 +109,8 @@ extension ConditionExpression {
         case .and: 15
         case .or: 14
         case .not: 21
-        case .compare(_, let left, let right): 42 + sizes.operandSize(left) + sizes.operandSize(right)
+        case .compare(_, let left, let right):
+            42 + sizes.operandSize(left) + sizes.operandSize(right)
         case .between(let operand, let low, let high):
             55 + sizes.operandSize(operand) + sizes.operandSize(low) + sizes.operandSize(high)
         case .isIn(let operand, let start, let count):
@@ -120,8 +121,10 @@ extension ConditionExpression {
                 .reduce(50 + sizes.operandSize(.path(path))) { $0 + sizes.operandSize(.value($1)) }
         case .attributeExists(let path): 48 + sizes.sourcePathSize(path)
         case .attributeNotExists(let path): 52 + sizes.sourcePathSize(path)
-        case .attributeType(let operand, let type): 54 + sizes.operandSize(operand) + type.code.count
-        case .beginsWith(let text, let start): 51 + sizes.operandSize(text) + sizes.operandSize(start)
+        case .attributeType(let operand, let type):
+            54 + sizes.operandSize(operand) + type.code.count
+        case .beginsWith(let text, let start):
+            51 + sizes.operandSize(text) + sizes.operandSize(start)
         case .contains(let whole, let part): 48 + sizes.operandSize(whole) + sizes.operandSize(part)
         case .invalid: 0
         }

@@ -18,7 +18,8 @@ public struct SearchCondition: Sendable {
         ExpressionError("Invalid SearchConditionExpression: " + reason)
     }
 
-    private mutating func collectEqualities(_ node: Int, of tree: ConditionExpression) throws(ExpressionError)
+    private mutating func collectEqualities(_ node: Int, of tree: ConditionExpression)
+        throws(ExpressionError)
     {
         switch tree.nodes[node] {
         case .and(let left, let right):
@@ -44,10 +45,13 @@ public struct SearchCondition: Sendable {
             }
             self.terms.append((name, tree.values[Int(value)]))
         case .compare(.equal, _, _):
-            throw Self.invalidConditionError("Each condition must compare one attribute with one value")
+            throw Self.invalidConditionError(
+                "Each condition must compare one attribute with one value"
+            )
         case .compare, .between:
             throw Self.invalidConditionError("Invalid comparator used in SearchConditionExpression")
-        default: throw Self.invalidConditionError("Invalid operator used in SearchConditionExpression")
+        default:
+            throw Self.invalidConditionError("Invalid operator used in SearchConditionExpression")
         }
     }
 

@@ -55,17 +55,24 @@ extension UpdateExpression {
     }
 
     /// Evaluates an action on the item before the update; nil when it changes nothing.
-    private func evaluateAction(_ action: UpdateAction, on item: Item) throws(ExpressionError) -> ActionResult? {
+    private func evaluateAction(_ action: UpdateAction, on item: Item) throws(ExpressionError)
+        -> ActionResult?
+    {
         switch action {
-        case .set(_, let operand): return ActionResult(value: try self.evaluateOperand(operand, on: item))
+        case .set(_, let operand):
+            return ActionResult(value: try self.evaluateOperand(operand, on: item))
         case .remove(let path):
             return self.paths.value(at: path, in: item) == nil ? nil : ActionResult(value: nil)
         case .add(let path, let index):
             let value = self.values[Int(index)]
-            guard let old = self.paths.value(at: path, in: item) else { return ActionResult(value: value) }
+            guard let old = self.paths.value(at: path, in: item) else {
+                return ActionResult(value: value)
+            }
             guard old.type == value.type else { throw self.incorrectType }
             if let left = old.number, let right = value.number {
-                return ActionResult(value: try Self.applyArithmetic(DecimalNumber.adding, left: left, right: right))
+                return ActionResult(
+                    value: try Self.applyArithmetic(DecimalNumber.adding, left: left, right: right)
+                )
             }
             return ActionResult(value: old.union(value))
         case .delete(let path, let index):
@@ -102,7 +109,9 @@ extension UpdateExpression {
     }
 
     /// Evaluates an operand; recursion is bounded by the parser's depth.
-    private func evaluateOperand(_ index: UInt16, on item: Item) throws(ExpressionError) -> PackedValue {
+    private func evaluateOperand(_ index: UInt16, on item: Item) throws(ExpressionError)
+        -> PackedValue
+    {
         switch self.operands[Int(index)] {
         case .value(let index): return self.values[Int(index)]
         case .path(let path):
@@ -124,9 +133,19 @@ extension UpdateExpression {
             }
             return head.appending(tail)
         case .plus(let first, let second):
-            return try self.evaluateArithmetic(DecimalNumber.adding, left: first, right: second, on: item)
+            return try self.evaluateArithmetic(
+                DecimalNumber.adding,
+                left: first,
+                right: second,
+                on: item
+            )
         case .minus(let first, let second):
-            return try self.evaluateArithmetic(DecimalNumber.subtracting, left: first, right: second, on: item)
+            return try self.evaluateArithmetic(
+                DecimalNumber.subtracting,
+                left: first,
+                right: second,
+                on: item
+            )
         case .invalid: preconditionFailure("an update with a mistake was applied")
         }
     }
@@ -211,7 +230,9 @@ private struct AttributeChange {
     let name: [UInt8]
     let value: PackedValue?
 
-    func compareName(to entry: PackedMapEntry) -> ScalarOrder { entry.compareName(self.name) }
+    func compareName(to entry: PackedMapEntry) -> ScalarComparisonResult {
+        entry.compareName(self.name)
+    }
 }
 
 extension Item {
@@ -326,9 +347,13 @@ extension PackedValue {
     fileprivate func subtracting(_ other: PackedValue) -> PackedValue? {
         switch (self.unpacked(), other.unpacked()) {
         case (.stringSet(let left), .stringSet(let right)):
-            sortedDifference(left, minus: right, by: ByteComparison.isLess).map { PackedValue(.stringSet($0)) }
+            sortedDifference(left, minus: right, by: ByteComparison.isLess).map {
+                PackedValue(.stringSet($0))
+            }
         case (.binarySet(let left), .binarySet(let right)):
-            sortedDifference(left, minus: right, by: ByteComparison.isLess).map { PackedValue(.binarySet($0)) }
+            sortedDifference(left, minus: right, by: ByteComparison.isLess).map {
+                PackedValue(.binarySet($0))
+            }
         case (.numberSet(let left), .numberSet(let right)):
             sortedDifference(left, minus: right, by: <).map { PackedValue(.numberSet($0)) }
         default: preconditionFailure("two sets of one type")

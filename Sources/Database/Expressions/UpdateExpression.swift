@@ -109,7 +109,7 @@ extension UpdateExpression {
     public func rejectKeyUpdates(schema: KeySchema) throws(ExpressionError) {
         for action in self.actions {
             let name = self.paths.rootAttribute(of: action.path)
-            guard schema.isKey(name) else { continue }
+            guard schema.isKeyAttribute(name) else { continue }
             throw ExpressionError(
                 "One or more parameter values were invalid: Cannot update attribute \(decodeUTF8(name)). "
                     + "This attribute is part of the key"

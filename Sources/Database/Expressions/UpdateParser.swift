@@ -2,14 +2,14 @@ import DataModel
 
 /// Parses updates by recursive descent.
 struct UpdateParser: ~Copyable {
-    var core: Parser
+    var core: ExpressionParserState
     private var actions: [UpdateAction] = []
     private var operands: [UpdateOperand] = []
     /// The sections met so far.
     private var sections: [TokenKind] = []
 
     init(_ text: [UInt8], _ substitutions: inout ExpressionPlaceholders) throws(ExpressionError) {
-        self.core = try Parser(text, .update, .update, &substitutions)
+        self.core = try ExpressionParserState(text, .update, .update, &substitutions)
         self.actions.reserveCapacity(4)
         self.operands.reserveCapacity(4)
     }
@@ -143,12 +143,16 @@ struct UpdateParser: ~Copyable {
     }
 
     /// Parses the current `+` or `-` and the operand after it.
-    private mutating func parseSum(left first: UpdateOperand) throws(ExpressionError) -> UpdateOperand {
+    private mutating func parseSum(left first: UpdateOperand) throws(ExpressionError)
+        -> UpdateOperand
+    {
         let isPlus = self.core.token.kind == .plus
         self.core.countOperator()
         self.core.advance()
         let second = try self.parseOperand()
-        for operand in [first, second] { self.checkType(of: operand, is: .number, for: isPlus ? "+" : "-") }
+        for operand in [first, second] {
+            self.checkType(of: operand, is: .number, for: isPlus ? "+" : "-")
+        }
         let left = self.addOperand(first)
         let right = self.addOperand(second)
         return isPlus ? .plus(left, right) : .minus(left, right)
@@ -178,7 +182,8 @@ struct UpdateParser: ~Copyable {
     }
 
     /// A call whose name is consumed; the current token is the parenthesis.
-    private mutating func parseFunctionCall(_ token: Token) throws(ExpressionError) -> UpdateOperand {
+    private mutating func parseFunctionCall(_ token: Token) throws(ExpressionError) -> UpdateOperand
+    {
         self.core.countOperator()
         try self.core.increaseDepth()
         self.core.advance()
@@ -212,7 +217,9 @@ struct UpdateParser: ~Copyable {
             return .invalid
         }
         if isAppend {
-            for operand in [first, second] { self.checkType(of: operand, is: .list, for: "list_append") }
+            for operand in [first, second] {
+                self.checkType(of: operand, is: .list, for: "list_append")
+            }
             let left = self.addOperand(first)
             let right = self.addOperand(second)
             return .listAppend(left, right)
@@ -233,7 +240,11 @@ struct UpdateParser: ~Copyable {
     }
 
     /// Records an error for a value whose type an operator or function does not accept.
-    private mutating func checkType(of operand: UpdateOperand, is wanted: AttributeType, for name: String) {
+    private mutating func checkType(
+        of operand: UpdateOperand,
+        is wanted: AttributeType,
+        for name: String
+    ) {
         guard case .value(let index) = operand, let type = self.core.type(ofValue: index),
             type != wanted
         else { return }

@@ -72,7 +72,11 @@ extension QuorumMessage {
         switch try reader.readU8() {
         case 1: self.body = .heartbeat(try Heartbeat(decoding: &reader))
         case 2: self.body = .raft(try RaftMessage(decoding: &reader))
-        case 3: self.body = .submit(Term(try reader.readVarint()), try SharedLogSubmission(decoding: &reader))
+        case 3:
+            self.body = .submit(
+                Term(try reader.readVarint()),
+                try SharedLogSubmission(decoding: &reader)
+            )
         case 4:
             let (epoch, count) = (try reader.readVarint(), try reader.readVarint())
             self.body = .rejected(epoch: epoch, count: count, try reader.readEnum())

@@ -9,22 +9,27 @@ extension RegionVoter {
         _ message: QuorumMessage,
         _ time: ClockReadings,
         _ log: some LogStorage,
-        into effects: inout [VoterEffect]
+        into effects: inout [VoterHostAction]
     ) {
         guard let index = self.linkIndex(of: message.from), message.epoch >= self.links[index].epoch
         else { return }
         let (now, peer) = (time.now, message.from.voter)
-        guard message.to == self.localRegion else { return self.relayMessage(message, now: now, into: &effects) }
+        guard message.to == self.localRegion else {
+            return self.relayMessage(message, now: now, into: &effects)
+        }
         let isNew = self.links[index].isLost || message.epoch > self.links[index].epoch
         self.links[index].recordMessage(message, now: now)
         if isNew {
             self.links[index].isLost = false
             self.links[index].progressedAt = now
             self.nextHeartbeatAt = now
-            self.stepRaft(now, &effects) { raft, _, output in raft.handlePeerReconnected(peer, into: &output) }
+            self.stepRaft(now, &effects) { raft, _, output in
+                raft.handlePeerReconnected(peer, into: &output)
+            }
         }
         switch message.body {
-        case .heartbeat(let heartbeat): self.handleHeartbeat(heartbeat, link: index, now: now, into: &effects)
+        case .heartbeat(let heartbeat):
+            self.handleHeartbeat(heartbeat, link: index, now: now, into: &effects)
         // Drop entries that arrive faster than they are applied; the leader resends them.
         case .raft(.append(let append))
         where self.committedBytes > QuorumLimits.unappliedBytesMax && !append.entries.isEmpty:
@@ -40,7 +45,11 @@ extension RegionVoter {
                 self.appendSubmission(submission, in: term, time, &effects)
             }
         case .rejected(let epoch, let count, let rejection):
-            self.handleRejection(of: .init(epoch: epoch, count: count), reason: rejection, into: &effects)
+            self.handleRejection(
+                of: .init(epoch: epoch, count: count),
+                reason: rejection,
+                into: &effects
+            )
         }
     }
 
@@ -48,22 +57,28 @@ extension RegionVoter {
         _ heartbeat: QuorumMessage.Heartbeat,
         link index: Int,
         now: Instant,
-        into effects: inout [VoterEffect]
+        into effects: inout [VoterHostAction]
     ) {
         let peer = self.links[index].region.voter
         self.replicatedThrough = max(self.replicatedThrough, heartbeat.replicatedThrough)
         if self.raft.isLeader {
             // Raft never retransmits a commit announcement, so probe a peer that is stuck.
-            if heartbeat.commit >= self.raft.commitIndex || heartbeat.commit > self.links[index].commit {
+            if heartbeat.commit >= self.raft.commitIndex
+                || heartbeat.commit > self.links[index].commit
+            {
                 self.links[index].progressedAt = now
             } else if now.since(self.links[index].progressedAt) > QuorumLimits.failureTimeout {
                 self.links[index].progressedAt = now
-                self.stepRaft(now, &effects) { raft, _, output in raft.handlePeerReconnected(peer, into: &output) }
+                self.stepRaft(now, &effects) { raft, _, output in
+                    raft.handlePeerReconnected(peer, into: &output)
+                }
             }
         } else if self.raft.leader == peer, !heartbeat.leads, heartbeat.term >= self.raft.term {
             self.stepRaft(now, &effects) { $0.handleLeaderLost(now: $1, into: &$2) }
         } else if self.raft.leader == nil, heartbeat.leads, heartbeat.term == self.raft.term {
-            self.stepRaft(now, &effects) { raft, _, output in raft.handleLeaderReturned(peer, into: &output) }
+            self.stepRaft(now, &effects) { raft, _, output in
+                raft.handleLeaderReturned(peer, into: &output)
+            }
         }
         self.links[index].commit = heartbeat.commit
     }
@@ -75,7 +90,7 @@ extension RegionVoter {
         _ body: QuorumMessage.Body,
         to region: RegionID,
         _ now: Instant,
-        _ effects: inout [VoterEffect]
+        _ effects: inout [VoterHostAction]
     ) {
         guard let index = self.linkIndex(of: region) else { return }
         let message = QuorumMessage(
@@ -91,15 +106,23 @@ extension RegionVoter {
             // Heartbeats also keep probing the direct link.
             guard case .heartbeat = body else { return }
         }
-        effects.append(.send(message, over: region, link.canSendDirectly(now: now) ? link.node : nil))
+        effects.append(
+            .send(message, over: region, link.canSendDirectly(now: now) ? link.node : nil)
+        )
     }
 
-    private func relayMessage(_ message: QuorumMessage, now: Instant, into effects: inout [VoterEffect]) {
+    private func relayMessage(
+        _ message: QuorumMessage,
+        now: Instant,
+        into effects: inout [VoterHostAction]
+    ) {
         guard !message.isRelayed, let index = self.linkIndex(of: message.to) else { return }
         var message = message
         message.isRelayed = true
         let link = self.links[index]
-        effects.append(.send(message, over: link.region, link.canSendDirectly(now: now) ? link.node : nil))
+        effects.append(
+            .send(message, over: link.region, link.canSendDirectly(now: now) ? link.node : nil)
+        )
     }
 
     /// Returns the index of a region's link, or nil if the region is not a current peer.
@@ -111,7 +134,7 @@ extension RegionVoter {
     // MARK: Time
 
     /// Runs the voter's timers; call it several times per heartbeat interval.
-    public mutating func tick(now: Instant, into effects: inout [VoterEffect]) {
+    public mutating func tick(now: Instant, into effects: inout [VoterHostAction]) {
         for index in self.links.indices
         where !self.links[index].isLost && !self.links[index].isAlive(now: now) {
             self.links[index].isLost = true
@@ -134,15 +157,19 @@ extension RegionVoter {
         if self.nextHeartbeatAt <= now { self.sendHeartbeats(now: now, into: &effects) }
     }
 
-    private mutating func tickLeader(now: Instant, into effects: inout [VoterEffect]) {
+    private mutating func tickLeader(now: Instant, into effects: inout [VoterHostAction]) {
         guard self.links.contains(where: { !$0.isLost }) else {
             return self.stepRaft(now, &effects) { raft, _, output in raft.stepDown(into: &output) }
         }
         let peers = self.raft.peerStatuses.filter {
             self.votingRegions.present.contains(RegionID(voter: $0.peer))
         }
-        self.replicatedThrough = max(self.replicatedThrough, peers.reduce(self.raft.commitIndex) { min($0, $1.match) })
-        let successor = self.votingRegions.voters.prefix { $0 != self.localRegion }.first { region in
+        self.replicatedThrough = max(
+            self.replicatedThrough,
+            peers.reduce(self.raft.commitIndex) { min($0, $1.match) }
+        )
+        let successor = self.votingRegions.voters.prefix { $0 != self.localRegion }.first {
+            region in
             peers.contains { $0.peer == region.voter && $0.isCaughtUp }
                 && self.links.contains { $0.region == region && $0.isStable(now: now) }
         }
@@ -153,7 +180,7 @@ extension RegionVoter {
         }
     }
 
-    private mutating func sendHeartbeats(now: Instant, into effects: inout [VoterEffect]) {
+    private mutating func sendHeartbeats(now: Instant, into effects: inout [VoterHostAction]) {
         self.nextHeartbeatAt = now + QuorumLimits.heartbeat
         for link in self.links {
             let heartbeat = QuorumMessage.Heartbeat(

@@ -6,9 +6,9 @@ public import Raft
 /// It wraps a Raft `Replica` whose peers are regions, and adds failure detection and routing. Any
 /// region submits to the leader and learns the outcome by applying the log.
 ///
-/// Pass in inputs as they occur, then call `flush`, perform the effects as ``VoterEffect``
-/// describes, and apply ``next``. A voter may be lost at any time and restarted from its persisted
-/// state. A stale voter is harmless because it cannot persist anything.
+/// Pass in inputs as they occur, then call `flushSubmissionsAndRaft`, perform the effects as
+/// ``VoterHostAction`` describes, and apply ``next``. A voter may be lost at any time and restarted
+/// from its persisted state. A stale voter is harmless because it cannot persist anything.
 public struct RegionVoter {
     /// A committed entry.
     public struct CommittedEntry {
@@ -25,8 +25,8 @@ public struct RegionVoter {
     public var hasEnded = false
     var raft: Replica
     var links: [VoterLink]
-    var submissions: PendingSubmissions
-    var submissionFilter = SubmissionFilter()
+    var submissions: PendingLogSubmissions
+    var submissionFilter = SubmissionConflictFilter()
     private var committed: ArraySlice<Entry> = []
     private(set) var committedBytes = 0
     public private(set) var latestTimestamp: UInt64
@@ -54,7 +54,7 @@ public struct RegionVoter {
         (self.localRegion, self.node, self.epoch) = (localRegion, node, epoch)
         self.votingRegions = votingRegions
         self.links = votingRegions.voters.filter { $0 != localRegion }.map(VoterLink.init)
-        self.submissions = PendingSubmissions(origin: localRegion, epoch: epoch)
+        self.submissions = PendingLogSubmissions(origin: localRegion, epoch: epoch)
         self.latestTimestamp = record.latest
         (self.caughtUpAt, self.goal) = (now, (.zero, now))
         self.bug = bug
@@ -79,7 +79,7 @@ public struct RegionVoter {
     }
 
     /// Returns whether a region has reported persisting the log's end.
-    public func hasLogEnded(in region: RegionID) -> Bool {
+    public func hasPersistedLogEnd(in region: RegionID) -> Bool {
         self.links.contains { $0.region == region && $0.heartbeat?.hasEnded == true }
     }
 
@@ -94,14 +94,20 @@ public struct RegionVoter {
         )
     }
 
-    private func isCaughtUp(now: Instant) -> Bool { now.since(self.caughtUpAt) <= QuorumLimits.lagMax }
+    private func isCaughtUp(now: Instant) -> Bool {
+        now.since(self.caughtUpAt) <= QuorumLimits.lagMax
+    }
 
     // MARK: Submitting
 
     /// Queues a submission, or returns why it is rejected.
     ///
     /// The ticket of a queued submission is returned when it is applied or rejected.
-    public mutating func submitToLog(_ content: SharedLogSubmission.Content, ticket: UInt64?, now: Instant)
+    public mutating func submitToLog(
+        _ content: SharedLogSubmission.Payload,
+        ticket: UInt64?,
+        now: Instant
+    )
         -> SubmissionRejection?
     {
         guard self.isCaughtUp(now: now) else { return .unavailable }
@@ -120,31 +126,42 @@ public struct RegionVoter {
         _ submission: SharedLogSubmission,
         in term: Term,
         _ time: ClockReadings,
-        _ effects: inout [VoterEffect]
+        _ effects: inout [VoterHostAction]
     ) {
         // If a submission is dropped silently, its region resubmits it to the next leader.
         guard self.raft.isLeader, term == self.raft.term, !self.raft.isTransferringLeadership,
             self.submissionFilter.advanceSequence(submission)
         else { return }
-        guard !self.submissionFilter.hasWriteConflict(submission, commit: self.raft.commitIndex) else {
-            return self.rejectSubmission(submission, reason: .conflict, now: time.now, into: &effects)
+        guard !self.submissionFilter.hasWriteConflict(submission, commit: self.raft.commitIndex)
+        else {
+            return self.rejectSubmission(
+                submission,
+                reason: .conflict,
+                now: time.now,
+                into: &effects
+            )
         }
         var entry = submission
         let earliest = self.bug == .stampFromLeadersClock ? 0 : self.latestTimestamp + 1
         entry.time = max(earliest, time.wall.nanoseconds)
         entry.appendedAt = time.exact
         guard let index = try? self.raft.propose(entry.payload) else {
-            return self.rejectSubmission(submission, reason: .overloaded, now: time.now, into: &effects)
+            return self.rejectSubmission(
+                submission,
+                reason: .overloaded,
+                now: time.now,
+                into: &effects
+            )
         }
         self.latestTimestamp = max(self.latestTimestamp, entry.lastTime)
-        self.submissionFilter.claimKeys(of: entry, at: index)
+        self.submissionFilter.recordUncommittedWrites(of: entry, at: index)
     }
 
     private mutating func rejectSubmission(
         _ submission: SharedLogSubmission,
         reason rejection: SubmissionRejection,
         now: Instant,
-        into effects: inout [VoterEffect]
+        into effects: inout [VoterHostAction]
     ) {
         let number = submission.number
         guard submission.origin != self.localRegion else {
@@ -157,7 +174,7 @@ public struct RegionVoter {
     mutating func handleRejection(
         of number: SharedLogSubmission.SequenceNumber,
         reason rejection: SubmissionRejection,
-        into effects: inout [VoterEffect]
+        into effects: inout [VoterHostAction]
     ) {
         effects += self.submissions.remove(number).map { .rejected(ticket: $0, rejection) }
     }
@@ -165,14 +182,18 @@ public struct RegionVoter {
     // MARK: The end of a turn
 
     /// Sends the queued submissions and flushes Raft at the end of a turn.
-    public mutating func flush(
+    public mutating func flushSubmissionsAndRaft(
         _ time: ClockReadings,
         _ log: some LogStorage,
-        into effects: inout [VoterEffect]
+        into effects: inout [VoterHostAction]
     ) {
         if let leader = self.leader, !self.raft.isTransferringLeadership {
             let term = self.raft.term
-            for submission in self.submissions.takeUnsent(in: term, now: time.now, self.bug) {
+            for submission in self.submissions.takeUnsentSubmissions(
+                in: term,
+                now: time.now,
+                self.bug
+            ) {
                 if leader == self.localRegion {
                     self.appendSubmission(submission, in: term, time, &effects)
                 } else {
@@ -181,7 +202,7 @@ public struct RegionVoter {
             }
         }
         self.stepRaft(time.now, &effects) { $0.flush(now: $1, log, into: &$2) }
-        self.submissionFilter.releaseClaims(through: self.raft.commitIndex)
+        self.submissionFilter.removeCommittedWrites(through: self.raft.commitIndex)
         self.measureLag(now: time.now)
     }
 
@@ -198,7 +219,7 @@ public struct RegionVoter {
     /// Passes an input to Raft on its slowed clock, and translates the effects.
     mutating func stepRaft(
         _ now: Instant,
-        _ effects: inout [VoterEffect],
+        _ effects: inout [VoterHostAction],
         _ input: (inout Replica, Instant, inout [RaftEffect]) -> Void
     ) {
         var output: [RaftEffect] = []
@@ -210,7 +231,9 @@ public struct RegionVoter {
                 effects.append(.vote(term, for: vote.map(RegionID.init(voter:))))
             case .append(let entries):
                 // Times increase along the log, so the last submission has the latest.
-                let last = entries.reversed().lazy.compactMap { SharedLogSubmission(payload: $0.payload) }
+                let last = entries.reversed().lazy.compactMap {
+                    SharedLogSubmission(payload: $0.payload)
+                }
                 self.latestTimestamp = max(self.latestTimestamp, last.first?.lastTime ?? 0)
                 effects.append(.append(entries))
             case .send(let peer, let message):
@@ -219,8 +242,10 @@ public struct RegionVoter {
                 self.committed += entries
                 self.committedBytes += entries.reduce(0) { $0 + $1.size }
             case .becameLeader:
-                self.submissionFilter = SubmissionFilter()
-                for link in self.links where link.isLost { self.raft.markPeerDown(link.region.voter) }
+                self.submissionFilter = SubmissionConflictFilter()
+                for link in self.links where link.isLost {
+                    self.raft.markPeerDown(link.region.voter)
+                }
             // The log is retained for every region, so only a stale response can cause this.
             case .snapshotNeeded(let peer): self.raft.snapshotEnded(to: peer)
             }
@@ -232,7 +257,10 @@ public struct RegionVoter {
     /// The first entry that is committed and not applied.
     public var next: CommittedEntry? {
         self.committed.first.map {
-            CommittedEntry(position: $0.position, submission: SharedLogSubmission(payload: $0.payload))
+            CommittedEntry(
+                position: $0.position,
+                submission: SharedLogSubmission(payload: $0.payload)
+            )
         }
     }
 
@@ -245,7 +273,8 @@ public struct RegionVoter {
     }
 
     /// Compacts the log up to an applied entry, and returns the new base or nil if it is unchanged.
-    public mutating func compactLog(through index: LogIndex, _ log: some LogStorage) -> LogPosition? {
+    public mutating func compactLog(through index: LogIndex, _ log: some LogStorage) -> LogPosition?
+    {
         self.raft.compact(through: index, log) ? self.raft.base : nil
     }
 

@@ -2,7 +2,7 @@ public import Primitives
 
 /// A region's proposal to the shared log, which the leader timestamps and appends.
 public struct SharedLogSubmission: Equatable, Sendable {
-    public enum Content: Equatable, Sendable {
+    public enum Payload: Equatable, Sendable {
         /// A read barrier: a region that applies it has every write acknowledged before its
         /// submission.
         case fence
@@ -37,7 +37,7 @@ public struct SharedLogSubmission: Equatable, Sendable {
     /// Archives use it as the restore time of the writes. It follows the other fields of the
     /// payload, where earlier versions ignore it; their entries have none.
     public internal(set) var appendedAt: WallTime?
-    public let content: Content
+    public let content: Payload
 
     /// The time of its last write.
     var lastTime: UInt64 { self.time &+ UInt64(max(1, self.content.keys.count) - 1) }

@@ -31,11 +31,15 @@ struct VoterLink {
         // Direct and relayed heartbeats can overtake each other.
         if message.isRelayed, self.hasDirectContact(now: now) { return }
         self.heartbeat = heartbeat
-        let isPrompt = now.since(heartbeat.echo) < QuorumLimits.responseTimeMax && self.canSendDirectly(now: now)
+        let isPrompt =
+            now.since(heartbeat.echo) < QuorumLimits.responseTimeMax
+            && self.canSendDirectly(now: now)
         self.promptSince = isPrompt ? self.promptSince ?? now : nil
     }
 
-    func isAlive(now: Instant) -> Bool { Self.isRecent(within: QuorumLimits.failureTimeout, time: self.lastContact, now: now) }
+    func isAlive(now: Instant) -> Bool {
+        Self.isRecent(within: QuorumLimits.failureTimeout, time: self.lastContact, now: now)
+    }
 
     func hasDirectContact(now: Instant) -> Bool {
         Self.isRecent(within: QuorumLimits.relayAfter, time: self.lastDirectContact, now: now)

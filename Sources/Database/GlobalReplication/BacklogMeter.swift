@@ -16,14 +16,14 @@ public struct BacklogMeter: Equatable, Sendable {
         var at: Instant
     }
 
-    private(set) public var committed: ChangeTotals
-    private(set) public var acknowledged: ChangeTotals
+    private(set) public var committed: LocalWriteTotals
+    private(set) public var acknowledged: LocalWriteTotals
     private var samples: [CommitSample] = []
     /// The number of changes between samples, which doubles with each downsampling.
     private var stride: UInt64 = 1
 
     /// Starts at a recorded cursor; the caller then reports the later commits.
-    public init(from acknowledged: ChangeTotals) {
+    public init(from acknowledged: LocalWriteTotals) {
         self.committed = acknowledged
         self.acknowledged = acknowledged
     }
@@ -36,7 +36,7 @@ public struct BacklogMeter: Equatable, Sendable {
     /// Records a local write that committed at `instant`, or that a new leader found in the log.
     ///
     /// `totals` includes the write.
-    public mutating func recordCommit(_ totals: ChangeTotals, at instant: Instant) {
+    public mutating func recordCommit(_ totals: LocalWriteTotals, at instant: Instant) {
         guard totals > self.committed else { return }
         let isFirst = self.backlogChanges == 0
         self.committed = totals
@@ -65,7 +65,7 @@ public struct BacklogMeter: Equatable, Sendable {
     }
 
     /// Records that the destination acknowledged all changes up to `totals`.
-    public mutating func recordAcknowledgement(_ totals: ChangeTotals) {
+    public mutating func recordAcknowledgement(_ totals: LocalWriteTotals) {
         guard totals > self.acknowledged else { return }
         self.acknowledged = totals
         if totals > self.committed { self.committed = totals }
@@ -82,7 +82,9 @@ public struct BacklogMeter: Equatable, Sendable {
     public var oldest: Instant? { self.backlogChanges == 0 ? nil : self.samples.first?.at }
 
     /// Returns the age of the oldest unacknowledged change, or zero if there is none.
-    public func oldestUnackedAge(now: Instant) -> Nanoseconds { self.oldest.map { now.since($0) } ?? 0 }
+    public func oldestUnackedAge(now: Instant) -> Nanoseconds {
+        self.oldest.map { now.since($0) } ?? 0
+    }
 
     /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {

@@ -13,9 +13,9 @@ public struct RemoteChange: Equatable, Sendable {
     /// When it was committed at the source; zero in a backfill.
     public var committedAt: Instant
     /// The transaction that made the change, if any.
-    public var transaction: TransactionTag?
+    public var transaction: OriginTransactionInfo?
     /// The transactions whose earlier changes to this item were coalesced into this one.
-    public var coalescedTransactions: [TransactionTag] = []
+    public var coalescedTransactions: [OriginTransactionInfo] = []
 
     public init(
         ordinal: UInt64,
@@ -23,7 +23,7 @@ public struct RemoteChange: Equatable, Sendable {
         version: VersionVector,
         image: [UInt8]?,
         committedAt: Instant,
-        transaction: TransactionTag? = nil
+        transaction: OriginTransactionInfo? = nil
     ) {
         self.ordinal = ordinal
         self.key = key
@@ -62,13 +62,14 @@ public struct RemoteChange: Equatable, Sendable {
         let timestamp = try HybridTimestamp(from: &reader)
         self.version =
             flags & 2 != 0
-            ? try VersionVector(timestamp: timestamp, othersFrom: &reader) : VersionVector(timestamp)
+            ? try VersionVector(timestamp: timestamp, othersFrom: &reader)
+            : VersionVector(timestamp)
         self.key = try reader.readSizedBytes()
         self.image = flags & 1 == 0 ? try reader.readSizedBytes() : nil
-        self.transaction = flags & 4 != 0 ? try TransactionTag(from: &reader) : nil
+        self.transaction = flags & 4 != 0 ? try OriginTransactionInfo(from: &reader) : nil
         guard flags & 8 != 0 else { return }
         for _ in 0..<(try reader.readCount()) {
-            self.coalescedTransactions.append(try TransactionTag(from: &reader))
+            self.coalescedTransactions.append(try OriginTransactionInfo(from: &reader))
         }
     }
 }
@@ -79,7 +80,7 @@ public struct RemoteChange: Equatable, Sendable {
 /// still counts all of them.
 public struct ChangeBatch: Equatable, Sendable {
     /// The part of the source's change sequence that a batch covers.
-    public enum SequenceCoverage: Equatable, Sendable {
+    public enum ChangeSequenceRange: Equatable, Sendable {
         /// The changes `previous + 1 ... upTo`.
         case following(previous: UInt64, upTo: UInt64)
         /// A backfill chunk, which advances no cursor.
@@ -95,7 +96,7 @@ public struct ChangeBatch: Equatable, Sendable {
     public var epoch: UInt64
     /// The source partition's key range; every overlapping destination partition tracks the stream.
     public var range: KeyRange
-    public var extent: SequenceCoverage
+    public var extent: ChangeSequenceRange
     /// When it was sent, on the reference clock; zero for a backfill, which is not measured.
     public var sentAt = Instant.zero
     public var changes: [RemoteChange]
@@ -104,7 +105,7 @@ public struct ChangeBatch: Equatable, Sendable {
         source: RegionID,
         epoch: UInt64,
         range: KeyRange = .whole,
-        extent: SequenceCoverage,
+        extent: ChangeSequenceRange,
         changes: [RemoteChange]
     ) {
         self.source = source

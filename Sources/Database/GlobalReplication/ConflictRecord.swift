@@ -43,8 +43,8 @@ public struct ConflictRecord: Equatable, Sendable {
     public var winnerImage: ItemImage
     public var loserImage: ItemImage
     /// The transactions that made the writes, if any.
-    public var winnerTransaction: TransactionTag?
-    public var loserTransaction: TransactionTag?
+    public var winnerTransaction: OriginTransactionInfo?
+    public var loserTransaction: OriginTransactionInfo?
 
     public init(
         table: String,
@@ -116,8 +116,10 @@ public struct ConflictRecord: Equatable, Sendable {
         self.decidedAtWall = try reader.readWallTime()
         self.winnerImage = try ItemImage(from: &reader)
         self.loserImage = try ItemImage(from: &reader)
-        self.winnerTransaction = try reader.readBool() ? try TransactionTag(from: &reader) : nil
-        self.loserTransaction = try reader.readBool() ? try TransactionTag(from: &reader) : nil
+        self.winnerTransaction =
+            try reader.readBool() ? try OriginTransactionInfo(from: &reader) : nil
+        self.loserTransaction =
+            try reader.readBool() ? try OriginTransactionInfo(from: &reader) : nil
     }
 }
 

@@ -39,7 +39,12 @@ public struct HybridClock: Equatable, Sendable {
     private var lastWall: UInt64 = 0
     private let bug: InjectedBug?
 
-    public init(mode: Mode, region: RegionID, unskewedOrigin: UInt64? = nil, bug: InjectedBug? = nil) {
+    public init(
+        mode: Mode,
+        region: RegionID,
+        unskewedOrigin: UInt64? = nil,
+        bug: InjectedBug? = nil
+    ) {
         self.mode = mode
         self.region = region
         self.unskewedOrigin = unskewedOrigin
@@ -47,13 +52,13 @@ public struct HybridClock: Equatable, Sendable {
     }
 
     /// Returns the unskewed wall-clock time at an instant, if known.
-    public func unskewedTime(at instant: Instant) -> WallTime? {
+    public func unskewedWallTime(at instant: Instant) -> WallTime? {
         self.unskewedOrigin.map { WallTime(nanoseconds: $0 &+ instant.nanoseconds) }
     }
 
     /// Updates the origin after the machine's clock was set or it slept, which stops the reference
     /// clock.
-    public mutating func setUnskewedOrigin(_ zero: UInt64, now: Instant) {
+    public mutating func setWallClockOrigin(_ zero: UInt64, now: Instant) {
         self.unskewedOrigin = zero
         self.unskewedSince = now
     }
@@ -61,7 +66,9 @@ public struct HybridClock: Equatable, Sendable {
     /// Returns how far a timestamp issued at `instant` was ahead of the unskewed clock, if known.
     public func clockSkew(of timestamp: HybridTimestamp, at instant: Instant) -> Int64? {
         guard instant >= self.unskewedSince else { return nil }
-        return self.unskewedTime(at: instant).map { Int64(bitPattern: timestamp.time &- $0.nanoseconds) }
+        return self.unskewedWallTime(at: instant).map {
+            Int64(bitPattern: timestamp.time &- $0.nanoseconds)
+        }
     }
 
     /// Issues the timestamp of a new event.
@@ -95,7 +102,7 @@ public struct HybridClock: Equatable, Sendable {
     /// Ensures that later timestamps exceed this one; does nothing in wall mode.
     ///
     /// Times at or above ``timeMax`` are ignored, because they could overflow the clock.
-    public mutating func observe(_ timestamp: HybridTimestamp) {
+    public mutating func advance(past timestamp: HybridTimestamp) {
         guard self.mode == .hybrid, timestamp.time < Self.timeMax else { return }
         self.last = max(self.last, timestamp.time)
     }

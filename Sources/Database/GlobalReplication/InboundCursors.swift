@@ -32,7 +32,7 @@ public struct InboundCursors: Equatable, Sendable {
     }
 
     /// The position of an incoming batch relative to the cursor.
-    public enum BatchOrder: Equatable, Sendable {
+    public enum BatchSequenceStatus: Equatable, Sendable {
         /// The batch continues the stream or overlaps its end.
         case inOrder
         /// All its changes have been received before.
@@ -93,7 +93,7 @@ public struct InboundCursors: Equatable, Sendable {
         epoch: UInt64,
         previous: UInt64,
         upTo: UInt64
-    ) -> BatchOrder {
+    ) -> BatchSequenceStatus {
         let have = self.lastReceivedOrdinal(source: source, epoch: epoch)
         if upTo <= have { return .duplicate }
         return previous <= have ? .inOrder : .gap(have: have)

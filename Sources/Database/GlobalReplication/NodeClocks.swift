@@ -19,8 +19,10 @@ public struct NodeClocks: Sendable {
     }
 
     /// Issues the timestamp of a new write.
-    public mutating func nextTimestamp() -> HybridTimestamp { self.hybrid.nextTimestamp(wall: self.wall) }
+    public mutating func nextTimestamp() -> HybridTimestamp {
+        self.hybrid.nextTimestamp(wall: self.wall)
+    }
 
     /// The time without injected skew if the host knows it, and otherwise the wall-clock time.
-    public var unskewed: WallTime { self.hybrid.unskewedTime(at: self.now) ?? self.wall }
+    public var unskewed: WallTime { self.hybrid.unskewedWallTime(at: self.now) ?? self.wall }
 }

@@ -39,7 +39,7 @@ public struct OutboundStream: Equatable, Sendable {
     private(set) public var received: UInt64 = 0
     /// An injected bug, set only by simulations.
     public var bug: InjectedBug?
-    /// ``Bug/replicatorSkips``: the next batch is to lose its changes.
+    /// ``InjectedBug/replicatorSkips``: the next batch is to lose its changes.
     private var skipsNext = false
     /// Whether sending is paused; the stream keeps its state and still accepts acknowledgements.
     public var isPaused = false
@@ -95,7 +95,7 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     /// Records the receiver's progress, and returns whether entries are unread or a timeout is due.
-    public mutating func pollForWork(now: Instant, lastCommitted: UInt64) -> Bool {
+    public mutating func pollUnreadOrTimedOut(now: Instant, lastCommitted: UInt64) -> Bool {
         self.resetTimerOnProgress(now: now)
         return self.read.index < lastCommitted || self.timeoutAt.map { $0 <= now } == true
     }
@@ -168,7 +168,7 @@ public struct OutboundStream: Equatable, Sendable {
     ///
     /// - Returns: false if the receiver has lost acknowledged changes. The caller must then
     ///   backfill it, or call ``restart(from:)`` with a cursor that is still in the log.
-    public mutating func handleGap(have: UInt64, sentAt: Instant) -> Bool {
+    public mutating func handleSequenceGap(receivedUpTo have: UInt64, sentAt: Instant) -> Bool {
         self.acknowledge(upTo: have)
         // Every batch after a lost one reports the same gap. Ignore reports for batches sent before
         // the last rewind, which are being resent anyway.
@@ -199,8 +199,8 @@ public struct OutboundStream: Equatable, Sendable {
         if self.bug != .waitsOnlyGrow { self.retransmitTimeout = self.limits.timeout }
     }
 
-    /// ``Bug/replicatorSkips``: whether the batch that is about to be sent loses its changes.
-    public mutating func consumeInjectedDrop() -> Bool { exchange(&self.skipsNext, with: false) }
+    /// Whether the next batch loses its changes, for ``InjectedBug/replicatorSkips``.
+    public mutating func takeInjectedBatchLoss() -> Bool { exchange(&self.skipsNext, with: false) }
 
     /// Rewinds and doubles the timeout if the retransmission deadline has passed.
     ///

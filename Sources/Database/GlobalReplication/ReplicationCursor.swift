@@ -5,7 +5,7 @@ public import Primitives
 /// A change's **ordinal** is the value of `changes` that includes it, starting at one. Replication
 /// uses ordinals instead of log indexes because the log also holds remote batches and cursor
 /// updates, whose omission must not look like a gap.
-public struct ChangeTotals: Hashable, Comparable, Sendable {
+public struct LocalWriteTotals: Hashable, Comparable, Sendable {
     public var changes: UInt64
     public var bytes: UInt64
 
@@ -17,8 +17,8 @@ public struct ChangeTotals: Hashable, Comparable, Sendable {
     public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.changes < rhs.changes }
 
     /// The totals after one more change of `bytes` bytes.
-    public func adding(bytes: Int) -> ChangeTotals {
-        ChangeTotals(changes: self.changes + 1, bytes: self.bytes + UInt64(bytes))
+    public func adding(bytes: Int) -> LocalWriteTotals {
+        LocalWriteTotals(changes: self.changes + 1, bytes: self.bytes + UInt64(bytes))
     }
 
     public func encode(into writer: inout ByteWriter) {
@@ -38,9 +38,9 @@ public struct ReplicationCursor: Hashable, Sendable {
     /// earlier entries.
     public var index: UInt64
     /// The totals up to ``index``.
-    public var totals: ChangeTotals
+    public var totals: LocalWriteTotals
 
-    public init(index: UInt64 = 0, totals: ChangeTotals = ChangeTotals()) {
+    public init(index: UInt64 = 0, totals: LocalWriteTotals = LocalWriteTotals()) {
         self.index = index
         self.totals = totals
     }
@@ -52,7 +52,7 @@ public struct ReplicationCursor: Hashable, Sendable {
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.index = try reader.readVarint()
-        self.totals = try ChangeTotals(from: &reader)
+        self.totals = try LocalWriteTotals(from: &reader)
     }
 }
 
@@ -65,7 +65,11 @@ public struct OutboundCursor: Hashable, Sendable {
     public var joined: HybridTimestamp
     public var cursor: ReplicationCursor
 
-    public init(to destination: RegionID, since joined: HybridTimestamp, _ cursor: ReplicationCursor) {
+    public init(
+        to destination: RegionID,
+        since joined: HybridTimestamp,
+        _ cursor: ReplicationCursor
+    ) {
         self.destination = destination
         self.joined = joined
         self.cursor = cursor

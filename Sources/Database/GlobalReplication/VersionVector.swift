@@ -63,14 +63,14 @@ public struct VersionVector: Hashable, Sendable {
 
     /// The vector of a write that replaces this version.
     @inlinable
-    public func successor(at timestamp: HybridTimestamp) -> VersionVector {
+    public func addingWrite(at timestamp: HybridTimestamp) -> VersionVector {
         // Fast path: an item that only one region writes has no other entries.
         let isAlone = self.others.isEmpty && self.timestamp.region == timestamp.region
-        return isAlone ? VersionVector(timestamp) : self.multiRegionSuccessor(at: timestamp)
+        return isAlone ? VersionVector(timestamp) : self.addingMultiRegionWrite(at: timestamp)
     }
 
     @usableFromInline
-    func multiRegionSuccessor(at timestamp: HybridTimestamp) -> VersionVector {
+    func addingMultiRegionWrite(at timestamp: HybridTimestamp) -> VersionVector {
         var others = self.others.filter { $0.region != timestamp.region }
         if self.timestamp.region != timestamp.region {
             let index = others.firstIndex { $0.region > self.timestamp.region } ?? others.endIndex
@@ -101,10 +101,16 @@ public struct VersionVector: Hashable, Sendable {
         var broken = InvariantViolations()
         var previous: RegionID?
         for other in self.others {
-            broken.expect(other.region != self.timestamp.region, "a version has seen its own region")
+            broken.expect(
+                other.region != self.timestamp.region,
+                "a version has seen its own region"
+            )
             if let previous { broken.expect(previous < other.region, "entries out of order") }
             if isHybrid {
-                broken.expect(other < self.timestamp, "a version of \(self.timestamp) has seen \(other)")
+                broken.expect(
+                    other < self.timestamp,
+                    "a version of \(self.timestamp) has seen \(other)"
+                )
             }
             previous = other.region
         }
@@ -118,7 +124,9 @@ public struct VersionVector: Hashable, Sendable {
     }
 
     /// Reads what ``encodeOtherRegions(into:)`` wrote.
-    public init(timestamp: HybridTimestamp, othersFrom reader: inout ByteReader) throws(DecodingError) {
+    public init(timestamp: HybridTimestamp, othersFrom reader: inout ByteReader)
+        throws(DecodingError)
+    {
         let count = try reader.readU8()
         var others: [HybridTimestamp] = []
         for _ in 0..<count { others.append(try HybridTimestamp(from: &reader)) }

@@ -5,7 +5,7 @@ public import Raft
 /// Reads log entries from the segments in index order, with bounded memory.
 extension Journal {
     /// Returns an entry's term, or nil if the log does not contain it.
-    public func term(_ group: PartitionID, at index: LogIndex) -> Term? {
+    public func entryTerm(of group: PartitionID, at index: LogIndex) -> Term? {
         guard let location = self.index.logs.slot(of: group) else { return nil }
         return self.index.logs[location].runs.findRun(containing: index.value).map { Term($0.term) }
     }
@@ -82,7 +82,9 @@ extension Journal {
         let count = min(run.count, Self.offsetsMax)
         guard run.offsets.isEmpty else { return Array(run.offsets.prefix(count)) }
         let bytes = try self.files.read(run.segment, at: run.offsetsStart, count: 4 * count)
-        guard bytes.count == 4 * count else { throw self.corruptionError(segment: run.segment, offset: run.offsetsStart) }
+        guard bytes.count == 4 * count else {
+            throw self.corruptionError(segment: run.segment, offset: run.offsetsStart)
+        }
         return bytes.withUnsafeBytes { raw in (0..<count).map { raw.loadUInt32(at: 4 * $0) } }
     }
 

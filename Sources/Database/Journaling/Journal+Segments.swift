@@ -48,7 +48,13 @@ extension Journal {
                 for position in run.offsets { writer.writeU32(position) }
                 let at = segment.bytes + segmentIndex.byteCount + JournalRecord.headerBytes
                 locations.append((position, run.first, at))
-                segmentIndex.appendRecord(.offsets, log.id, index: run.first, term: run.term, writer.bytes)
+                segmentIndex.appendRecord(
+                    .offsets,
+                    log.id,
+                    index: run.first,
+                    term: run.term,
+                    writer.bytes
+                )
             }
         }
         let seal = SegmentIndexLocator(
@@ -64,9 +70,13 @@ extension Journal {
             at: SegmentIndexLocator.offset
         )
         for (log, first, at) in locations {
-            self.index.logs[log].runs.didSeal(segment: segment.number, first: first, offsetsAt: at)
+            self.index.logs[log].runs.useSealedSegmentOffsets(
+                segment: segment.number,
+                first: first,
+                offsetsAt: at
+            )
         }
-        self.index.segments.didSeal(
+        self.index.segments.markNewestSegmentSealed(
             indexBytes: segmentIndex.byteCount,
             lastTurn: segment.lastTurn,
             entries: segment.entries
@@ -94,7 +104,8 @@ extension Journal {
 
     /// Whether a flush of the item store could make segments obsolete.
     var awaitsItemFlush: Bool {
-        self.index.segments.all.count > 1 && self.index.logs.all.contains { $0.pendingTruncation != nil }
+        self.index.segments.all.count > 1
+            && self.index.logs.all.contains { $0.pendingTruncation != nil }
     }
 
     /// Prevents truncation of a group's log until the matching ``unpinLog(_:)``.
@@ -124,7 +135,8 @@ extension Journal {
     }
 
     private func truncateIfFlushed(slot position: Int) {
-        guard let waiting = self.index.logs[position].pendingTruncation, waiting.turn <= self.flushedTurn,
+        guard let waiting = self.index.logs[position].pendingTruncation,
+            waiting.turn <= self.flushedTurn,
             self.index.logs[position].pinCount == 0
         else { return }
         var base = waiting.base
@@ -177,7 +189,7 @@ extension Journal {
 
     /// Copies a bounded batch of live entries from the segment being compacted to the pending
     /// block.
-    func compactStep() {
+    func compactNextEntryBatch() {
         guard let segment = self.compactingSegment else { return }
         var bytes = 0
         while let next = self.compactionCursors.last, bytes < self.settings.movedBytesMax {

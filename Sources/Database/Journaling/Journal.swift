@@ -20,7 +20,9 @@ public final class Journal {
     /// A hash that identifies the node that owns the journal.
     let owner: UInt64
     @exclusivity(unchecked) var index: JournalIndex
-    @exclusivity(unchecked) var pending = JournalRecordBuffer(reservingHeader: JournalBlock.headerBytes)
+    @exclusivity(unchecked) var pending = JournalRecordBuffer(
+        reservingHeader: JournalBlock.headerBytes
+    )
     /// The last turn that was written.
     @exclusivity(unchecked) public private(set) var turn: UInt64
     /// The last turn that the item store has fully flushed.
@@ -156,15 +158,20 @@ public final class Journal {
 
 /// Logs direct writes to the item store, which have no Raft entry and are replayed verbatim.
 extension Journal {
-    public func logStorePut(_ space: StoreKeyspace, key: [UInt8], value: [UInt8]) {
-        self.addStoreRecord(.put, space: space, key: key, value: value)
+    public func appendItemStorePut(_ space: StoreKeyspace, key: [UInt8], value: [UInt8]) {
+        self.appendItemStoreRecord(.put, space: space, key: key, value: value)
     }
 
-    public func logStoreDeleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
-        self.addStoreRecord(.deleteRange, space: space, key: from, value: to)
+    public func appendItemStoreDeleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
+        self.appendItemStoreRecord(.deleteRange, space: space, key: from, value: to)
     }
 
-    private func addStoreRecord(_ kind: JournalRecordKind, space: StoreKeyspace, key: [UInt8], value: [UInt8]) {
+    private func appendItemStoreRecord(
+        _ kind: JournalRecordKind,
+        space: StoreKeyspace,
+        key: [UInt8],
+        value: [UInt8]
+    ) {
         var writer = ByteWriter(reserving: key.count + value.count + 4)
         writer.writeSizedBytes(key)
         writer.writeRawBytes(value)

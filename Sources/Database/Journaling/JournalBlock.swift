@@ -43,11 +43,12 @@ struct JournalBlock {
     }
 
     /// Fills in the block header that is reserved at the front of `records`.
-    static func writeHeader(into records: inout JournalRecordBuffer, segment: UInt64, turn: UInt64) {
+    static func writeHeader(into records: inout JournalRecordBuffer, segment: UInt64, turn: UInt64)
+    {
         let length = UInt32(records.byteCount)
         let count = records.count
         let sum = records.sum
-        records.withHeader { head in
+        records.withMutableHeaderBytes { head in
             head.storeBytes(of: segment.littleEndian, toByteOffset: 8, as: UInt64.self)
             head.storeBytes(of: turn.littleEndian, toByteOffset: 16, as: UInt64.self)
             head.storeBytes(of: length.littleEndian, toByteOffset: 24, as: UInt32.self)

@@ -71,7 +71,11 @@ struct JournalIndex {
             self.logs[slot].metadata.reset(at: record.position)
             self.logs[slot].pendingTruncation = nil
             self.logs[slot].nextTruncation = nil
-        case .metadata: self.replaceMetadata(unwrapValidated(try? RaftGroupMetadata(decoding: record.payloadBytes(in: bytes))), slot: slot)
+        case .metadata:
+            self.replaceMetadata(
+                unwrapOrTrap(try? RaftGroupMetadata(decoding: record.payloadBytes(in: bytes))),
+                slot: slot
+            )
         default: self.logs[slot].metadata.apply(record, bytes)
         }
     }
@@ -136,12 +140,12 @@ extension RaftGroupMetadata {
         case .vote:
             var reader = ByteReader(record.payloadBytes(in: bytes))
             self.term = Term(record.term)
-            self.votedFor = record.payload.isEmpty ? nil : unwrapValidated(try? reader.readReplicaID())
+            self.votedFor = record.payload.isEmpty ? nil : unwrapOrTrap(try? reader.readReplicaID())
         case .members:
             var reader = ByteReader(record.payloadBytes(in: bytes))
             self.membersIndex = LogIndex(record.index)
             self.members =
-                record.payload.isEmpty ? .none : unwrapValidated(try? Configuration(decoding: &reader))
+                record.payload.isEmpty ? .none : unwrapOrTrap(try? Configuration(decoding: &reader))
         case .applied: self.applied = LogIndex(record.index)
         case .installing: self.isInstalling = record.detail == 1
         default: preconditionFailure("\(record.kind) is no fact of a group")
@@ -151,7 +155,7 @@ extension RaftGroupMetadata {
 }
 
 /// Unwraps a value decoded from a record that was just written or already validated.
-private func unwrapValidated<Value>(_ value: Value?) -> Value {
+private func unwrapOrTrap<Value>(_ value: Value?) -> Value {
     guard let value else { preconditionFailure("the journal holds what it never wrote") }
     return value
 }

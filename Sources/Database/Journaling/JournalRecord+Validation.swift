@@ -36,11 +36,13 @@ extension JournalRecord {
             var reader = ByteReader(self.payloadBytes(in: bytes))
             return self.payload.isEmpty || (try? Configuration(decoding: &reader)) != nil
         case .metadata:
-            guard let metadata = try? RaftGroupMetadata(decoding: self.payloadBytes(in: bytes)) else { return false }
+            guard let metadata = try? RaftGroupMetadata(decoding: self.payloadBytes(in: bytes))
+            else { return false }
             return max(metadata.base.index, metadata.last.index).value <= Self.numberMax
         case .put, .deleteRange:
             var reader = ByteReader(self.payloadBytes(in: bytes))
-            return StoreKeyspace(rawValue: self.detail) != nil && (try? reader.readSizedBytes()) != nil
+            return StoreKeyspace(rawValue: self.detail) != nil
+                && (try? reader.readSizedBytes()) != nil
         }
     }
 }

@@ -136,7 +136,11 @@ struct JournalRecordBuffer {
             storeInteger(term, 24)
             raw[start + 32] = kind.rawValue
             raw[start + 33] = detail
-            let checksum = JournalRecord.checksum(of: UnsafeRawBufferPointer(raw), from: start, to: raw.count)
+            let checksum = JournalRecord.checksum(
+                of: UnsafeRawBufferPointer(raw),
+                from: start,
+                to: raw.count
+            )
             storeInteger(checksum, 0)
             return checksum
         }
@@ -144,7 +148,11 @@ struct JournalRecordBuffer {
         self.count += 1
     }
 
-    mutating func appendEntries(_ kind: JournalRecordKind, _ entries: [Entry], of group: PartitionID) {
+    mutating func appendEntries(
+        _ kind: JournalRecordKind,
+        _ entries: [Entry],
+        of group: PartitionID
+    ) {
         for entry in entries {
             let (index, term) = (entry.index.value, entry.term.value)
             self.appendRecord(
@@ -159,7 +167,7 @@ struct JournalRecordBuffer {
     }
 
     /// Calls `write` with the space reserved for the header.
-    mutating func withHeader(_ write: (UnsafeMutableRawBufferPointer) -> Void) {
+    mutating func withMutableHeaderBytes(_ write: (UnsafeMutableRawBufferPointer) -> Void) {
         self.bytes.withUnsafeMutableBytes {
             write(UnsafeMutableRawBufferPointer(rebasing: $0[..<self.start]))
         }

@@ -39,7 +39,10 @@ struct JournalRecovery {
             if position > 0, found[position - 1].number + 1 == segment.number,
                 segment.firstTurn != self.turn + 1
             {
-                throw Self.corruptionError(segment: found[position - 1].number, "its end is missing")
+                throw Self.corruptionError(
+                    segment: found[position - 1].number,
+                    "its end is missing"
+                )
             }
             self.turn = segment.firstTurn - 1
             if position < firstRead, try self.loadSegmentIndex(segment) { continue }
@@ -77,7 +80,9 @@ struct JournalRecovery {
         for number in numbers {
             let bytes = try self.files.read(number, at: 0, count: SegmentHeader.blocksStart)
             // Check the format first, or blocks in an unknown format would look like a torn tail.
-            if SegmentHeader.hasUnknownFormat(bytes) { throw .newerFormat("segment \(number) of the log") }
+            if SegmentHeader.hasUnknownFormat(bytes) {
+                throw .newerFormat("segment \(number) of the log")
+            }
             if number == numbers.last, try !self.segmentHasBlocks(number) {
                 // The process crashed while creating the segment.
                 self.files.remove(number)
@@ -109,7 +114,8 @@ struct JournalRecovery {
     private func segmentHasBlocks(_ number: UInt64) throws(StoreError) -> Bool {
         let bytes = try self.files.read(number, at: 0, count: .max)
         let first = bytes.withUnsafeBytes { JournalBlock($0, at: SegmentHeader.blocksStart) }
-        return first?.segment == number || Self.hasBlock(bytes, afterOffset: 0, of: number, afterTurn: 0)
+        return first?.segment == number
+            || Self.hasBlock(bytes, afterOffset: 0, of: number, afterTurn: 0)
     }
 
     // MARK: One segment
@@ -128,13 +134,16 @@ struct JournalRecovery {
     /// Loads entry locations from a sealed segment's index.
     ///
     /// - Returns: false if the index is missing or corrupt, so that the segment must be replayed.
-    private mutating func loadSegmentIndex(_ segment: DiscoveredSegment) throws(StoreError) -> Bool {
+    private mutating func loadSegmentIndex(_ segment: DiscoveredSegment) throws(StoreError) -> Bool
+    {
         guard let seal = segment.seal else { return false }
         let start = seal.indexRange.lowerBound
         let bytes = try self.files.read(segment.number, at: start, count: seal.indexRange.count)
         guard bytes.count == seal.indexRange.count,
             XXHash64.hash(bytes) == seal.indexChecksum,
-            bytes.withUnsafeBytes({ JournalRecord.areWellFormed($0, in: 0..<$0.count, asSegmentIndex: true) })
+            bytes.withUnsafeBytes({
+                JournalRecord.areWellFormed($0, in: 0..<$0.count, asSegmentIndex: true)
+            })
         else { return false }
         self.turn = seal.lastTurn
         self.index.segments.appendSegment(
@@ -143,7 +152,11 @@ struct JournalRecovery {
         bytes.withUnsafeBytes {
             self.index.applyRecords($0, 0..<$0.count, in: segment.number, at: start)
         }
-        self.index.segments.didSeal(indexBytes: bytes.count, lastTurn: seal.lastTurn, entries: Int(seal.entries))
+        self.index.segments.markNewestSegmentSealed(
+            indexBytes: bytes.count,
+            lastTurn: seal.lastTurn,
+            entries: Int(seal.entries)
+        )
         return true
     }
 
@@ -161,11 +174,21 @@ struct JournalRecovery {
             JournalSegment(segment.number, firstTurn: segment.firstTurn, bytes: end)
         )
         while let block = self.nextBlock(bytes, at: end, of: segment.number) {
-            guard bytes.withUnsafeBytes({ JournalRecord.areWellFormed($0, in: block.records, asSegmentIndex: false) })
-            else { throw Self.corruptionError(segment: segment.number, "invalid record at offset \(end)") }
+            guard
+                bytes.withUnsafeBytes({
+                    JournalRecord.areWellFormed($0, in: block.records, asSegmentIndex: false)
+                })
+            else {
+                throw Self.corruptionError(
+                    segment: segment.number,
+                    "invalid record at offset \(end)"
+                )
+            }
             let length = block.records.upperBound - end
             bytes.withUnsafeBytes { raw in
-                if end == SegmentHeader.blocksStart, listsAllGroups { self.removeUnlistedGroups(raw, block.records) }
+                if end == SegmentHeader.blocksStart, listsAllGroups {
+                    self.removeUnlistedGroups(raw, block.records)
+                }
                 self.index.applyRecords(raw, block.records, in: segment.number, at: 0)
             }
             self.turn = block.turn
@@ -185,7 +208,10 @@ struct JournalRecovery {
     }
 
     /// Removes the groups missing from a segment's first block, which were deleted before it.
-    private mutating func removeUnlistedGroups(_ bytes: UnsafeRawBufferPointer, _ records: Range<Int>) {
+    private mutating func removeUnlistedGroups(
+        _ bytes: UnsafeRawBufferPointer,
+        _ records: Range<Int>
+    ) {
         var named: Set<PartitionID> = []
         var offset = records.lowerBound
         while offset < records.upperBound, let record = JournalRecord(bytes, at: offset) {
@@ -206,7 +232,10 @@ struct JournalRecovery {
     ) throws(StoreError) {
         if let seal = segment.seal {
             guard self.turn == seal.lastTurn else {
-                throw Self.corruptionError(segment: segment.number, "corrupt block at offset \(end)")
+                throw Self.corruptionError(
+                    segment: segment.number,
+                    "corrupt block at offset \(end)"
+                )
             }
         } else if isNewest,
             Self.hasBlock(bytes, afterOffset: end, of: segment.number, afterTurn: self.turn)
@@ -228,7 +257,8 @@ struct JournalRecovery {
         bytes.withUnsafeBytes { raw in
             var offset = start + 1
             while offset + JournalBlock.headerBytes <= raw.count {
-                if raw.loadUInt64(at: offset + 8) == segment, let block = JournalBlock(raw, at: offset),
+                if raw.loadUInt64(at: offset + 8) == segment,
+                    let block = JournalBlock(raw, at: offset),
                     block.turn > turn
                 {
                     return true
@@ -241,10 +271,14 @@ struct JournalRecovery {
 }
 
 extension ItemStore {
-    fileprivate func replayJournalRecord(_ record: JournalRecord, from bytes: UnsafeRawBufferPointer) {
+    fileprivate func replayJournalRecord(
+        _ record: JournalRecord,
+        from bytes: UnsafeRawBufferPointer
+    ) {
         guard record.kind == .put || record.kind == .deleteRange else { return }
         var reader = ByteReader(record.payloadBytes(in: bytes))
-        guard let space = StoreKeyspace(rawValue: record.detail), let key = try? reader.readSizedBytes(),
+        guard let space = StoreKeyspace(rawValue: record.detail),
+            let key = try? reader.readSizedBytes(),
             let value = try? reader.readRawBytes(reader.remaining)
         else { preconditionFailure("the journal holds what it never wrote") }
         if record.kind == .put {

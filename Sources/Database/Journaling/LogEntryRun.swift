@@ -27,17 +27,17 @@ struct LogEntryRun: Equatable {
             self.offsets.removeFirst(count)
         }
         self.first += UInt64(count)
-        self.shrink(to: self.count - count)
+        self.reduceEntryCount(to: self.count - count)
     }
 
     /// Leaves out the entries from an index on.
     mutating func dropEntries(from index: UInt64) {
         guard index < self.end else { return }
-        self.shrink(to: index > self.first ? Int(index - self.first) : 0)
+        self.reduceEntryCount(to: index > self.first ? Int(index - self.first) : 0)
         if !self.offsets.isEmpty { self.offsets.removeSubrange(self.count...) }
     }
 
-    private mutating func shrink(to count: Int) {
+    private mutating func reduceEntryCount(to count: Int) {
         guard count < self.count else { return }
         self.weight = self.weight * count / self.count
         self.count = count
@@ -63,7 +63,7 @@ struct LogEntryRunList {
     }
 
     private func firstPosition(endingAfter index: UInt64) -> Int {
-        self.runs.indices.bisect { self.runs[$0].end > index }
+        self.runs.indices.binarySearchFirst { self.runs[$0].end > index }
     }
 
     /// Returns the first run in `segment` with an entry at or after `index`.
@@ -178,7 +178,7 @@ struct LogEntryRunList {
     }
 
     /// Replaces a run's in-memory offsets with their position in the sealed segment's index.
-    mutating func didSeal(segment: UInt64, first: UInt64, offsetsAt position: Int) {
+    mutating func useSealedSegmentOffsets(segment: UInt64, first: UInt64, offsetsAt position: Int) {
         guard let run = self.position(of: first), self.runs[run].segment == segment else { return }
         self.runs[run].offsetsStart = position
         self.runs[run].offsets = []

@@ -86,9 +86,11 @@ public final class NodeStorage {
     ///
     /// Errors are ignored: the turn is already durable, and they resurface when the data is needed.
     private func runMaintenance() {
-        if self.uncheckedBytes >= self.journal.settings.flushCheckBytes { try? self.pollItemStoreFlush() }
+        if self.uncheckedBytes >= self.journal.settings.flushCheckBytes {
+            try? self.pollItemStoreFlush()
+        }
         self.journal.collectGarbage(compactsSparse: self.recentBytes < self.compactionBudget)
-        self.journal.compactStep()
+        self.journal.compactNextEntryBatch()
     }
 
     /// Commits replayed writes to the item store only, because the journal already has them.
@@ -152,12 +154,12 @@ public final class NodeStorage {
     // MARK: Direct writes without a Raft entry
 
     public func put(_ space: StoreKeyspace, _ key: [UInt8], _ value: [UInt8]) {
-        self.journal.logStorePut(space, key: key, value: value)
+        self.journal.appendItemStorePut(space, key: key, value: value)
         self.items.put(space, key, value)
     }
 
     public func deleteRange(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
-        self.journal.logStoreDeleteRange(space, from: from, to: to)
+        self.journal.appendItemStoreDeleteRange(space, from: from, to: to)
         self.items.deleteRange(space, from: from, to: to)
     }
 }

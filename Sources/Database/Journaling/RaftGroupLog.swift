@@ -47,7 +47,9 @@ public struct RaftGroupMetadata: Equatable, Sendable {
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
     }
 
-    private static func decodeLogPosition(from reader: inout ByteReader) throws(DecodingError) -> LogPosition {
+    private static func decodeLogPosition(from reader: inout ByteReader) throws(DecodingError)
+        -> LogPosition
+    {
         LogPosition(index: LogIndex(try reader.readU64()), term: Term(try reader.readU64()))
     }
 }
@@ -72,7 +74,10 @@ struct RaftGroupLog {
 
     /// Whether every entry from the base to the last index has a location.
     var isComplete: Bool {
-        self.runs.covers(from: self.metadata.base.index.value + 1, to: self.metadata.last.index.value + 1)
+        self.runs.covers(
+            from: self.metadata.base.index.value + 1,
+            to: self.metadata.last.index.value + 1
+        )
     }
 }
 

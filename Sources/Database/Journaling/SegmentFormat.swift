@@ -21,7 +21,8 @@ struct SegmentHeader {
 extension SegmentHeader {
 
     init?(_ bytes: [UInt8]) {
-        guard let fields = ChecksummedFields.decode(bytes, at: 0, count: 4), fields[0] == Self.magic,
+        guard let fields = ChecksummedIntegersCodec.decode(bytes, at: 0, count: 4),
+            fields[0] == Self.magic,
             fields[1] <= JournalRecord.numberMax, (1...JournalRecord.numberMax).contains(fields[3])
         else { return nil }
         self.init(number: fields[1], owner: fields[2], firstTurn: fields[3])
@@ -29,13 +30,17 @@ extension SegmentHeader {
 
     /// Whether the header is intact but names another format version.
     static func hasUnknownFormat(_ bytes: [UInt8]) -> Bool {
-        guard let magic = ChecksummedFields.decode(bytes, at: 0, count: 4)?[0] else { return false }
+        guard let magic = ChecksummedIntegersCodec.decode(bytes, at: 0, count: 4)?[0] else {
+            return false
+        }
         return magic != self.magic && magic << 16 == self.magic << 16
     }
 
     /// The encoded header, padded to the start of the first block.
     var encoded: [UInt8] {
-        let fields = ChecksummedFields.encode([Self.magic, self.number, self.owner, self.firstTurn])
+        let fields = ChecksummedIntegersCodec.encode([
+            Self.magic, self.number, self.owner, self.firstTurn,
+        ])
         return fields + [UInt8](repeating: 0, count: Self.blocksStart - fields.count)
     }
 }
@@ -58,7 +63,8 @@ struct SegmentIndexLocator {
 extension SegmentIndexLocator {
 
     init?(_ bytes: [UInt8], of number: UInt64) {
-        guard let fields = ChecksummedFields.decode(bytes, at: Self.offset, count: 6), fields[0] == number,
+        guard let fields = ChecksummedIntegersCodec.decode(bytes, at: Self.offset, count: 6),
+            fields[0] == number,
             let start = UInt32(exactly: fields[1]), let end = UInt32(exactly: fields[2]),
             start <= end, fields[3] <= JournalRecord.numberMax, fields[4] <= JournalRecord.numberMax
         else { return nil }
@@ -71,7 +77,7 @@ extension SegmentIndexLocator {
     }
 
     func encoded(for number: UInt64) -> [UInt8] {
-        ChecksummedFields.encode([
+        ChecksummedIntegersCodec.encode([
             number, UInt64(self.indexRange.lowerBound), UInt64(self.indexRange.upperBound),
             self.lastTurn, self.entries, self.indexChecksum,
         ])
@@ -79,7 +85,7 @@ extension SegmentIndexLocator {
 }
 
 /// Encodes a sequence of 64-bit integers followed by their checksum.
-private enum ChecksummedFields {
+private enum ChecksummedIntegersCodec {
     static func encode(_ fields: [UInt64]) -> [UInt8] {
         var writer = ByteWriter(reserving: fields.count * 8 + 8)
         for field in fields { writer.writeU64(field) }

@@ -61,8 +61,8 @@ struct SegmentTable {
         self.all[self.all.count - 1].lastTurn = turn
     }
 
-    /// Records that the newest segment was sealed with an index of `segmentBytes` bytes.
-    mutating func didSeal(indexBytes bytes: Int, lastTurn: UInt64, entries: Int) {
+    /// Records that the newest segment was sealed with an index of `bytes` bytes.
+    mutating func markNewestSegmentSealed(indexBytes bytes: Int, lastTurn: UInt64, entries: Int) {
         let position = self.all.count - 1
         self.all[position].bytes += bytes
         self.all[position].lastTurn = lastTurn
@@ -112,7 +112,7 @@ struct SegmentTable {
     /// Returns a segment's position, with a fast path for the newest.
     private func position(of number: UInt64) -> Int? {
         if let last = self.all.last, last.number == number { return self.all.count - 1 }
-        let position = self.all.indices.bisect { self.all[$0].number >= number }
+        let position = self.all.indices.binarySearchFirst { self.all[$0].number >= number }
         return position < self.all.count && self.all[position].number == number ? position : nil
     }
 }

@@ -83,7 +83,7 @@ public enum NodeLimits {
     public static let conflictsMax = 500
 }
 
-extension NodeTiming {
+extension FailoverTiming {
     /// The interval at which the catalog leader reconciles tables.
     static let reconcile: Nanoseconds = .milliseconds(100)
     /// The interval at which leaders reconcile their members and sweep tombstones.

@@ -11,12 +11,18 @@ extension Node {
     /// Returns the deadline for the next tick; called between turns.
     ///
     /// With `hasEffects`, effects are waiting for the end of another turn.
-    mutating func planTick(now: Instant, hasEffects: Bool) -> Instant {
-        if !self.context.turn.scheduler.flushed.isEmpty { self.context.timers.recordActivity(now: now) }
-        guard !self.context.timers.isTickImminent(now: now) else { return self.context.timers.nextTick }
+    mutating func scheduleNextTick(now: Instant, hasEffects: Bool) -> Instant {
+        if !self.context.turn.scheduler.flushed.isEmpty {
+            self.context.timers.recordActivity(now: now)
+        }
+        guard !self.context.timers.isTickImminent(now: now) else {
+            return self.context.timers.nextTick
+        }
         if hasEffects || self.needsEveryTick(now: now) {
             self.context.timers.requestTick(after: now)
-        } else if !self.context.turn.scheduler.ticking.isEmpty || self.context.features.hasStrongTables {
+        } else if !self.context.turn.scheduler.ticking.isEmpty
+            || self.context.features.hasStrongTables
+        {
             self.context.timers.requestTick(every: 2, after: now)
         }
         if self.context.requests.calls.count > 0 || !self.context.requests.awaitingCatalog.isEmpty {
@@ -33,9 +39,13 @@ extension Node {
         if self.context.turn.scheduler.hasWork || self.replicas.catalogWasReplaced { return true }
         if self.context.requests.needsEveryTick || self.staleReads.lookups.count > 0 { return true }
         if self.hasHeldResponses || self.replicator.hasWaitingBatches { return true }
-if !self.workExecutor.unrecordedTokens.isEmpty { return true }
-if !self.tables.eagerSync.isEmpty || self.context.timers.isReconcilingEagerly(now: now) { return true }
-        if !self.context.catalog.nodeList.isBalanced || self.autoSplit.sizeScanner.current != nil { return true }
+        if !self.workExecutor.unrecordedTokens.isEmpty { return true }
+        if !self.tables.eagerSync.isEmpty || self.context.timers.isReconcilingEagerly(now: now) {
+            return true
+        }
+        if !self.context.catalog.nodeList.isBalanced || self.autoSplit.sizeScanner.current != nil {
+            return true
+        }
         if !self.triggers.readers.isEmpty || self.context.admission.isThrottling { return true }
         return !self.context.settings.replicationDelay.isNone
             || self.context.drain.isDraining(self.context.settings.id, now: now)

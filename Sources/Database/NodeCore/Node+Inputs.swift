@@ -8,7 +8,7 @@ import RaftGroups
 /// The node's inputs: host events, peer messages and ticks.
 extension Node {
     /// Dispatches one event to the component that it concerns.
-    mutating func dispatch(_ event: Event) {
+    mutating func dispatchEvent(_ event: NodeEvent) {
         switch event {
         case .tick, .message, .probe: break
         default: self.context.timers.recordActivity(now: self.context.turn.now)
@@ -27,13 +27,15 @@ extension Node {
         case .inboundConnected(let node):
             guard self.context.outbox.isClusterMember(node) else { return }
             self.context.turn.peers.liveness.markInboundConnected(node)
-            self.failCalls(to: node)
+            self.failPeerCalls(to: node)
             self.handleConnectionOpened(node)
-        case .disconnected(let node): if self.context.outbox.isClusterMember(node) { self.handleConnectionClosed(node) }
+        case .disconnected(let node):
+            if self.context.outbox.isClusterMember(node) { self.handleConnectionClosed(node) }
         case .layout(let layout): self.applyLayout(layout)
         case .settings(let settings): self.applySettings(settings)
         case .tick: self.tick()
-        case .exactClock(let zero): self.context.turn.clocks.hybrid.setUnskewedOrigin(zero, now: self.context.turn.now)
+        case .exactClock(let zero):
+            self.context.turn.clocks.hybrid.setWallClockOrigin(zero, now: self.context.turn.now)
         case .probe(let node, let id):
             self.context.outbox.send(.probe(id: id, sentAt: self.context.turn.now), to: node)
         case .pauseReplication(let regions):
@@ -44,9 +46,17 @@ extension Node {
             self.context.groups.applyReplicationPauses(&self.context.turn)
         case .pauseFeeds(let pauses):
             self.context.turn.pauses = pauses
-            for case let group? in self.context.groups.partitions { group.applyFeedPauses(&self.context.turn) }
-            self.triggers.pollAndInvoke(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
-        case .deliver(let number, let selection): self.deliveryController.deliver(selection, as: number, &self.context)
+            for case let group? in self.context.groups.partitions {
+                group.applyFeedPauses(&self.context.turn)
+            }
+            self.triggers.pollAndInvoke(
+                self.context.catalog,
+                self.context.groups,
+                &self.context.turn,
+                &self.context.outbox
+            )
+        case .deliver(let number, let selection):
+            self.deliveryController.startDelivery(selection, as: number, &self.context)
         case .duplicateDeliveries(let rules): self.triggers.setDuplicateRules(rules)
         case .deny(let tables): self.tables.reconciler.denyReplication(for: tables)
         case .keys(let book): self.tables.keys.updateKeyStates(book)
@@ -61,16 +71,24 @@ extension Node {
                 &self.context.turn,
                 &self.context.outbox
             )
-        case .reshape(let reshaping): self.tables.proposeRepartition(reshaping, cause: .hand, &self.context)
-        case .findSplitPoint(let partition): self.autoSplit.requestSizeScan(self.context.groups[partition: partition])
+        case .reshape(let reshaping):
+            self.tables.proposeRepartition(reshaping, cause: .hand, &self.context)
+        case .findSplitPoint(let partition):
+            self.autoSplit.requestSizeScan(self.context.groups[partition: partition])
         case .startedTogether:
             self.context.turn.peers.liveness.skipStartupVoteDelay()
             for case let group? in self.context.groups.slots where group.campaignsFirst {
                 group.campaign(&self.context.turn)
-                self.finishStep(of: group)
+                self.executeOutputsAndMarkDirty(of: group)
             }
         case .rollShards(let shards): self.context.groups.rollOverShards(shards, &self.context.turn)
-        case .archive(let event): ArchiveController.handleEvent(event, self.context.catalog, self.context.groups, &self.context.turn)
+        case .archive(let event):
+            ArchiveController.handleEvent(
+                event,
+                self.context.catalog,
+                self.context.groups,
+                &self.context.turn
+            )
         }
     }
 
@@ -80,46 +98,73 @@ extension Node {
         case .heartbeat(let sentAt, let boot):
             self.handleHeartbeat(from: sender, boot: boot)
             self.context.outbox.send(.heartbeatResponse(sentAt: sentAt), to: sender)
-        case .heartbeatResponse(let sentAt): self.membership.handleHeartbeatResponse(from: sender, sentAt: sentAt, &self.context)
+        case .heartbeatResponse(let sentAt):
+            self.membership.handleHeartbeatResponse(from: sender, sentAt: sentAt, &self.context)
         case .raft(let group, let from, let to, let raft):
-            self.receiveRaft(group, from: from, to: to, raft)
-        case .join(let boot): 
-// A node without its disk leads nothing. A replica that started following the old process
-        // after its last heartbeat could not detect the restart from the next heartbeat.
-        self.handleNodeRestarted(sender)
-self.membership.handleJoinRequest(from: sender, boot: boot, &self.context)
-        case .joinResponse(let incarnation, let boot): self.handleJoinResponse(incarnation: incarnation, boot: boot)
-        case .snapshotChunk(let chunk): self.snapshots.receiveChunk(chunk, &self.rebalancer, &self.replicas, &self.context)
+            self.receiveRaftMessage(group, from: from, to: to, raft)
+        case .join(let boot):
+            // A node without its disk leads nothing. A replica that started following the old
+            // process after its last heartbeat could not detect the restart from the next
+            // heartbeat.
+            self.handleNodeRestarted(sender)
+            self.membership.handleJoinRequest(from: sender, boot: boot, &self.context)
+        case .joinResponse(let incarnation, let boot):
+            self.handleJoinResponse(incarnation: incarnation, boot: boot)
+        case .snapshotChunk(let chunk):
+            self.snapshots.receiveChunk(chunk, &self.rebalancer, &self.replicas, &self.context)
         case .snapshotReceived(let group, let from, let stream, let sequence):
-            self.snapshots.handleSnapshotAck(group, from: from, stream: stream, sequence: sequence, &self.rebalancer, &self.context)
+            self.snapshots.handleSnapshotAck(
+                group,
+                from: from,
+                stream: stream,
+                sequence: sequence,
+                &self.rebalancer,
+                &self.context
+            )
         case .operation:
             preconditionFailure("hosts decode operations and pass them as events")
         case .operationResponse(let number, let response):
-            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else { return }
-            self.completeCall(call, with: response)
+            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else {
+                return
+            }
+            self.completePeerCall(call, with: response)
         case .statementRequest(let call, let request):
             self.handleStatementRequest(request, from: sender, call: call)
         case .work(let call, let partition, let work):
-            self.receive(work, partition, .peer(sender, call: call))
+            self.receivePartitionRequest(work, partition, .peer(sender, call: call))
         case .workDone(let number, let result):
-            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else { return }
-            self.handleWorkResult(call, result)
+            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else {
+                return
+            }
+            self.handlePartitionResult(call, result)
         case .catalogFence(let call):
-            RequestForwarder.handleCatalogFence(from: sender, call: call, &self.context)
+            RequestForwarder.handleCatalogVersionRequest(from: sender, call: call, &self.context)
         case .catalogFenced(let number, let index):
-            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else { return }
-            self.handleFenceResponse(call, index: index)
-        case .partitionReady, .partitionReport, .partitionLost, .moveReport, .lineage, .partitionLoad, .capacity: self.receiveReport(message, from: sender) 
-        case .partitionEnded(let partition): self.handlePartitionEnded(partition)
-        
-        case .quorum(let envelope): self.receive(envelope)
-        case .survive(let partition, let log): self.tables.proposeSurvivor(partition, log: log, &self.context)
+            guard let call = self.context.requests.removePeerCall(number, sentTo: sender) else {
+                return
+            }
+            self.handleCatalogVersionResponse(call, index: index)
+        case .partitionReady, .partitionReport, .partitionLost, .moveReport, .lineage,
+            .partitionLoad, .capacity:
+            self.receivePeerReport(message, from: sender)
+        case .partitionEnded(let partition): self.handleTableDeletedReport(partition)
+
+        case .quorum(let envelope): self.routeQuorumMessage(envelope)
+        case .survive(let partition, let log):
+            self.tables.proposeSurvivingRegion(partition, log: log, &self.context)
         case .replicate(let batch): self.replicator.receiveBatch(batch, &self.context)
         case .replicated(let response): self.replicator.handleBatchResponse(response, &self.context)
         case .globalTable(let notice): self.tables.handleSyncRequest(notice, &self.context)
-        case .globalTableResponse(let response): if let (action, request) = self.tables.handleSyncResponse(response, &self.context) { self.perform(action, for: request) }
+        case .globalTableResponse(let response):
+            if let (action, request) = self.tables.handleSyncResponse(response, &self.context) {
+                self.performRouteAction(action, for: request)
+            }
         case .probe(let id, let sentAt):
-            let response = Message.probeResponse(id: id, sentAt: sentAt, arrivedAt: self.context.turn.now)
+            let response = Message.probeResponse(
+                id: id,
+                sentAt: sentAt,
+                arrivedAt: self.context.turn.now
+            )
             self.context.outbox.send(response, to: sender)
         case .probeLoad, .clockReading, .trace:
             break
@@ -136,34 +181,45 @@ self.membership.handleJoinRequest(from: sender, boot: boot, &self.context)
         }
     }
 
-/// Passes a peer's periodic report to the component that collects it.
-private mutating func receiveReport(_ message: Message, from sender: NodeID) {
-switch message {
-case .partitionReady(let table, let partition):
+    /// Passes a peer's periodic report to the component that collects it.
+    private mutating func receivePeerReport(_ message: Message, from sender: NodeID) {
+        switch message {
+        case .partitionReady(let table, let partition):
             self.tables.handlePartitionReady(table, partition, &self.context)
         case .partitionReport(let table, let report):
-            self.tables.handleReport(report, of: table, &self.context)
+            self.tables.handleProgressReport(report, of: table, &self.context)
         case .partitionLost(let table, let partition):
             guard self.context.catalog.table(table) != nil else { return }
             self.tables.reconciler.recordReplicaLost(partition, of: table, by: sender)
-case .moveReport(let partition, let since, let isDone):
-            guard let move = self.context.catalog.moves[partition], move.since == since else { return }
-            self.rebalancer.reconciler.recordProgress(of: move, isDone: isDone, now: self.context.turn.now)
+        case .moveReport(let partition, let since, let isDone):
+            guard let move = self.context.catalog.moves[partition], move.since == since else {
+                return
+            }
+            self.rebalancer.reconciler.recordProgress(
+                of: move,
+                isDone: isDone,
+                now: self.context.turn.now
+            )
         case .lineage(let report): self.tables.handleLineageReport(report, &self.context)
-        case .partitionLoad(let report): self.autoSplit.policy.recordLoadReport(report, from: sender, now: self.context.turn.now)
+        case .partitionLoad(let report):
+            self.autoSplit.policy.recordLoadReport(report, from: sender, now: self.context.turn.now)
         case .capacity(let update): self.context.handleCapacityUpdate(update, from: sender)
-default: preconditionFailure("the message is not a report")
-}
-}
+        default: preconditionFailure("the message is not a report")
+        }
+    }
 
     private mutating func handleHeartbeat(from sender: NodeID, boot: UInt64) {
-        switch self.context.turn.peers.liveness.recordHeartbeat(from: sender, boot: boot, now: self.context.turn.now) {
+        switch self.context.turn.peers.liveness.recordHeartbeat(
+            from: sender,
+            boot: boot,
+            now: self.context.turn.now
+        ) {
         case .none: break
         case .restarted:
             self.handleNodeRestarted(sender)
             // The node may have been declared lost after it connected, so leaders sent it nothing.
-            self.handleNodeReturned(sender)
-        case .returned: self.handleNodeReturned(sender)
+            self.handleNodeReachable(sender)
+        case .returned: self.handleNodeReachable(sender)
         }
     }
 
@@ -181,13 +237,15 @@ default: preconditionFailure("the message is not a report")
                 continue
             }
             group.abandonSnapshot(from: node, &self.context.turn)
-            if group.handleConnectionReset(node, &self.context.turn) { self.finishStep(of: group) }
+            if group.handleConnectionReset(node, &self.context.turn) {
+                self.executeOutputsAndMarkDirty(of: group)
+            }
         }
     }
 
     mutating func handleConnectionClosed(_ node: NodeID) {
         self.context.turn.peers.markDisconnected(from: node, now: self.context.turn.now)
-        self.failCalls(to: node)
+        self.failPeerCalls(to: node)
         let region = self.context.settings.layout.member(node).region
         guard region != self.context.settings.region else { return }
         // Batches in flight to a leader on that node may be lost.
@@ -196,7 +254,8 @@ default: preconditionFailure("the message is not a report")
         }
     }
 
-    /// Runs timers and periodic work; `planTick` must request a tick for each step that has any.
+    /// Runs timers and periodic work; `scheduleNextTick` must request a tick for each step that has
+    /// any.
     private mutating func tick() {
         self.context.timers.beginTick(now: self.context.turn.now)
         self.membership.sendHeartbeats(&self.context)
@@ -204,29 +263,41 @@ default: preconditionFailure("the message is not a report")
             self.handleNodeLost(node)
         }
         self.tickGroups()
-        if self.context.drain.isDraining(self.context.settings.id, now: self.context.turn.now) { self.transferAllLeaderships() }
-        self.retryParked()
+        if self.context.drain.isDraining(self.context.settings.id, now: self.context.turn.now) {
+            self.transferAllLeaderships()
+        }
+        self.retryParkedOperations()
         self.retryCoordinators()
-        if self.staleReads.lookups.count > 0 { 
-for id in self.staleReads.lookups.ids(where: { _ in true }) { self.resumeLookup(id) }
- }
-        if !self.tables.eagerSync.isEmpty, !self.context.timers.isReconcilingEagerly(now: self.context.turn.now) {
+        if self.staleReads.lookups.count > 0 {
+            for id in self.staleReads.lookups.ids(where: { _ in true }) {
+                self.resumeStaleReadLookup(id)
+            }
+        }
+        if !self.tables.eagerSync.isEmpty,
+            !self.context.timers.isReconcilingEagerly(now: self.context.turn.now)
+        {
             self.tables.eagerSync = GlobalTableSyncCache()
         }
-        self.workExecutor.recordTokens(&self.context)
-        self.expireCalls()
+        self.workExecutor.proposeIdempotencyTokens(&self.context)
+        self.expirePeerCalls()
         self.snapshots.expireSnapshots(&self.context)
-        self.advanceMoves()
+        self.advanceReplicaMoves()
         self.replicator.retryHeldBatches(&self.context)
         self.replicator.releaseThrottledBatches(&self.context)
         if self.context.admission.isThrottling { self.context.sendCapacityUpdates() }
-        ReplicaMaintenance.tickFeeds(&self.context)
-        self.triggers.runTimers(self.context.timers, self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
-        ReplicaMaintenance.sweepExpired(&self.context)
+        ReplicaMaintenance.runChangeFeedTimers(&self.context)
+        self.triggers.runTimers(
+            self.context.timers,
+            self.context.catalog,
+            self.context.groups,
+            &self.context.turn,
+            &self.context.outbox
+        )
+        ReplicaMaintenance.sweepExpiredItems(&self.context)
         self.tickAutoSplit()
         if self.context.timers.isDue(every: NodeTimers.round) {
             if self.context.identity == nil { self.membership.sendJoinRequests(&self.context) }
-            self.reconcile()
+            self.reconcileCatalog()
             if self.context.timers.isDue(every: NodeTimers.longRound) {
                 self.reconcileMembers()
                 self.sweepTombstones()
@@ -236,8 +307,8 @@ for id in self.staleReads.lookups.ids(where: { _ in true }) { self.resumeLookup(
                 }
                 self.recoverTransactions()
             }
-            self.resumeFencedRequests()
-            self.context.timers.needsRounds = self.tables.needsRounds(&self.context)
+            self.resumeRequestsAwaitingCatalog()
+            self.context.timers.needsRounds = self.tables.needsPeriodicTicks(&self.context)
         }
     }
 }

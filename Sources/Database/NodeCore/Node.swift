@@ -17,33 +17,33 @@ import Throttling
 /// gets the ``NodeContext`` as a parameter. Components return what must happen next, such as a
 /// ``RouteAction``, and the node passes that on.
 ///
-/// Never copy a node. Unlike ``NodeEventLoop`` it is not `~Copyable`, because tracking its many fields
-/// through every method would add three minutes to each build.
+/// Never copy a node. Unlike ``NodeEventLoop`` it is not `~Copyable`, because tracking its many
+/// fields through every method would add three minutes to each build.
 public struct Node {
-var context: NodeContext
+    var context: NodeContext
 
-/// Table operations and the reconciliation of tables, replicas, splits and merges.
-var tables: CatalogController
-/// Creation and restoration of the local replicas.
-var replicas = ReplicaHost()
-var snapshots: SnapshotTransfers
-/// Heartbeats and joins.
-var membership: MembershipController
-/// Moves replicas between the region's nodes.
-var rebalancer = RebalanceController()
-/// Splits partitions that are hot or large.
-var autoSplit = AutoSplitController()
-/// Changes to and from other regions.
-var replicator = GlobalReplicator()
-/// Requests on MRSC tables.
-var strong = StrongRequestController()
-/// The local parts of batches, scans and transactions.
-var workExecutor = WorkExecutor()
-/// Stream readers that invoke functions.
-var triggers: TriggerController
-var indexBarrier = IndexBarrier()
-var staleReads = StaleReadTracker()
-var deliveryController = DeliveryController()
+    /// Table operations and the reconciliation of tables, replicas, splits and merges.
+    var tables: CatalogController
+    /// Creation and restoration of the local replicas.
+    var replicas = ReplicaHost()
+    var snapshots: SnapshotTransfers
+    /// Heartbeats and joins.
+    var membership: MembershipController
+    /// Moves replicas between the region's nodes.
+    var rebalancer = RebalanceController()
+    /// Splits partitions that are hot or large.
+    var autoSplit = AutoSplitController()
+    /// Changes to and from other regions.
+    var replicator = GlobalReplicator()
+    /// Requests on MRSC tables.
+    var strong = StrongRequestController()
+    /// The local parts of batches, scans and transactions.
+    var workExecutor = PartitionRequestExecutor()
+    /// Stream readers that invoke functions.
+    var triggers: TriggerController
+    var indexBarrier = IndexBarrier()
+    var staleReads = StaleReadTracker()
+    var deliveryController = PausedChangeDeliverer()
 
     /// Restores the node from storage.
     ///
@@ -71,21 +71,30 @@ var deliveryController = DeliveryController()
         self.snapshots = SnapshotTransfers(
             firstGeneration: UInt32(truncatingIfNeeded: numbers.next())
         )
-        let timers = NodeTimers(lead: numbers.next(below: NodeTiming.tick), now: now)
+        let timers = NodeTimers(lead: numbers.next(below: FailoverTiming.tick), now: now)
         self.triggers = TriggerController(
             region: settings.regionName,
             recordsDeliveries: settings.recordsApplies
         )
-        self.context = NodeContext(settings: settings, turn: turn, catalog: CatalogStorage.emptyCatalog(settings), requests: requests, admission: AdmissionController(settings, now: now), timers: timers)
-self.membership = MembershipController(boot: max(1, now.nanoseconds))
-self.tables = CatalogController(settings)
-self.context.outbox.updateMembers(settings.layout)
+        self.context = NodeContext(
+            settings: settings,
+            turn: turn,
+            catalog: CatalogStorage.emptyCatalog(settings),
+            requests: requests,
+            admission: AdmissionController(settings, now: now),
+            timers: timers
+        )
+        self.membership = MembershipController(boot: max(1, now.nanoseconds))
+        self.tables = CatalogController(settings)
+        self.context.outbox.updateMembers(settings.layout)
         if settings.incarnation > 0 {
             self.context.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.replicas.restoreGroups(&self.context)
         }
-        for table in self.context.catalog.tables + self.context.catalog.deletedTables { self.context.features.recordFeatures(of: table) }
-        self.context.updateStableMembers()
+        for table in self.context.catalog.tables + self.context.catalog.deletedTables {
+            self.context.features.recordFeatures(of: table)
+        }
+        self.context.updateLivenessMembers()
     }
 
     /// A fatal storage error, on which the host stops the node.
@@ -96,39 +105,49 @@ self.context.outbox.updateMembers(settings.layout)
 
     /// Processes one event; see ``Effect`` for what the host does with the effects.
     public mutating func step(
-        _ event: Event,
+        _ event: NodeEvent,
         now: Instant,
         wall: WallTime,
-        into effects: inout [Effect]
+        into effects: inout [NodeSideEffect]
     ) {
         self.context.turn.updateClocks(now: now, wall: wall)
         self.tables.reconciler.setTime(now: now, wall: wall)
         self.context.outbox.beginCollectingEffects(&effects)
         if self.replicas.catalogWasReplaced { self.reconcileAfterCatalogSnapshot() }
-        self.dispatch(event)
+        self.dispatchEvent(event)
         self.context.outbox.endCollectingEffects(&effects)
     }
 
     /// Ends a turn: queues the batched messages and adds all durable state to the store's batch.
-    public mutating func endTurn(now: Instant, wall: WallTime, into effects: inout [Effect]) {
+    public mutating func endEventLoopTurn(
+        now: Instant,
+        wall: WallTime,
+        into effects: inout [NodeSideEffect]
+    ) {
         self.context.turn.updateClocks(now: now, wall: wall)
         self.tables.reconciler.setTime(now: now, wall: wall)
         self.context.outbox.beginCollectingEffects(&effects)
-        if self.context.settings.isImmediate || self.hasHeldResponses { self.flushAndRelease() }
+        if self.context.settings.isImmediate || self.hasHeldResponses {
+            self.flushAndSendHeldResponses()
+        }
         // Flushing can apply entries of single-replica groups, which can give others an input.
-        while let group = self.context.turn.scheduler.nextReplicaToFlush() { self.flush(group) }
-        if self.context.admission.usage.needsNameResolution(catalogVersion: self.context.catalog.version) {
-            self.context.admission.usage.resolveNames(self.context.catalog)
+        while let group = self.context.turn.scheduler.nextReplicaToFlush() {
+            self.flushReplica(group)
+        }
+        if self.context.admission.usage.needsNameResolution(
+            catalogVersion: self.context.catalog.version
+        ) {
+            self.context.admission.usage.resolveTableNames(self.context.catalog)
         }
         if self.context.admission.capacity.hasUrgentUpdate { self.context.sendCapacityUpdates() }
         self.context.outbox.endCollectingEffects(&effects)
     }
 
     /// Serves the strongly consistent reads that waited for the turn's commit.
-    mutating func serveFencedReads(now: Instant, into effects: inout [Effect]) {
+    mutating func serveReadsAwaitingCommit(now: Instant, into effects: inout [NodeSideEffect]) {
         self.context.turn.updateClocks(now: now, wall: self.context.turn.wall)
         self.context.outbox.beginCollectingEffects(&effects)
-        for action in self.strong.takeFencedReads() { self.performStrongAction(action, nil) }
+        for action in self.strong.takeFencedReads() { self.performMRSCAction(action, nil) }
         self.context.outbox.endCollectingEffects(&effects)
     }
 
@@ -155,10 +174,12 @@ self.context.outbox.updateMembers(settings.layout)
     }
 
     /// Notifies the node that the turn's batch is durable and visible in the store.
-    public mutating func turnCommitted() {
-        self.context.turn.scheduler.notifyCommitted()
+    public mutating func storeDidCommit() {
+        self.context.turn.scheduler.notifyStoreCommitted()
         if !self.replicas.erased.isEmpty { self.replicas.erased = [] }
-        if !self.context.turn.scheduler.installed.isEmpty { self.replicas.finishInstalling(&self.context) }
+        if !self.context.turn.scheduler.installed.isEmpty {
+            self.replicas.finishSnapshotInstalls(&self.context)
+        }
     }
 }
 

@@ -10,14 +10,14 @@ import RaftGroups
 public struct NodeEventLoop: ~Copyable {
     public var node: Node
     /// The turn's effects, in order.
-    private var effects: [Effect] = []
+    private var effects: [NodeSideEffect] = []
     /// Whether a turn is waiting for its failed commit to be retried.
     public private(set) var isStalled = false
     /// Events that arrived during a stall and will not be repeated.
     ///
     /// They include each peer's latest connection change, the results of invocations and archive
     /// writes, and new layouts and settings.
-    private var deferredEvents: [Event] = []
+    private var deferredEvents: [NodeEvent] = []
 
     public init(_ node: consuming Node) { self.node = node }
 
@@ -33,7 +33,7 @@ public struct NodeEventLoop: ~Copyable {
     ///
     /// - Returns: False if the turn is stalled and the event was dropped. The host must fail a
     ///   dropped client request; other events are retried by their senders.
-    public mutating func submitEvent(_ event: Event, now: Instant, wall: WallTime) -> Bool {
+    public mutating func submitEvent(_ event: NodeEvent, now: Instant, wall: WallTime) -> Bool {
         if self.isStalled {
             switch event {
             // These events need no disk access and will not be repeated.
@@ -67,23 +67,25 @@ public struct NodeEventLoop: ~Copyable {
     }
 
     /// Appends an effect of the host's own to the turn.
-    public mutating func addEffect(_ effect: Effect) { self.effects.append(effect) }
+    public mutating func addSideEffect(_ effect: NodeSideEffect) { self.effects.append(effect) }
 
     /// Ends the turn; the host commits the store's pending batch next, unless the turn is stalled.
     public mutating func endTurn(now: Instant, wall: WallTime) {
         guard !self.isStalled else { return }
-        self.node.endTurn(now: now, wall: wall, into: &self.effects)
+        self.node.endEventLoopTurn(now: now, wall: wall, into: &self.effects)
     }
 
     /// Releases the turn's effects after a successful commit.
     ///
     /// Read `now` after the commit, which may have outlasted leases. `performed` must be empty; its
     /// capacity is reused for the next turn.
-    public mutating func commitSucceeded(now: Instant, into performed: inout [Effect]) {
+    public mutating func commitSucceeded(now: Instant, into performed: inout [NodeSideEffect]) {
         self.isStalled = false
-        self.node.turnCommitted()
-        if self.node.strong.hasFencedReads { self.node.serveFencedReads(now: now, into: &self.effects) }
-        if self.node.triggers.hasCalls { self.cancelUnleasedInvocations(now: now) }
+        self.node.storeDidCommit()
+        if self.node.strong.hasFencedReads {
+            self.node.serveReadsAwaitingCommit(now: now, into: &self.effects)
+        }
+        if self.node.triggers.hasCalls { self.cancelTriggersWithoutLease(now: now) }
         swap(&self.effects, &performed)
         self.effects.clear()
     }
@@ -93,22 +95,31 @@ public struct NodeEventLoop: ~Copyable {
     /// Hosts call this after they have performed a turn's effects. Between two ticks the deadline
     /// only moves earlier. A host may instead offer a tick every ``NodeTiming/tick``.
     public mutating func nextTickDeadline(now: Instant) -> Instant {
-        self.node.planTick(now: now, hasEffects: !self.effects.isEmpty)
+        self.node.scheduleNextTick(now: now, hasEffects: !self.effects.isEmpty)
     }
 
     /// Returns the local progress of an archive, or nil if its table is unknown.
     public func archiveReport(for id: UInt64) -> ArchiveReport? {
-        ArchiveController.makeArchiveReport(on: id, self.node.context.catalog, self.node.context.groups)
+        ArchiveController.makeArchiveReport(
+            on: id,
+            self.node.context.catalog,
+            self.node.context.groups
+        )
     }
 
     /// Returns whether a function invocation may start.
     ///
     /// It may not if the partition could have a new leader, which may have delivered newer changes.
     public func mayStartInvocation(_ call: UInt64, now: Instant) -> Bool {
-        self.node.triggers.mayStartInvocation(call, self.node.context.groups, self.node.context.turn.peers, now: now)
+        self.node.triggers.mayStartInvocation(
+            call,
+            self.node.context.groups,
+            self.node.context.turn.peers,
+            now: now
+        )
     }
 
-    private mutating func cancelUnleasedInvocations(now: Instant) {
+    private mutating func cancelTriggersWithoutLease(now: Instant) {
         let bug = self.node.context.settings.bug
         guard bug != .callWithoutLease, bug != .callAfterStall else { return }
         for index in self.effects.indices.reversed() {
@@ -138,7 +149,7 @@ public struct NodeEventLoop: ~Copyable {
     public mutating func replaceNode(with node: consuming Node) { self.node = node }
 }
 
-extension Event {
+extension NodeEvent {
     fileprivate func isInboundConnection(from node: NodeID) -> Bool {
         if case .inboundConnected(node) = self { true } else { false }
     }

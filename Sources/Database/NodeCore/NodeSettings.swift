@@ -53,7 +53,7 @@ public struct NodeSettings: Sendable {
     /// The thresholds for automatic splits and merges, or nil to disable them.
     public var splitLimits: PartitionSplitLimits?
     /// The fraction of DynamoDB's limits at which requests are throttled, or nil for no throttling.
-    public var capacity: CapacityScale?
+    public var capacity: CapacityScaleFactor?
     /// Whether a Kinesis endpoint is available as a streaming destination.
     public var hasKinesis = false
     /// The bytes that streams may use on this node, shared equally among its replicas.

@@ -10,9 +10,9 @@ import RaftGroups
 /// would split their votes. Idle nodes tick without it, so the heartbeats of a region coincide.
 struct NodeTimers {
     /// Slots between two reconcile rounds.
-    static let round = NodeTiming.reconcile / NodeTiming.tick
+    static let round = FailoverTiming.reconcile / FailoverTiming.tick
     /// Slots between two rounds over members and tombstones; the longest period of any work.
-    static let longRound = NodeTiming.reconcileMembers / NodeTiming.tick
+    static let longRound = FailoverTiming.reconcileMembers / FailoverTiming.tick
 
     /// The deadline for the next tick; between two ticks it only moves earlier.
     private(set) var nextTick = Instant.zero
@@ -29,16 +29,18 @@ struct NodeTimers {
 
     init(lead: Nanoseconds, now: Instant) {
         self.lead = lead
-        self.activeUntil = now + NodeTiming.idleDelay
+        self.activeUntil = now + FailoverTiming.idleDelay
     }
 
     /// Starts a short period in which the node reconciles tables in every turn.
-    mutating func beginEagerReconcile(now: Instant) { self.eagerUntil = now + NodeTiming.reconcile }
+    mutating func beginEagerReconcile(now: Instant) {
+        self.eagerUntil = now + FailoverTiming.reconcile
+    }
 
     func isReconcilingEagerly(now: Instant) -> Bool { now < self.eagerUntil }
 
     /// Keeps heartbeats and reconcile rounds at their full rate for ``NodeTiming/idleDelay``.
-    mutating func recordActivity(now: Instant) { self.activeUntil = now + NodeTiming.idleDelay }
+    mutating func recordActivity(now: Instant) { self.activeUntil = now + FailoverTiming.idleDelay }
 
     // MARK: During a tick
 
@@ -54,7 +56,7 @@ struct NodeTimers {
     }
 
     /// Returns true once per heartbeat interval.
-    mutating func claimDueHeartbeat(now: Instant) -> Bool {
+    mutating func beginHeartbeatIfDue(now: Instant) -> Bool {
         guard self.heartbeatSlot == 0 || self.nextHeartbeatSlot(now: now) <= self.slot else {
             return false
         }
@@ -65,29 +67,35 @@ struct NodeTimers {
     // MARK: Planning the next tick
 
     /// Whether the deadline is at most one slot away, so that no work can need an earlier one.
-    func isTickImminent(now: Instant) -> Bool { self.nextTick <= now + NodeTiming.tick }
+    func isTickImminent(now: Instant) -> Bool { self.nextTick <= now + FailoverTiming.tick }
 
     /// Requests a tick at the first multiple of `count` slots after `instant`.
     mutating func requestTick(every count: UInt64 = 1, after instant: Instant) {
-        self.scheduleTick(atSlot: Self.nextMultiple(of: count, after: self.timeSlot(at: instant)), lead: self.lead)
+        self.scheduleTick(
+            atSlot: Self.nextMultiple(of: count, after: self.timeSlot(at: instant)),
+            earlyBy: self.lead
+        )
     }
 
     /// Requests a tick for the next heartbeat, and for the next reconcile round if one is needed.
     mutating func requestPeriodicTick(now: Instant) {
         let isActive = now < self.activeUntil
         let period = isActive || self.needsRounds ? Self.round : Self.longRound
-        let slot = min(self.nextHeartbeatSlot(now: now), Self.nextMultiple(of: period, after: self.slot))
-        self.scheduleTick(atSlot: slot, lead: isActive ? self.lead : 0)
+        let slot = min(
+            self.nextHeartbeatSlot(now: now),
+            Self.nextMultiple(of: period, after: self.slot)
+        )
+        self.scheduleTick(atSlot: slot, earlyBy: isActive ? self.lead : 0)
     }
 
-    private mutating func scheduleTick(atSlot slot: UInt64, lead: Nanoseconds) {
-        self.nextTick = min(self.nextTick, Instant(nanoseconds: slot * NodeTiming.tick - lead))
+    private mutating func scheduleTick(atSlot slot: UInt64, earlyBy lead: Nanoseconds) {
+        self.nextTick = min(self.nextTick, Instant(nanoseconds: slot * FailoverTiming.tick - lead))
     }
 
     /// An idle node sends three heartbeats in each long round: 160, 160 and 180 ms apart.
     private func nextHeartbeatSlot(now: Instant) -> UInt64 {
         guard now >= self.activeUntil else {
-            let interval = NodeTiming.heartbeat / NodeTiming.tick
+            let interval = FailoverTiming.heartbeat / FailoverTiming.tick
             return Self.nextMultiple(of: interval, after: self.heartbeatSlot)
         }
         let (offset, third) = (self.heartbeatSlot % Self.longRound, Self.longRound / 3)
@@ -96,7 +104,7 @@ struct NodeTimers {
     }
 
     private func timeSlot(at instant: Instant) -> UInt64 {
-        (instant.nanoseconds + self.lead) / NodeTiming.tick
+        (instant.nanoseconds + self.lead) / FailoverTiming.tick
     }
 
     private static func nextMultiple(of count: UInt64, after slot: UInt64) -> UInt64 {

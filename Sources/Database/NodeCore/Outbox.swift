@@ -3,7 +3,7 @@ import Primitives
 
 /// The effects that the host performs, in order, once the turn is durable.
 struct Outbox {
-    private var effects: [Effect] = []
+    private var effects: [NodeSideEffect] = []
     /// Whether each node is a current cluster member, indexed by node.
     private var isListed: [Bool] = []
 
@@ -17,14 +17,16 @@ struct Outbox {
     }
 
     /// Takes over the effects collected since the last commit, in order to append to them.
-    mutating func beginCollectingEffects(_ effects: inout [Effect]) {
+    mutating func beginCollectingEffects(_ effects: inout [NodeSideEffect]) {
         precondition(self.effects.isEmpty, "one event at a time")
         swap(&self.effects, &effects)
     }
 
-    mutating func endCollectingEffects(_ effects: inout [Effect]) { swap(&self.effects, &effects) }
+    mutating func endCollectingEffects(_ effects: inout [NodeSideEffect]) {
+        swap(&self.effects, &effects)
+    }
 
-    mutating func addEffect(_ effect: Effect) { self.effects.append(effect) }
+    mutating func addEffect(_ effect: NodeSideEffect) { self.effects.append(effect) }
 
     mutating func send(_ message: Message, to node: NodeID) {
         guard self.isClusterMember(node) else { return }

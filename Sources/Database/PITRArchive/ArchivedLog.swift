@@ -13,11 +13,15 @@ struct ArchivedLog {
         var end: ArchiveBlock.Header
 
         /// Reads the last header, or returns nil if the file has no complete block.
-        init?(_ name: ArchiveFile, bytes: Int, _ backupStore: any BackupStore) throws(ArchiveError) {
+        init?(_ name: ArchiveFile, bytes: Int, _ backupStore: any BackupStore) throws(ArchiveError)
+        {
             self.name = name
             self.bytes = bytes
             var tail = ByteReader(
-                try backupStore.read(name, max(0, bytes - ArchiveBlock.tailBytes)..<bytes)
+                try backupStore.readArchiveBytes(
+                    name,
+                    max(0, bytes - ArchiveBlock.tailBytes)..<bytes
+                )
             )
             if let length = try? Int(tail.readU32()), length <= bytes,
                 let last = try Self.readHeader(at: bytes - length, of: name, bytes, backupStore),
@@ -41,9 +45,15 @@ struct ArchivedLog {
             _ bytes: Int,
             _ backupStore: any BackupStore
         ) throws(ArchiveError) -> (header: ArchiveBlock.Header, whole: Int)? {
-            let lead = try backupStore.read(name, offset..<offset + ArchiveBlock.leadBytes)
-            guard let (head, blockLength) = ArchiveBlock.decodeLengths(lead), offset + blockLength <= bytes,
-                let header = ArchiveBlock.decodeHeader(try backupStore.read(name, offset..<offset + head))
+            let lead = try backupStore.readArchiveBytes(
+                name,
+                offset..<offset + ArchiveBlock.leadBytes
+            )
+            guard let (head, blockLength) = ArchiveBlock.decodeLengths(lead),
+                offset + blockLength <= bytes,
+                let header = ArchiveBlock.decodeHeader(
+                    try backupStore.readArchiveBytes(name, offset..<offset + head)
+                )
             else { return nil }
             return (header, blockLength)
         }
@@ -93,7 +103,15 @@ struct ArchivedLog {
             let before = position
             // If one file is corrupt, another leader's file may have the same entries.
             for file in self.files(after: position) where position == before {
-                if try self.readChanges(in: file, position: &position, until: restoreTime, from: backupStore, visit) { return }
+                if try self.readChanges(
+                    in: file,
+                    position: &position,
+                    until: restoreTime,
+                    from: backupStore,
+                    visit
+                ) {
+                    return
+                }
             }
             guard position > before else {
                 let name = self.files(after: position).first?.name.text ?? "the log"
@@ -111,11 +129,18 @@ struct ArchivedLog {
         _ visit: (ArchivedChange) -> Void
     ) throws(ArchiveError) -> Bool {
         var offset = 0
-        while let (header, blockLength) = try File.readHeader(at: offset, of: file.name, file.bytes, backupStore) {
+        while let (header, blockLength) = try File.readHeader(
+            at: offset,
+            of: file.name,
+            file.bytes,
+            backupStore
+        ) {
             defer { offset += blockLength }
             guard header.last > position else { continue }
             guard header.after <= position,
-                let block = ArchiveBlock(try backupStore.read(file.name, offset..<offset + blockLength))
+                let block = ArchiveBlock(
+                    try backupStore.readArchiveBytes(file.name, offset..<offset + blockLength)
+                )
             else { return false }
             do throws(StoreError) {
                 try block.forEachChange(after: position, visit)

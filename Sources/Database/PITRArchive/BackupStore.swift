@@ -7,13 +7,14 @@ public protocol BackupStore: AnyObject {
     func listLogFiles() throws(ArchiveError) -> [(file: ArchiveFile, bytes: Int)]
 
     /// Reads a byte range; the result is short at the end of the file and empty for a deleted file.
-    func read(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8]
+    func readArchiveBytes(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8]
 
     /// Returns the manifest of each completed snapshot, as ``TableBaseSnapshot/encoded``.
     func snapshotManifests() throws(ArchiveError) -> [[UInt8]]
 
     /// Opens one node's checkpoint in a snapshot.
-    func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError) -> any ReadableStore
+    func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError)
+        -> any ReadableStore
 }
 
 /// The reason why a table cannot be restored to a given time.

@@ -29,14 +29,16 @@ public final class MemoryBackupStore: BackupStore {
         self.files.map { ($0.key, $0.value.count) }
     }
 
-    public func read(_ file: ArchiveFile, _ range: Range<Int>) -> [UInt8] {
+    public func readArchiveBytes(_ file: ArchiveFile, _ range: Range<Int>) -> [UInt8] {
         guard let bytes = self.files[file] else { return [] }
         return Array(bytes[range.clamped(to: bytes.indices)])
     }
 
     public func snapshotManifests() -> [[UInt8]] { self.snapshots.values.map(\.manifest) }
 
-    public func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError) -> any ReadableStore {
+    public func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError)
+        -> any ReadableStore
+    {
         guard let store = self.snapshots[copy]?.stores[name] else {
             throw .corrupt("the copy of \(name) is gone")
         }

@@ -57,7 +57,9 @@ public struct PointInTimeTable {
                 let growth = (
                     before.items + change.growth.items, before.bytes + change.growth.bytes
                 )
-                guard change.restoreTime <= self.restoreTime else { return later[change.key] = growth }
+                guard change.restoreTime <= self.restoreTime else {
+                    return later[change.key] = growth
+                }
                 totals.items += growth.0
                 totals.bytes += growth.1
             }
@@ -79,7 +81,9 @@ public struct PointInTimeTable {
             // replaced it.
             func emitChanges(through key: ItemKey?) -> Bool {
                 var isReplaced = false
-                while shouldContinue, let change = changes.first, key.map({ change.key <= $0 }) ?? true {
+                while shouldContinue, let change = changes.first,
+                    key.map({ change.key <= $0 }) ?? true
+                {
                     changes.removeFirst()
                     isReplaced = change.key == key
                     if let item = change.item { shouldContinue = visit(change.key, item) }
@@ -165,7 +169,8 @@ public struct PointInTimeTable {
     ) throws(ArchiveError) {
         for span in self.logSpans[part] {
             guard let keys = span.keys.intersection(slice) else { continue }
-            try span.log.readChanges(after: span.after, until: self.restoreTime, self.backupStore) { change in
+            try span.log.readChanges(after: span.after, until: self.restoreTime, self.backupStore) {
+                change in
                 if keys.contains(change.key.bytes) { visit(change) }
             }
         }
@@ -195,14 +200,17 @@ public struct PointInTimeTable {
         _ visit: (ItemKey, Item) -> Bool
     ) throws(ArchiveError) {
         let id = self.snapshot.parts[part].partition.id
-        let end = slice.end.map { PartitionStoreKeys.itemRecordKey(id, $0.bytes) } ?? PartitionStoreKeys.upperBound(of: id)
+        let end =
+            slice.end.map { PartitionStoreKeys.itemRecordKey(id, $0.bytes) }
+            ?? PartitionStoreKeys.upperBound(of: id)
         var failure: ArchiveError?
         do throws(StoreError) {
             let start = PartitionStoreKeys.itemRecordKey(id, slice.start.bytes)
             try store.scan(.item, from: start, to: end, reverse: false) { stored, value in
                 let key = PartitionStoreKeys.extractItemKey(from: stored)
                 do throws(ArchiveError) {
-                    return try Self.decodeItem(Array(value), key: key).map { visit(key, $0) } ?? true
+                    return try Self.decodeItem(Array(value), key: key).map { visit(key, $0) }
+                        ?? true
                 } catch {
                     failure = error
                     return false

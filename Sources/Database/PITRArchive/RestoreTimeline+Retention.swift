@@ -47,7 +47,9 @@ extension RestoreTimeline {
     /// Returns how many of the oldest snapshots no retained restore time needs.
     public func expiredSnapshotCount(_ retention: ArchiveRetention, now: WallTime) -> Int {
         let first = WallTime(nanoseconds: now.nanoseconds - min(now.nanoseconds, retention.keptFor))
-        return self.snapshots.lastIndex { $0.earliestRestoreTime <= first && self.latestRestoreTime(from: $0) != nil } ?? 0
+        return self.snapshots.lastIndex {
+            $0.earliestRestoreTime <= first && self.latestRestoreTime(from: $0) != nil
+        } ?? 0
     }
 
     /// The log files that no snapshot needs.

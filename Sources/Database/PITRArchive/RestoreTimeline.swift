@@ -71,10 +71,14 @@ public struct RestoreTimeline {
         var latest: WallTime?
         for copy in self.snapshots.reversed() where copy.earliestRestoreTime <= first {
             let (spans, reach) = self.logSpans(of: copy, until: restoreTime)
-            if reach >= restoreTime { return PointInTimeTable(restoreTime, copy, spans, self.backupStore) }
+            if reach >= restoreTime {
+                return PointInTimeTable(restoreTime, copy, spans, self.backupStore)
+            }
             if reach >= copy.earliestRestoreTime { latest = max(latest ?? reach, reach) }
         }
-        if latest == nil, self.hasCorruptManifests { throw .corrupt("a copy's manifest is incomplete") }
+        if latest == nil, self.hasCorruptManifests {
+            throw .corrupt("a copy's manifest is incomplete")
+        }
         if let oldest = self.snapshots.first, oldest.earliestRestoreTime > first {
             throw .tooEarly(earliest: oldest.earliestRestoreTime)
         }
@@ -85,7 +89,8 @@ public struct RestoreTimeline {
     /// yet.
     public func pointInTimeTable(of copy: TableBaseSnapshot) -> PointInTimeTable? {
         let (spans, reach) = self.logSpans(of: copy, until: copy.earliestRestoreTime)
-        return reach >= copy.earliestRestoreTime ? PointInTimeTable(copy.earliestRestoreTime, copy, spans, self.backupStore) : nil
+        return reach >= copy.earliestRestoreTime
+            ? PointInTimeTable(copy.earliestRestoreTime, copy, spans, self.backupStore) : nil
     }
 
     // MARK: Following the logs
@@ -107,7 +112,12 @@ public struct RestoreTimeline {
                     keys: partition.range,
                     files: []
                 )
-                reached = self.collectLogSpans(first, from: reached, until: restoreTime, into: &spans)
+                reached = self.collectLogSpans(
+                    first,
+                    from: reached,
+                    until: restoreTime,
+                    into: &spans
+                )
             }
             all.append(spans)
             reach = min(reach, reached)
@@ -132,7 +142,8 @@ public struct RestoreTimeline {
         guard reached < restoreTime, span.files.last?.end.isClosing == true else { return reached }
         var levels = KeyRangeProgress()
         let parent = span.log.partition
-        for child in self.logs where child.partition > parent && child.commonHeader.parents.contains(parent) {
+        for child in self.logs
+        where child.partition > parent && child.commonHeader.parents.contains(parent) {
             guard let keys = child.commonHeader.range.intersection(span.keys) else { continue }
             let next = LogSpan(log: child, after: child.commonHeader.start, keys: keys, files: [])
             let level = self.collectLogSpans(next, from: reached, until: restoreTime, into: &spans)

@@ -28,7 +28,8 @@ public struct TableBaseSnapshot: Equatable, Sendable {
 
     /// Greedily picks the indexes of nodes that together hold all partitions; nil if one is
     /// missing.
-    public static func chooseSourceNodes(of partitions: [PartitionID], among held: [[PartitionID]]) -> [Int]?
+    public static func chooseSourceNodes(of partitions: [PartitionID], among held: [[PartitionID]])
+        -> [Int]?
     {
         var (left, chosen) = (Set(partitions), [Int]())
         while !left.isEmpty {
@@ -71,7 +72,9 @@ public struct TableBaseSnapshot: Equatable, Sendable {
             }
             parts.append(newest)
         }
-        guard KeyRangeProgress(covering: parts.map(\.partition.range)).covers(.whole) else { return nil }
+        guard KeyRangeProgress(covering: parts.map(\.partition.range)).covers(.whole) else {
+            return nil
+        }
         self.id = id
         self.schema = schema
         self.parts = parts.sorted { $0.partition.range.start < $1.partition.range.start }
@@ -100,7 +103,8 @@ public struct TableBaseSnapshot: Equatable, Sendable {
         let checked = Array(bytes.dropLast(4))
         var (reader, sum) = (ByteReader(checked), ByteReader(Array(bytes.suffix(4))))
         do throws(DecodingError) {
-            guard try sum.readU32() == CRC32.checksum(checked), FormatVersions.own.canRead(Int(try reader.readU16()))
+            guard try sum.readU32() == CRC32.checksum(checked),
+                FormatVersions.own.canRead(Int(try reader.readU16()))
             else { return nil }
             self.id = try reader.readVarint()
             let keys = try reader.readList { reader throws(DecodingError) in
@@ -109,7 +113,10 @@ public struct TableBaseSnapshot: Equatable, Sendable {
             guard let first = keys.first else { return nil }
             self.schema = KeySchema(partitionKey: first, sortKey: keys.dropFirst().first)
             self.parts = try reader.readList { reader throws(DecodingError) in
-                PartitionCheckpoint(store: try reader.readString(), partition: try CheckpointedPartition(from: &reader))
+                PartitionCheckpoint(
+                    store: try reader.readString(),
+                    partition: try CheckpointedPartition(from: &reader)
+                )
             }
         } catch {
             return nil

@@ -46,7 +46,9 @@ public enum StatementText {
             let byte = text[offset]
             if "([{".utf8.contains(byte) { brackets += 1 }
             if ")]}".utf8.contains(byte) { brackets -= 1 }
-            if byte == UInt8(ascii: ";") { return StatementSpan(range: start..<offset, isEnded: true) }
+            if byte == UInt8(ascii: ";") {
+                return StatementSpan(range: start..<offset, isEnded: true)
+            }
             offset += 1
             guard self.quotes.contains(byte) else { continue }
             guard let end = text[offset...].firstIndex(of: byte) else {
@@ -54,7 +56,11 @@ public enum StatementText {
             }
             offset = end + 1
         }
-        return StatementSpan(range: start..<text.count, isEnded: false, openBrackets: max(0, brackets))
+        return StatementSpan(
+            range: start..<text.count,
+            isEnded: false,
+            openBrackets: max(0, brackets)
+        )
     }
 
     /// Returns the end of the comment at an offset, or nil if none starts there.
@@ -80,7 +86,9 @@ public enum StatementText {
 
     static func isTableName(_ name: [UInt8]) -> Bool {
         3...255 ~= name.count
-            && name.allSatisfy { Lexer.isIdentifierByte($0) && $0 != 0x24 || $0 == 0x2D || $0 == 0x2E }
+            && name.allSatisfy {
+                Lexer.isIdentifierByte($0) && $0 != 0x24 || $0 == 0x2D || $0 == 0x2E
+            }
     }
 
     /// A name as statements need it: in double quotes unless it is a mere word, and none of
@@ -89,7 +97,8 @@ public enum StatementText {
         let bytes = Array(name.utf8)
         let isWord =
             bytes.first.map { !(0x30...0x39).contains($0) } == true
-            && bytes.allSatisfy(Lexer.isIdentifierByte) && PartiQLKeywords.tokenKind(of: bytes[...]) == nil
+            && bytes.allSatisfy(Lexer.isIdentifierByte)
+            && PartiQLKeywords.tokenKind(of: bytes[...]) == nil
         return isWord
             ? name
             : "\""

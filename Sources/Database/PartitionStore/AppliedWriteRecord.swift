@@ -8,7 +8,7 @@ public import Primitives
 /// itself, so a leader's wrong decision shows on all of them. Causally superseded changes never
 /// enter the Raft log and have no record.
 public struct AppliedWriteRecord: Equatable, Sendable {
-    public enum Decision: UInt8, Sendable {
+    public enum ApplyOutcome: UInt8, Sendable {
         /// Stored.
         case applied
         /// Rejected because the stored version has a greater timestamp.
@@ -34,7 +34,7 @@ public struct AppliedWriteRecord: Equatable, Sendable {
     public var write: [UInt8]?
     public var isDelete: Bool
     public var timestamp: HybridTimestamp
-    public var decision: Decision
+    public var decision: ApplyOutcome
     /// The timestamp of the previous version or tombstone.
     public var previousTimestamp: HybridTimestamp?
     /// The version's ``ItemRecord/hash``, or zero if it was rejected.
@@ -59,7 +59,9 @@ struct AppliedWriteRecorder: Sendable {
     }
 
     private func initialPartition(of key: [UInt8]) -> PartitionID {
-        let (first, last) = (self.initialPartitions.lowerBound.number, self.initialPartitions.upperBound.number)
+        let (first, last) = (
+            self.initialPartitions.lowerBound.number, self.initialPartitions.upperBound.number
+        )
         let offset = ItemKey(trusted: key).token.multipliedFullWidth(by: last - first + 1).high
         return PartitionID(first + offset)
     }
@@ -77,7 +79,9 @@ struct AppliedWriteRecorder: Sendable {
         switch command {
         case .write(let write): self.recordWrite(write, in: partition, at: index, store: store)
         case .transaction(let command):
-            for write in command.writes { self.recordWrite(write, in: partition, at: index, store: store) }
+            for write in command.writes {
+                self.recordWrite(write, in: partition, at: index, store: store)
+            }
             for conflict in command.conflicts {
                 // If the transaction won, the loser was already applied and is replaced by this
                 // write.
@@ -91,7 +95,14 @@ struct AppliedWriteRecorder: Sendable {
             for winner in batch.winners { self.uncommitted[winner.key] = winner.record.timestamp }
         case .remoteBatch(let batch):
             for winner in batch.winners {
-                self.recordVersion(winner.key, winner.record, isRemoval: false, in: partition, at: index, store)
+                self.recordVersion(
+                    winner.key,
+                    winner.record,
+                    isRemoval: false,
+                    in: partition,
+                    at: index,
+                    store
+                )
             }
             for conflict in batch.conflicts {
                 let isWon = batch.winners.contains {
@@ -105,7 +116,9 @@ struct AppliedWriteRecorder: Sendable {
             self.recordRejection(conflict, in: partition, at: index)
         case .inherited(let command):
             self.newest = max(self.newest, partition.newestTimestamp)
-            for entry in command.entries { self.uncommitted[entry.key] = .some(entry.record?.timestamp) }
+            for entry in command.entries {
+                self.uncommitted[entry.key] = .some(entry.record?.timestamp)
+            }
         case .transfer, .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
             .indexBatch, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
             break
@@ -123,7 +136,14 @@ struct AppliedWriteRecorder: Sendable {
             let text = "a write of \(timestamp.brief) follows one of \(self.newest.brief)"
             self.recordViolation(text, in: partition, at: index)
         }
-        self.recordVersion(write.key, write.record, isRemoval: write.isRemoval, in: partition, at: index, store)
+        self.recordVersion(
+            write.key,
+            write.record,
+            isRemoval: write.isRemoval,
+            in: partition,
+            at: index,
+            store
+        )
     }
 
     private mutating func recordVersion(
@@ -164,7 +184,8 @@ struct AppliedWriteRecorder: Sendable {
         )
     }
 
-    private mutating func recordViolation(_ text: String, in partition: Partition, at index: UInt64) {
+    private mutating func recordViolation(_ text: String, in partition: Partition, at index: UInt64)
+    {
         self.violations.append("partition \(partition.id.number), entry \(index): \(text)")
     }
 
@@ -214,11 +235,20 @@ extension Partition {
     ///
     /// `initialPartitions` are the table's partitions at creation. If `isHybrid`, local timestamps
     /// must increase along the log.
-    public mutating func startRecordingWrites(initialPartitions: ClosedRange<PartitionID>, isHybrid: Bool) {
+    public mutating func startRecordingWrites(
+        initialPartitions: ClosedRange<PartitionID>,
+        isHybrid: Bool
+    ) {
         guard self.recorder == nil else { return }
-        self.recorder = AppliedWriteRecorder(initialPartitions: initialPartitions, isHybrid: isHybrid, newest: self.newestTimestamp)
+        self.recorder = AppliedWriteRecorder(
+            initialPartitions: initialPartitions,
+            isHybrid: isHybrid,
+            newest: self.newestTimestamp
+        )
     }
 
     /// The records made since the last call, in order.
-    public mutating func takeAppliedWriteRecords() -> [AppliedWriteRecord] { self.recorder?.takeRecords() ?? [] }
+    public mutating func takeAppliedWriteRecords() -> [AppliedWriteRecord] {
+        self.recorder?.takeRecords() ?? []
+    }
 }

@@ -50,7 +50,8 @@ public struct BucketedItemDigest: Equatable, Sendable {
     public func tokenRange(ofBucket bucket: Int) -> ClosedRange<HashToken> {
         precondition((0..<Self.bucketCount).contains(bucket))
         let last =
-            bucket + 1 == Self.bucketCount ? self.range.upperBound : self.firstToken(of: bucket + 1) - 1
+            bucket + 1 == Self.bucketCount
+            ? self.range.upperBound : self.firstToken(of: bucket + 1) - 1
         return self.firstToken(of: bucket)...last
     }
 

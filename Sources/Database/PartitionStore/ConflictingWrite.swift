@@ -6,7 +6,7 @@ import Primitives
 struct ConflictingWrite {
     let timestamp: HybridTimestamp
     let image: [UInt8]?
-    let transaction: TransactionTag?
+    let transaction: OriginTransactionInfo?
     /// The commit time, known for an incoming or new write but not for a stored one.
     var committedAt: Instant?
 

@@ -72,14 +72,16 @@ struct IndexSourceWatermarks: Equatable, Sendable {
     private mutating func dropAncestorSources(of child: Entry) {
         let all = self.entries
         self.entries.removeAll { entry in
-            guard entry.source < child.source, entry.range.overlaps(child.range) else { return false }
+            guard entry.source < child.source, entry.range.overlaps(child.range) else {
+                return false
+            }
             let later = all.filter { $0.source > entry.source && $0.range.overlaps(entry.range) }
             return KeyRangeProgress(covering: later.map(\.range)).covers(entry.range)
         }
     }
 
     private func insertionIndex(of source: UInt64) -> Int {
-        self.entries.indices.bisect { self.entries[$0].source >= source }
+        self.entries.indices.binarySearchFirst { self.entries[$0].source >= source }
     }
 
     func encode(into writer: inout ByteWriter) {

@@ -122,7 +122,9 @@ extension IndexCommand {
         for _ in 0..<(try reader.readCount()) {
             let key = try reader.readItemKey()
             let deltas = try PartitionStatsDelta(from: &reader)
-            let record = try reader.readBool() ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
+            let record =
+                try reader.readBool()
+                ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
             self.entries.append(Entry(key: key, deltas: deltas, record: record))
         }
     }
@@ -172,14 +174,29 @@ public struct IndexChangeCollector: Sendable {
         guard let payload, PartitionCommand.changesItems(payload) else { return }
         switch try PartitionCommand(payload) {
         case .write(let write):
-            self.collectChange(key: write.key, record: write.record, indexInfo: write.index, committedAt: write.committedAt)
+            self.collectChange(
+                key: write.key,
+                record: write.record,
+                indexInfo: write.index,
+                committedAt: write.committedAt
+            )
         case .transaction(let command):
             for write in command.writes {
-                self.collectChange(key: write.key, record: write.record, indexInfo: write.index, committedAt: write.committedAt)
+                self.collectChange(
+                    key: write.key,
+                    record: write.record,
+                    indexInfo: write.index,
+                    committedAt: write.committedAt
+                )
             }
         case .remoteBatch(let batch):
             for winner in batch.winners {
-                self.collectChange(key: winner.key, record: winner.record, indexInfo: winner.index, committedAt: self.receivedAt)
+                self.collectChange(
+                    key: winner.key,
+                    record: winner.record,
+                    indexInfo: winner.index,
+                    committedAt: self.receivedAt
+                )
             }
         default: break
         }
@@ -191,7 +208,7 @@ public struct IndexChangeCollector: Sendable {
         indexInfo part: IndexWriteInfo?,
         committedAt: Instant?
     ) {
-        let former = part?.former.flatMap { self.definition.oldEntryKey(of: $0, at: key) }
+        let former = part?.former.flatMap { self.definition.replacedItemEntryKey(of: $0, at: key) }
         let item = record.item
         let present = item.flatMap { self.definition.globalEntryKey(of: $0, at: key) }
         if let former, former != present, present == nil || self.bug != .indexEntryLeft {
@@ -199,7 +216,9 @@ public struct IndexChangeCollector: Sendable {
         }
         if let present, let item {
             let image = self.definition.projectItem(item, tableSchema: self.schema)
-            self.append(IndexChange(key: present.bytes, timestamp: record.timestamp, image: image.bytes))
+            self.append(
+                IndexChange(key: present.bytes, timestamp: record.timestamp, image: image.bytes)
+            )
         }
         guard former != nil || present != nil, let committedAt else { return }
         self.committedAt.append(committedAt)

@@ -35,7 +35,12 @@ struct IndexWriteInfo: Equatable, Sendable {
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.former = try reader.readBool() ? Item(trusted: try reader.readSizedBytes()) : nil
         for _ in 0..<(try reader.readCount()) {
-            self.locals.append(LocalIndexDelta(items: try reader.readSignedVarint(), bytes: try reader.readSignedVarint()))
+            self.locals.append(
+                LocalIndexDelta(
+                    items: try reader.readSignedVarint(),
+                    bytes: try reader.readSignedVarint()
+                )
+            )
         }
         self.collection = try reader.readOptionalVarint()
     }

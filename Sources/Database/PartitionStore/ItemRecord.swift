@@ -30,14 +30,17 @@ public struct ItemRecord: Equatable, Sendable {
     public var version: VersionVector {
         guard self.hasFlag(Self.othersFlag) else { return VersionVector(self.timestamp) }
         var reader = ByteReader(self.bytes, in: Self.headerSize..<self.bytes.count)
-        guard let version = try? VersionVector(timestamp: self.timestamp, othersFrom: &reader) else {
+        guard let version = try? VersionVector(timestamp: self.timestamp, othersFrom: &reader)
+        else {
             preconditionFailure("a validated record has a malformed version vector")
         }
         return version
     }
 
     /// The record's contribution to its digest bucket.
-    public var hash: UInt64 { UInt64(littleEndian: self.readInteger(at: 1 + HybridTimestamp.encodedSize)) }
+    public var hash: UInt64 {
+        UInt64(littleEndian: self.readInteger(at: 1 + HybridTimestamp.encodedSize))
+    }
 
     /// The item's size as DynamoDB counts it; zero for a tombstone.
     public var size: Int { Int(UInt32(littleEndian: self.readInteger(at: Self.headerSize - 4))) }
@@ -45,10 +48,10 @@ public struct ItemRecord: Equatable, Sendable {
     public var isTombstone: Bool { self.hasFlag(Self.tombstoneFlag) }
 
     /// The transaction that made this version, if any.
-    public var transaction: TransactionTag? {
+    public var transaction: OriginTransactionInfo? {
         guard self.hasFlag(Self.transactionFlag) else { return nil }
         var reader = ByteReader(self.bytes, in: self.othersEnd..<self.bytes.count)
-        guard let tag = try? TransactionTag(from: &reader) else {
+        guard let tag = try? OriginTransactionInfo(from: &reader) else {
             preconditionFailure("a validated record has a malformed transaction tag")
         }
         return tag
@@ -60,7 +63,8 @@ public struct ItemRecord: Equatable, Sendable {
     }
 
     private var imageStart: Int {
-        self.othersEnd + (self.hasFlag(Self.transactionFlag) ? TransactionTag.encodedSize : 0)
+        self.othersEnd
+            + (self.hasFlag(Self.transactionFlag) ? OriginTransactionInfo.encodedSize : 0)
     }
 
     private func hasFlag(_ flag: UInt8) -> Bool { self.bytes[0] & flag != 0 }
@@ -70,7 +74,9 @@ public struct ItemRecord: Equatable, Sendable {
         return HybridTimestamp(time: time, region: RegionID(self.bytes[offset + 8]))
     }
 
-    private func readInteger<Integer: FixedWidthInteger & BitwiseCopyable>(at offset: Int) -> Integer {
+    private func readInteger<Integer: FixedWidthInteger & BitwiseCopyable>(at offset: Int)
+        -> Integer
+    {
         precondition(offset + MemoryLayout<Integer>.size <= self.bytes.count)
         return self.bytes.withUnsafeBytes {
             $0.loadUnaligned(fromByteOffset: offset, as: Integer.self)
@@ -79,7 +85,9 @@ public struct ItemRecord: Equatable, Sendable {
 
     /// The transaction and region that wrote this version, or nil for a non-transactional write.
     public var origin: OriginatingTransaction? {
-        self.transaction.map { OriginatingTransaction(transaction: $0, region: self.timestamp.region) }
+        self.transaction.map {
+            OriginatingTransaction(transaction: $0, region: self.timestamp.region)
+        }
     }
 
     /// Encodes a new version, or a tombstone if `image` is nil.
@@ -88,12 +96,14 @@ public struct ItemRecord: Equatable, Sendable {
         version: VersionVector,
         image: [UInt8]?,
         size: Int,
-        transaction: TransactionTag? = nil
+        transaction: OriginTransactionInfo? = nil
     ) {
-        let hash = image.map { Self.digestHash(key: key.bytes, timestamp: version.timestamp, image: $0) } ?? 0
+        let hash =
+            image.map { Self.digestHash(key: key.bytes, timestamp: version.timestamp, image: $0) }
+            ?? 0
         let hasOthers = !version.others.isEmpty
         var extra = hasOthers ? 1 + version.others.count * HybridTimestamp.encodedSize : 0
-        if transaction != nil { extra += TransactionTag.encodedSize }
+        if transaction != nil { extra += OriginTransactionInfo.encodedSize }
         var writer = ByteWriter(reserving: Self.headerSize + extra + (image?.count ?? 0))
         var flags = image == nil ? Self.tombstoneFlag : 0
         if hasOthers { flags |= Self.othersFlag }
@@ -124,7 +134,7 @@ public struct ItemRecord: Equatable, Sendable {
             guard record.count > start else { throw .corrupt("item record at byte \(start)") }
             start += 1 + Int(record[start]) * HybridTimestamp.encodedSize
         }
-        if record[0] & self.transactionFlag != 0 { start += TransactionTag.encodedSize }
+        if record[0] & self.transactionFlag != 0 { start += OriginTransactionInfo.encodedSize }
         guard record.count > start || isTombstone && record.count == start else {
             throw .corrupt("item record at byte \(start)")
         }
@@ -140,14 +150,16 @@ public struct ItemRecord: Equatable, Sendable {
             return nil
         }
         var start = self.headerSize
-        if record[0] & self.othersFlag != 0 { start += 1 + Int(record[start]) * HybridTimestamp.encodedSize }
-        let end = start + TransactionTag.encodedSize
+        if record[0] & self.othersFlag != 0 {
+            start += 1 + Int(record[start]) * HybridTimestamp.encodedSize
+        }
+        let end = start + OriginTransactionInfo.encodedSize
         guard record.count >= end else { return nil }
         // Only these bytes are copied, not the item.
         var timestamp = ByteReader(Array(record[1..<1 + HybridTimestamp.encodedSize]))
         var tag = ByteReader(Array(record[start..<end]))
         guard let region = try? HybridTimestamp(from: &timestamp).region,
-            let transaction = try? TransactionTag(from: &tag)
+            let transaction = try? OriginTransactionInfo(from: &tag)
         else { return nil }
         return OriginatingTransaction(transaction: transaction, region: region)
     }
@@ -215,19 +227,24 @@ public struct ItemRecord: Equatable, Sendable {
     public var item: Item? { self.image.map { Item(trusted: $0) } }
 
     /// Returns a version's digest hash, which is the same in every region.
-    public static func digestHash(key: [UInt8], timestamp: HybridTimestamp, image: [UInt8]) -> UInt64 {
+    public static func digestHash(key: [UInt8], timestamp: HybridTimestamp, image: [UInt8])
+        -> UInt64
+    {
         let seed = timestamp.time &* 0x9E37_79B1_85EB_CA87 &+ UInt64(timestamp.region.rank)
         return XXHash64.hash(image, seed: XXHash64.hash(key, seed: seed))
     }
 
     /// Whether the stored hash is that of the stored image.
     public func hashMatches(_ key: ItemKey) -> Bool {
-        self.hash == (self.image.map { Self.digestHash(key: key.bytes, timestamp: self.timestamp, image: $0) } ?? 0)
+        self.hash
+            == (self.image.map {
+                Self.digestHash(key: key.bytes, timestamp: self.timestamp, image: $0)
+            } ?? 0)
     }
 }
 
 /// The transaction and region that wrote a version.
 public struct OriginatingTransaction: Equatable, Sendable {
-    public var transaction: TransactionTag
+    public var transaction: OriginTransactionInfo
     public var region: RegionID
 }

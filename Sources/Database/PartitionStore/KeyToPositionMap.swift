@@ -32,7 +32,9 @@ struct KeyToPositionMap: Sendable {
             precondition(self.following.count + 1 == self.count, "every earlier key is in the list")
             self.positions.reserveCapacity(4 * Self.scannedMax)
             self.positions[first] = 0
-            for (position, key) in self.following.enumerated() { self.positions[key] = position + 1 }
+            for (position, key) in self.following.enumerated() {
+                self.positions[key] = position + 1
+            }
         }
         self.positions[key] = self.count
     }

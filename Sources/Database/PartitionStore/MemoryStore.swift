@@ -78,7 +78,11 @@ public final class MemoryStore: ItemStore {
     }
 
     /// Changes one record at once, for a host that keeps the batch itself.
-    public func writeImmediately(_ space: StoreKeyspace, key: consuming [UInt8], value: consuming [UInt8]?) {
+    public func writeImmediately(
+        _ space: StoreKeyspace,
+        key: consuming [UInt8],
+        value: consuming [UInt8]?
+    ) {
         if var value {
             self.tables[Int(space.rawValue)].put(key, swappingValue: &value)
         } else {

@@ -14,11 +14,11 @@ public struct ApplyResult: Sendable {
         /// When the source sent them.
         public var sentAt: Instant
         /// The transactions whose changes the batch delivered or superseded.
-        public var transactions: [TransactionTag]
+        public var transactions: [OriginTransactionInfo]
     }
 
     /// The running totals and commit time of the command's last local write.
-    public var change: (totals: ChangeTotals, committedAt: Instant)?
+    public var change: (totals: LocalWriteTotals, committedAt: Instant)?
     public var inbound: RemoteBatchInfo?
     /// The number of entries added to the conflict ledger.
     public var conflicts = 0
@@ -102,7 +102,11 @@ extension Partition {
         return applied
     }
 
-    private mutating func recordAppliedCommand(_ command: PartitionCommand, at index: UInt64, _ store: any Store) {
+    private mutating func recordAppliedCommand(
+        _ command: PartitionCommand,
+        at index: UInt64,
+        _ store: any Store
+    ) {
         // Move the recorder out, so that it can read `self` while it mutates.
         guard var recorder = self.recorder.take() else { return }
         recorder.recordCommand(command, in: self, at: index, store: store)
@@ -138,24 +142,45 @@ extension Partition {
         } else {
             store.put(.item, key, write.record.bytes)
         }
-        if let part = write.stream { self.updateStreamStats(part, key: write.key, record: write.record) }
+        if let part = write.stream {
+            self.updateStreamStats(part, key: write.key, record: write.record)
+        }
         if let part = write.index {
-            try self.updateLocalIndexes(part, key: write.key, record: write.isRemoval ? nil : write.record, store: store)
+            try self.updateLocalIndexes(
+                part,
+                key: write.key,
+                record: write.isRemoval ? nil : write.record,
+                store: store
+            )
         }
     }
 
-    private mutating func applyRemoteBatch(_ batch: RemoteBatchCommand, to store: any Store) throws(StoreError) {
+    private mutating func applyRemoteBatch(_ batch: RemoteBatchCommand, to store: any Store)
+        throws(StoreError)
+    {
         // By index, because a loop over the elements would copy each of them.
         for position in batch.winners.indices {
             let key = batch.winners[position].key
             try self.updateStats(batch.winners[position].deltas, for: key)
-            self.newestTimestamp = max(self.newestTimestamp, batch.winners[position].record.timestamp)
-            store.put(.item, PartitionStoreKeys.itemRecordKey(self.id, key), batch.winners[position].record.bytes)
+            self.newestTimestamp = max(
+                self.newestTimestamp,
+                batch.winners[position].record.timestamp
+            )
+            store.put(
+                .item,
+                PartitionStoreKeys.itemRecordKey(self.id, key),
+                batch.winners[position].record.bytes
+            )
             if let part = batch.winners[position].stream {
                 self.updateStreamStats(part, key: key, record: batch.winners[position].record)
             }
             if let part = batch.winners[position].index {
-                try self.updateLocalIndexes(part, key: key, record: batch.winners[position].record, store: store)
+                try self.updateLocalIndexes(
+                    part,
+                    key: key,
+                    record: batch.winners[position].record,
+                    store: store
+                )
             }
         }
         for record in batch.conflicts { self.appendConflict(record, to: store) }
@@ -181,7 +206,9 @@ extension Partition {
         let position =
             self.outbound.firstIndex { $0.destination >= cursor.destination }
             ?? self.outbound.endIndex
-        if position < self.outbound.endIndex, self.outbound[position].destination == cursor.destination {
+        if position < self.outbound.endIndex,
+            self.outbound[position].destination == cursor.destination
+        {
             self.outbound[position] = cursor
         } else {
             self.outbound.insert(cursor, at: position)
@@ -196,7 +223,11 @@ extension Partition {
         }
         var writer = ByteWriter(reserving: 256)
         record.encode(into: &writer)
-        store.put(.ledger, PartitionStoreKeys.conflictKey(self.id, number: self.conflictCounts.entries), writer.bytes)
+        store.put(
+            .ledger,
+            PartitionStoreKeys.conflictKey(self.id, number: self.conflictCounts.entries),
+            writer.bytes
+        )
         if self.conflictCounts.entries > ConflictCounts.keptMax {
             let oldest = self.conflictCounts.entries - ConflictCounts.keptMax
             store.delete(.ledger, PartitionStoreKeys.conflictKey(self.id, number: oldest))

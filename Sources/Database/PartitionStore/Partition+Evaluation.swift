@@ -154,10 +154,11 @@ extension Partition {
         }
         var outcome = plan.outcome
         let record = plan.replaced
-        if let record { clocks.hybrid.observe(record.timestamp) }
+        if let record { clocks.hybrid.advance(past: record.timestamp) }
         var timestamp =
             self.bug == .stampFromWallClock
-            ? HybridTimestamp(time: clocks.wall.nanoseconds, region: self.region) : clocks.nextTimestamp()
+            ? HybridTimestamp(time: clocks.wall.nanoseconds, region: self.region)
+            : clocks.nextTimestamp()
         // A wall clock that was set back can repeat the stored version's timestamp.
         if timestamp == record?.timestamp { timestamp = clocks.nextTimestamp() }
         outcome.timestamp = timestamp
@@ -178,7 +179,7 @@ extension Partition {
             )
             return .proposal(Proposal(payload: PartitionCommand.localLoss(loss).encoded), outcome)
         }
-        let version = record?.version.successor(at: timestamp) ?? VersionVector(timestamp)
+        let version = record?.version.addingWrite(at: timestamp) ?? VersionVector(timestamp)
         do throws(WriteError) {
             let proposal = try self.makeWriteProposal(
                 key: write.key,
@@ -192,7 +193,9 @@ extension Partition {
             )
             return .proposal(proposal, outcome)
         } catch {
-            guard let index = self.pendingLogIndex(causing: error, for: write.key) else { throw error }
+            guard let index = self.pendingLogIndex(causing: error, for: write.key) else {
+                throw error
+            }
             return .rejected(error, dependsOn: index)
         }
     }
@@ -292,7 +295,8 @@ extension Partition {
         }
         let liveTimestamp = record.flatMap { $0.isTombstone ? nil : $0.timestamp }
         if let condition = write.condition {
-            let seen = self.bug == .conditionOnStaleCopy ? self.readStaleItem(write.key, from: store) : old
+            let seen =
+                self.bug == .conditionOnStaleCopy ? self.readStaleItem(write.key, from: store) : old
             guard condition.evaluate(on: seen) else {
                 return .conditionFailed(item: old, timestamp: liveTimestamp, dependsOn: dependsOn)
             }
@@ -302,7 +306,10 @@ extension Partition {
             try self.checkIndexKeys(new.item, of: write.indexes, isUpdate: true)
         }
         if let new, !self.descriptor.locals.isEmpty,
-            new.item.isTooLarge(with: self.descriptor.locals, self.descriptor.schema)
+            new.item.exceedsSizeLimit(
+                withIndexes: self.descriptor.locals,
+                schema: self.descriptor.schema
+            )
         {
             throw .itemTooLarge
         }
@@ -333,7 +340,7 @@ extension Partition {
         }
     }
 
-    /// Reads the item without the overlay, to inject ``Bug/conditionOnStaleCopy``.
+    /// Reads the item without the overlay, to inject ``InjectedBug/conditionOnStaleCopy``.
     private func readStaleItem(_ key: ItemKey, from store: any Store) -> Item? {
         (try? self.readStoredRecord(key, from: store))??.item
     }
@@ -387,7 +394,13 @@ extension Partition {
             size: new?.size ?? 0
         )
         let kept = self.omitUnneededTombstone(record)
-        let part = try self.validatedIndexWriteInfo(key: key, old: old, new: kept, outcome: &outcome, store: store)
+        let part = try self.validatedIndexWriteInfo(
+            key: key,
+            old: old,
+            new: kept,
+            outcome: &outcome,
+            store: store
+        )
         var command = self.makeWriteCommand(
             key: key,
             record: record,
@@ -420,7 +433,7 @@ extension Partition {
         record: ItemRecord,
         replacing old: ItemRecord?,
         indexInfo part: IndexWriteInfo?,
-        totals: ChangeTotals,
+        totals: LocalWriteTotals,
         clocks: NodeClocks
     ) -> WriteCommand {
         let kept = self.omitUnneededTombstone(record)
@@ -451,13 +464,21 @@ extension Partition {
     ) throws(WriteError) -> IndexWriteInfo? {
         guard self.isIndexed else { return nil }
         do throws(StoreError) {
-            let part = try self.makeIndexWriteInfo(key, replacing: old, by: new, pending: pending, store)
+            let part = try self.makeIndexWriteInfo(
+                key,
+                replacing: old,
+                by: new,
+                pending: pending,
+                store
+            )
             outcome.collectionBytes = part?.collection
             guard let bytes = part?.collection, bytes > self.descriptor.collectionBytesMax else {
                 return part
             }
             var before = pending[key.partitionPrefix]
-            if before == nil { before = try self.itemCollectionSize(key.partitionPrefix, in: store) }
+            if before == nil {
+                before = try self.itemCollectionSize(key.partitionPrefix, in: store)
+            }
             guard let before, bytes > before else { return part }
         } catch {
             throw .store(error)

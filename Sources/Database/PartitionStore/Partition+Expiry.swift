@@ -29,7 +29,8 @@ public struct ExpiryRule: Sendable {
             case .number(let second) = value.unpacked()
         else { return false }
         let latest = record.timestamp.region == region ? self.latest : self.latestOfOthers
-        return second <= latest && second >= self.earliest && record.timestamp.time <= self.writtenUntil
+        return second <= latest && second >= self.earliest
+            && record.timestamp.time <= self.writtenUntil
     }
 }
 
@@ -52,7 +53,9 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> (keys: [ItemKey], next: ItemKey?) {
         var keys: [ItemKey] = []
-        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) {
+            key,
+            record in
             if expiry.isExpired(record, in: self.region) { keys.append(key) }
             return true
         }
@@ -70,7 +73,8 @@ extension Partition {
         do throws(StoreError) {
             latest =
                 self.bug == .expiryOfRenewed
-                ? try self.readStoredRecord(key, from: store) : try self.latestVersion(of: key, in: store).record
+                ? try self.readStoredRecord(key, from: store)
+                : try self.latestVersion(of: key, in: store).record
         } catch {
             throw .store(error)
         }
@@ -79,7 +83,8 @@ extension Partition {
         deletion.isExpiry = true
         let decided = try self.evaluateWrite(deletion, clocks: &clocks, store: store)
         // With wall-clock timestamps the delete may lose, and would log a conflict on every sweep.
-        guard case .proposal(let proposal, let outcome) = decided, let timestamp = outcome.timestamp,
+        guard case .proposal(let proposal, let outcome) = decided,
+            let timestamp = outcome.timestamp,
             !outcome.isLost
         else { return nil }
         return TTLDeletion(proposal: proposal, timestamp: timestamp, item: latest.item)

@@ -28,12 +28,18 @@ extension Partition {
         var command = IndexCommand(source: source, range: batch.range, upTo: 0)
         switch batch.extent {
         case .changes(let upTo):
-            if self.fences.hasApplied(upTo: upTo, from: source, range: batch.range) { return .duplicate }
-            if self.pending.fences.hasApplied(upTo: upTo, from: source, range: batch.range) { return .inFlight }
+            if self.fences.hasApplied(upTo: upTo, from: source, range: batch.range) {
+                return .duplicate
+            }
+            if self.pending.fences.hasApplied(upTo: upTo, from: source, range: batch.range) {
+                return .inFlight
+            }
             command.upTo = upTo
         case .backfill:
             // Later changes have arrived, so this backfill chunk is from a former leader.
-            if self.pending.fences.hasApplied(upTo: 0, from: source, range: batch.range) { return .duplicate }
+            if self.pending.fences.hasApplied(upTo: 0, from: source, range: batch.range) {
+                return .duplicate
+            }
         }
         let ahead = self.pending.fences[source]?.ahead
         for change in batch.changes {
@@ -42,7 +48,9 @@ extension Partition {
             guard self.range.contains(key.bytes) else { return .malformed }
             if let ahead, command.upTo <= ahead.progress(at: key.bytes) { continue }
             let stored = try self.latestVersion(of: key, in: store).record
-            if case .backfill = batch.extent, let stored, change.timestamp <= stored.timestamp { continue }
+            if case .backfill = batch.extent, let stored, change.timestamp <= stored.timestamp {
+                continue
+            }
             if change.image == nil, stored == nil { continue }
             if let stored, stored.timestamp == change.timestamp, change.image != nil { continue }
             var record: ItemRecord?
@@ -56,7 +64,11 @@ extension Partition {
                 )
             }
             command.entries.append(
-                .init(key: key, deltas: PartitionStatsDelta(from: stored, to: record), record: record)
+                .init(
+                    key: key,
+                    deltas: PartitionStatsDelta(from: stored, to: record),
+                    record: record
+                )
             )
         }
         let changes = command.entries.map { Proposal.ItemChange(key: $0.key, record: $0.record) }

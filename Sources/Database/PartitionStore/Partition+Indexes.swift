@@ -67,7 +67,10 @@ extension Partition {
         let present = new?.item
         var delta = (new?.size ?? 0) - (old?.size ?? 0)
         for local in self.descriptor.locals {
-            let (before, after) = (self.indexEntrySize(in: local, of: former), self.indexEntrySize(in: local, of: present))
+            let (before, after) = (
+                self.indexEntrySize(in: local, of: former),
+                self.indexEntrySize(in: local, of: present)
+            )
             let change = IndexWriteInfo.LocalIndexDelta(
                 items: (after == nil ? 0 : 1) - (before == nil ? 0 : 1),
                 bytes: (after ?? 0) - (before ?? 0)
@@ -99,7 +102,9 @@ extension Partition {
     }
 
     /// Write units of each index whose entry a change makes, removes, moves or rewrites.
-    func indexWriteUnits(_ key: ItemKey, from old: SizedItem?, to new: SizedItem?) -> [IndexWriteUnits] {
+    func indexWriteUnits(_ key: ItemKey, from old: SizedItem?, to new: SizedItem?)
+        -> [IndexWriteUnits]
+    {
         var found: [IndexWriteUnits] = []
         let schema = self.descriptor.schema
         for local in self.descriptor.locals {
@@ -173,7 +178,11 @@ extension Partition {
                     image: entry.image.bytes,
                     size: entry.image.size
                 )
-                store.put(.index, PartitionStoreKeys.itemRecordKey(self.id, entry.key), stored.bytes)
+                store.put(
+                    .index,
+                    PartitionStoreKeys.itemRecordKey(self.id, entry.key),
+                    stored.bytes
+                )
             }
             let delta = part.locals[position]
             try Self.adjustCounter(&self.localCounts[position].items, by: delta.items)
@@ -251,7 +260,9 @@ extension Partition {
     }
 
     /// Whether the index is maintained, counting pending proposals.
-    public func maintainsIndex(_ id: TableID) -> Bool { self.pending.indexes.contains { $0.id == id } }
+    public func maintainsIndex(_ id: TableID) -> Bool {
+        self.pending.indexes.contains { $0.id == id }
+    }
 
     /// Whether every maintained index has a stream that delivers its changes.
     public func allIndexesHaveStreams(_ hasStream: (TableID) -> Bool) -> Bool {
@@ -263,7 +274,8 @@ extension IndexDefinition {
     /// Returns a change's write units; a key change costs a delete and a put.
     ///
     /// `new` must be nil if the new item has no entry.
-    fileprivate func writeUnits(from old: SizedItem?, to new: SizedItem?, _ table: KeySchema) -> Int {
+    fileprivate func writeUnits(from old: SizedItem?, to new: SizedItem?, _ table: KeySchema) -> Int
+    {
         var after = 0
         if let new { after = self.writeUnits(of: new, table) }
         guard let old else { return after }
@@ -276,7 +288,8 @@ extension IndexDefinition {
 
     /// Returns one unit per KB of the entry, which is never larger than its item.
     private func writeUnits(of version: SizedItem, _ table: KeySchema) -> Int {
-        version.size <= 1_024 ? 1 : (self.projectedSize(of: version.item, tableSchema: table) + 1_023) / 1_024
+        version.size <= 1_024
+            ? 1 : (self.projectedSize(of: version.item, tableSchema: table) + 1_023) / 1_024
     }
 }
 
@@ -301,7 +314,9 @@ extension Partition {
     ) throws(StoreError) -> IndexBackfillChunk {
         var changes: [IndexChange] = []
         var bytes = 0
-        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) {
+            key,
+            record in
             if let item = record.item, let entry = definition.globalEntryKey(of: item, at: key) {
                 let change = IndexChange(
                     key: entry.bytes,
@@ -329,7 +344,11 @@ extension Partition {
             if let item = record.item, let entry = definition.globalEntryKey(of: item, at: key) {
                 let image = definition.projectItem(item, tableSchema: self.descriptor.schema).bytes
                 count += 1
-                sum &+= ItemRecord.digestHash(key: entry.bytes, timestamp: record.timestamp, image: image)
+                sum &+= ItemRecord.digestHash(
+                    key: entry.bytes,
+                    timestamp: record.timestamp,
+                    image: image
+                )
             }
             return true
         }
@@ -350,8 +369,19 @@ extension Partition {
             guard let item = record.item else { return true }
             var bytes = UInt64(record.size)
             for (position, local) in self.descriptor.locals.enumerated() {
-                guard let entry = self.makeLocalIndexEntry(local, position: position, item: item, key: key) else { continue }
-                wanted[entry.key] = ItemRecord.digestHash(key: entry.key, timestamp: record.timestamp, image: entry.image.bytes)
+                guard
+                    let entry = self.makeLocalIndexEntry(
+                        local,
+                        position: position,
+                        item: item,
+                        key: key
+                    )
+                else { continue }
+                wanted[entry.key] = ItemRecord.digestHash(
+                    key: entry.key,
+                    timestamp: record.timestamp,
+                    image: entry.image.bytes
+                )
                 counts[position].items += 1
                 counts[position].bytes += UInt64(entry.image.size)
                 bytes += UInt64(entry.image.size)
@@ -360,7 +390,9 @@ extension Partition {
             return true
         }
         var wrong: [String] = []
-        let (from, to) = (PartitionStoreKeys.prefix(self.id), PartitionStoreKeys.upperBound(of: self.id))
+        let (from, to) = (
+            PartitionStoreKeys.prefix(self.id), PartitionStoreKeys.upperBound(of: self.id)
+        )
         try store.forEach(.index, from: from, to: to) { (key, value) throws(StoreError) in
             let place = Array(UnsafeRawBufferPointer(rebasing: key[8...]))
             if place[0] == 0 {

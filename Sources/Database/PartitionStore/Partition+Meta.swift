@@ -5,23 +5,31 @@ extension Partition {
     /// Writes the partition's dirty metadata to the store's batch.
     ///
     /// Call this in every turn that applied an entry, so that items and counters commit atomically.
-    public mutating func persistMeta(into store: any Store) {
+    public mutating func persistMetadata(into store: any Store) {
         guard !self.dirty.isEmpty else { return }
         if self.dirty.contains(.core) {
             store.put(.meta, self.coreKey, self.encodedCore)
         }
         if self.dirty.contains(.outbound) {
-            self.putMetadataRecord(.outbound, into: store) { $0.writeList(self.outbound) { $1.encode(into: &$0) } }
+            self.putMetadataRecord(.outbound, into: store) {
+                $0.writeList(self.outbound) { $1.encode(into: &$0) }
+            }
         }
         if self.dirty.contains(.inbound) {
             var writer = ByteWriter(reserving: 8 + 40 * self.inbound.entries.count)
             self.inbound.encode(into: &writer)
             store.put(.meta, self.inboundKey, writer.bytes)
         }
-        if self.dirty.contains(.streams) { self.putMetadataRecord(.streams, into: store, self.streams.encode) }
-        if self.dirty.contains(.readers) { self.putMetadataRecord(.readers, into: store, self.readers.encode) }
+        if self.dirty.contains(.streams) {
+            self.putMetadataRecord(.streams, into: store, self.streams.encode)
+        }
+        if self.dirty.contains(.readers) {
+            self.putMetadataRecord(.readers, into: store, self.readers.encode)
+        }
         if self.dirty.contains(.repartition) {
-            self.putMetadataRecord(.repartition, into: store) { self.encodeRepartitionState(into: &$0) }
+            self.putMetadataRecord(.repartition, into: store) {
+                self.encodeRepartitionState(into: &$0)
+            }
         }
         if self.dirty.contains(.archiving) {
             // Include the range, because a checkpoint is read without a catalog.
@@ -34,15 +42,23 @@ extension Partition {
             self.putMetadataRecord(.sharedLog, into: store) { self.sharedLog.encode(into: &$0) }
         }
         if self.dirty.contains(.indexes) {
-            self.putMetadataRecord(.indexes, into: store) { $0.writeList(self.indexes) { $1.encode(into: &$0) } }
+            self.putMetadataRecord(.indexes, into: store) {
+                $0.writeList(self.indexes) { $1.encode(into: &$0) }
+            }
         }
         if self.dirty.contains(.locals) {
             self.putMetadataRecord(.locals, into: store) { self.encodeLocalIndexCounts(into: &$0) }
         }
-        if self.dirty.contains(.fences) { self.putMetadataRecord(.fences, into: store, self.fences.encode) }
+        if self.dirty.contains(.fences) {
+            self.putMetadataRecord(.fences, into: store, self.fences.encode)
+        }
         while let (bucket, sum) = self.digest.popDirtyBucket() {
             let bytes = withUnsafeBytes(of: sum.littleEndian) { Array($0) }
-            store.put(.meta, PartitionStoreKeys.metadataKey(self.id, kind: .digest, offset: bucket), bytes)
+            store.put(
+                .meta,
+                PartitionStoreKeys.metadataKey(self.id, kind: .digest, offset: bucket),
+                bytes
+            )
         }
         self.dirty = []
     }
@@ -139,7 +155,9 @@ extension Partition {
         }
     }
 
-    private mutating func decodeLocalIndexCounts(from reader: inout ByteReader) throws(DecodingError) {
+    private mutating func decodeLocalIndexCounts(from reader: inout ByteReader)
+        throws(DecodingError)
+    {
         guard try reader.readCount() == self.localCounts.count else {
             throw DecodingError(offset: reader.offset)
         }
@@ -155,11 +173,17 @@ extension Partition {
         writer.writeList(self.parentTransfers) { $1.encode(into: &$0) }
     }
 
-    private mutating func decodeRepartitionState(from reader: inout ByteReader) throws(DecodingError) {
-        guard let stage = LifecycleStage(rawValue: try reader.readU8()) else { throw DecodingError(offset: 0) }
+    private mutating func decodeRepartitionState(from reader: inout ByteReader)
+        throws(DecodingError)
+    {
+        guard let stage = LifecycleStage(rawValue: try reader.readU8()) else {
+            throw DecodingError(offset: 0)
+        }
         self.stage = stage
         self.transfer = try reader.readBool() ? try ParentToChildTransfer(from: &reader) : nil
-        for _ in 0..<(try reader.readCount()) { self.parentTransfers.append(try ParentTransferProgress(from: &reader)) }
+        for _ in 0..<(try reader.readCount()) {
+            self.parentTransfers.append(try ParentTransferProgress(from: &reader))
+        }
     }
 
     private var encodedCore: [UInt8] {
@@ -184,7 +208,7 @@ extension Partition {
         self.itemCount = try reader.readVarint()
         self.sizeBytes = try reader.readVarint()
         self.tombstoneCount = try reader.readVarint()
-        self.totals = try ChangeTotals(from: &reader)
+        self.totals = try LocalWriteTotals(from: &reader)
         self.conflictCounts.entries = try reader.readVarint()
         self.conflictCounts.concurrent = try reader.readVarint()
         self.conflictCounts.skewInversions = try reader.readVarint()

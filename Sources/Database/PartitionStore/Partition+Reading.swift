@@ -39,7 +39,7 @@ public struct RangeReadPage: Equatable, Sendable {
     public enum EndReason: Equatable, Sendable {
         /// The range has no more records.
         case exhausted
-        /// A limit was reached; more records may follow ``Page/last`` even if the page is empty.
+        /// A limit was reached; more records may follow ``RangeReadPage/last`` even without items.
         case limit
     }
 
@@ -62,8 +62,11 @@ public struct RangeReadPage: Equatable, Sendable {
 extension Partition {
 
     /// Reads an item's committed version or tombstone from the store, bypassing the overlay.
-    public func readStoredRecord(_ key: ItemKey, from store: any Store) throws(StoreError) -> ItemRecord? {
-        guard let value = try store.get(.item, PartitionStoreKeys.itemRecordKey(self.id, key)) else {
+    public func readStoredRecord(_ key: ItemKey, from store: any Store) throws(StoreError)
+        -> ItemRecord?
+    {
+        guard let value = try store.get(.item, PartitionStoreKeys.itemRecordKey(self.id, key))
+        else {
             return nil
         }
         return try ItemRecord(value)
@@ -85,7 +88,8 @@ extension Partition {
             after.map { $0.bytes + [0] } ?? keys?.start.bytes ?? []
         )
         let to =
-            keys?.end.map { PartitionStoreKeys.itemRecordKey(self.id, $0.bytes) } ?? PartitionStoreKeys.upperBound(of: self.id)
+            keys?.end.map { PartitionStoreKeys.itemRecordKey(self.id, $0.bytes) }
+            ?? PartitionStoreKeys.upperBound(of: self.id)
         var next: ItemKey?
         var records = 0
         try store.forEach(.item, from: from, to: to) { (stored, value) throws(StoreError) in
@@ -99,7 +103,9 @@ extension Partition {
     }
 
     /// Reads a page, in bounded work.
-    public func readPage(_ read: RangeRead, from store: any Store) throws(StoreError) -> RangeReadPage {
+    public func readPage(_ read: RangeRead, from store: any Store) throws(StoreError)
+        -> RangeReadPage
+    {
         var reader = PageReader(read, self.id, self.descriptor.schema, store)
         let (from, to) = reader.storedBounds
         guard ByteComparison.isLess(from, to), read.itemsMax > 0 else { return RangeReadPage() }
@@ -178,7 +184,8 @@ private struct PageReader {
         guard let key = try? ItemKey(self.schema, from: entry) else {
             throw .corrupt("an entry of a local index without the item's key")
         }
-        guard let value = try self.store.get(.item, PartitionStoreKeys.itemRecordKey(self.id, key)) else {
+        guard let value = try self.store.get(.item, PartitionStoreKeys.itemRecordKey(self.id, key))
+        else {
             throw StoreError.corrupt("an entry of a local index without an item")
         }
         let record = try ItemRecord(value)

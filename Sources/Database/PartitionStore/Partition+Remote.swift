@@ -93,7 +93,9 @@ extension Partition {
             clocks: clocks
         )
         builder.reserveCapacity(batch.changes.count)
-        guard try self.resolveBatchConflicts(batch, builder: &builder, clocks: &clocks, store: store) else { return .malformed }
+        guard
+            try self.resolveBatchConflicts(batch, builder: &builder, clocks: &clocks, store: store)
+        else { return .malformed }
         precondition(builder.command.ordinal <= ordinal, "the cursor stays within the batch")
         precondition(builder.counts.won == builder.changes.count, "every winner is proposed")
         precondition(
@@ -129,7 +131,8 @@ extension Partition {
         store: any Store
     ) throws(StoreError) -> Bool {
         let decided =
-            batch.copiesItems ? nil : self.pending.inbound.entryIndex(source: batch.source, epoch: batch.epoch)
+            batch.copiesItems
+            ? nil : self.pending.inbound.entryIndex(source: batch.source, epoch: batch.epoch)
         for (position, change) in batch.changes.enumerated() {
             guard change.key.count >= ItemKey.bytesMin, batch.range.contains(change.key) else {
                 return false
@@ -137,7 +140,10 @@ extension Partition {
             // The key belongs to another partition of this region.
             guard self.range.contains(change.key) else { continue }
             if let decided,
-                self.pending.inbound.entries[decided].hasReceived(ordinal: change.ordinal, key: change.key)
+                self.pending.inbound.entries[decided].hasReceived(
+                    ordinal: change.ordinal,
+                    key: change.key
+                )
             {
                 builder.counts.superseded += 1
                 continue
@@ -145,11 +151,14 @@ extension Partition {
             guard let key = try? ItemKey(validating: change.key, self.descriptor.schema),
                 batch.extent.isBackfill || change.version.timestamp.region == batch.source
             else { return false }
-            guard try self.resolveRemoteChange(change, key: key, builder: &builder, store: store) else { return false }
-            clocks.hybrid.observe(change.version.timestamp)
+            guard try self.resolveRemoteChange(change, key: key, builder: &builder, store: store)
+            else { return false }
+            clocks.hybrid.advance(past: change.version.timestamp)
             if change.committedAt > .zero {
                 builder.command.committedAt.append(change.committedAt)
-                if !change.coalescedTransactions.isEmpty { builder.command.transactions += change.coalescedTransactions }
+                if !change.coalescedTransactions.isEmpty {
+                    builder.command.transactions += change.coalescedTransactions
+                }
                 if let transaction = change.transaction {
                     builder.command.transactions.append(transaction)
                 }
@@ -171,7 +180,11 @@ extension Partition {
     }
 
     /// Whether a change loses to the stored version; only a greater timestamp wins.
-    private func losesConflict(_ timestamp: HybridTimestamp, to stored: HybridTimestamp, isBackfill: Bool) -> Bool {
+    private func losesConflict(
+        _ timestamp: HybridTimestamp,
+        to stored: HybridTimestamp,
+        isBackfill: Bool
+    ) -> Bool {
         if self.bug == .tieByArrival { return timestamp.time < stored.time || timestamp == stored }
         if self.bug == .backfillOverwrites, isBackfill { return timestamp == stored }
         return timestamp <= stored
@@ -191,7 +204,13 @@ extension Partition {
             stored = try self.latestVersion(of: key, in: store).record
         }
         let isBackfill = builder.isBackfill
-        if let stored, self.losesConflict(change.version.timestamp, to: stored.timestamp, isBackfill: isBackfill) {
+        if let stored,
+            self.losesConflict(
+                change.version.timestamp,
+                to: stored.timestamp,
+                isBackfill: isBackfill
+            )
+        {
             if change.version.isConcurrent(with: stored.version) {
                 builder.addConflict(key, loser: .init(change), winner: .init(stored), self)
             } else {
@@ -235,9 +254,20 @@ extension Partition {
         )
         var streamed: StreamWriteInfo?
         if let shard = self.pending.streams.open, self.bug != .streamMissesRemote {
-            streamed = self.makeStreamWriteInfo(in: shard, replacing: stored, by: record, builder.clocks)
+            streamed = self.makeStreamWriteInfo(
+                in: shard,
+                replacing: stored,
+                by: record,
+                builder.clocks
+            )
         }
-        builder.addWinningWrite(key: key, record: record, over: stored, indexInfo: part, streamInfo: streamed)
+        builder.addWinningWrite(
+            key: key,
+            record: record,
+            over: stored,
+            indexInfo: part,
+            streamInfo: streamed
+        )
         return true
     }
 }
@@ -249,7 +279,7 @@ extension ChangeBatch {
     }
 }
 
-extension ChangeBatch.SequenceCoverage {
+extension ChangeBatch.ChangeSequenceRange {
     fileprivate var isBackfill: Bool {
         switch self {
         case .following, .query: false
@@ -369,7 +399,9 @@ private struct RemoteBatchBuilder {
 
     /// Omits a conflict image that exceeds the budget, because an oversized command would stall
     /// replication.
-    private mutating func omitImageIfOverBudget(_ kept: ConflictRecord.ItemImage) -> ConflictRecord.ItemImage {
+    private mutating func omitImageIfOverBudget(_ kept: ConflictRecord.ItemImage)
+        -> ConflictRecord.ItemImage
+    {
         guard case .item(let image) = kept else { return kept }
         guard self.ledgerBytes + image.count <= Self.ledgerBytesMax else {
             return .omitted(size: image.count)

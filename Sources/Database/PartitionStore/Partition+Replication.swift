@@ -6,7 +6,7 @@ public import Primitives
 public struct CommittedChange: Equatable, Sendable {
     public var change: RemoteChange
     /// The partition's running totals, this change included.
-    public var totals: ChangeTotals
+    public var totals: LocalWriteTotals
 
     /// Returns the local writes in a log payload; a transaction may have several.
     ///
@@ -149,7 +149,8 @@ public struct OutboundChangeCollector: Sendable {
             precondition(self.bytes >= former.size, "a replaced change was counted")
             self.bytes -= former.size
             self.changes[position] = nil
-            change.coalescedTransactions = former.coalescedTransactions + (former.transaction.map { [$0] } ?? [])
+            change.coalescedTransactions =
+                former.coalescedTransactions + (former.transaction.map { [$0] } ?? [])
         }
         self.positions.append(key)
         self.bytes += change.size
@@ -200,7 +201,7 @@ public struct BackfillChunk: Equatable, Sendable {
 
 extension Partition {
     /// The command that records an acknowledged cursor.
-    public func makeCursorProposal(_ cursor: OutboundCursor) -> Proposal {
+    public func makeReplicationCursorProposal(_ cursor: OutboundCursor) -> Proposal {
         Proposal(payload: PartitionCommand.cursorMoved(cursor).encoded)
     }
 
@@ -218,7 +219,9 @@ extension Partition {
     ) throws(StoreError) -> BackfillChunk {
         var changes: [RemoteChange] = []
         var bytes = 0
-        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) {
+            key,
+            record in
             if !others.contains(where: { $0.wroteSinceJoining(record.timestamp) }) {
                 let change = RemoteChange(key, record, ordinal: 0, committedAt: .zero)
                 bytes += change.size
@@ -252,7 +255,9 @@ extension Partition {
     ) throws(StoreError) -> (proposal: Proposal?, next: ItemKey?) {
         precondition(self.isLeading, "only a leader decides")
         var keys: [ItemKey] = []
-        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) { key, record in
+        let next = try self.forEachRecord(after: after, recordsMax: recordsMax, store) {
+            key,
+            record in
             if record.isTombstone, record.timestamp.time < before, self.pending.items[key] == nil {
                 keys.append(key)
             }

@@ -34,10 +34,13 @@ extension Partition {
     }
 
     /// Returns the metered bytes of a write to a vector index; nil if its entry does not change.
-    func vectorIndexWriteCost(_ index: IndexDefinition, from old: Item?, to new: Item?) -> IndexWriteUnits? {
+    func vectorIndexWriteCost(_ index: IndexDefinition, from old: Item?, to new: Item?)
+        -> IndexWriteUnits?
+    {
         let entries = [old, new].map { item in
             item.flatMap {
-                index.hasEntry(for: $0) ? index.projectItem($0, tableSchema: self.descriptor.schema) : nil
+                index.hasEntry(for: $0)
+                    ? index.projectItem($0, tableSchema: self.descriptor.schema) : nil
             }
         }
         guard entries[0] != entries[1], let entry = entries[1] ?? entries[0] else { return nil }

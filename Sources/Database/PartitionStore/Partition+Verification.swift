@@ -43,7 +43,10 @@ extension Partition {
     ) throws(StoreError) -> [(number: UInt64, record: ConflictRecord)] {
         var found: [(number: UInt64, record: ConflictRecord)] = []
         guard max > 0, number < .max else { return [] }
-        let (from, to) = (PartitionStoreKeys.conflictKey(self.id, number: number + 1), PartitionStoreKeys.upperBound(of: self.id))
+        let (from, to) = (
+            PartitionStoreKeys.conflictKey(self.id, number: number + 1),
+            PartitionStoreKeys.upperBound(of: self.id)
+        )
         try store.forEach(.ledger, from: from, to: to) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
             do throws(DecodingError) {
@@ -68,9 +71,13 @@ extension Partition {
             self.storeCursor.index <= self.appliedIndex,
             "the store shows what is not applied"
         )
-        broken.expect(self.storeCursor.totals <= self.totals, "the store counts what is not applied")
         broken.expect(
-            self.conflictCounts.concurrent + self.conflictCounts.skewInversions == self.conflictCounts.entries,
+            self.storeCursor.totals <= self.totals,
+            "the store counts what is not applied"
+        )
+        broken.expect(
+            self.conflictCounts.concurrent + self.conflictCounts.skewInversions
+                == self.conflictCounts.entries,
             "the ledger's counts"
         )
         if self.streams.isSealed {
@@ -87,7 +94,9 @@ extension Partition {
                 "a cursor is on record for what is not applied"
             )
         }
-        if let recorder = self.recorder { broken.append(contentsOf: recorder.violations, context: "stamps") }
+        if let recorder = self.recorder {
+            broken.append(contentsOf: recorder.violations, context: "stamps")
+        }
         return broken.list
     }
 

@@ -13,7 +13,7 @@ public import Primitives
 /// drives a write through these steps:
 /// 1. Evaluate it, only as leader and only after applying an entry of the current term.
 /// 2. Append the proposal at once and call ``didPropose(_:at:)``, or discard it.
-/// 3. Apply committed entries in order, and call ``persistMeta(into:)`` in the same turn.
+/// 3. Apply committed entries in order, and call ``persistMetadata(into:)`` in the same turn.
 /// 4. Commit the store's batch, then call ``storeDidCommit()``.
 public struct Partition: Sendable {
     /// A partition's stage in splits and merges; at most one partition is open for any key.
@@ -51,7 +51,7 @@ public struct Partition: Sendable {
     /// in the turn.
     public internal(set) var keepsTombstonesCommitted = false
     /// The count and size of the applied writes that originated in this region.
-    public internal(set) var totals = ChangeTotals()
+    public internal(set) var totals = LocalWriteTotals()
     /// The greatest timestamp ever applied, including those of removed items.
     ///
     /// A leader whose clock observes it issues timestamps above all earlier writes.
@@ -104,7 +104,7 @@ public struct Partition: Sendable {
     /// The entries applied in this turn, which are invisible in the store until it commits.
     var appliedThisTurn: [(index: UInt64, payload: [UInt8])] = []
 
-    /// The metadata records that ``persistMeta(into:)`` must write.
+    /// The metadata records that ``persistMetadata(into:)`` must write.
     struct DirtyMetadata: OptionSet {
         let rawValue: UInt16
         static let core = DirtyMetadata(rawValue: 1)
@@ -141,7 +141,9 @@ public struct Partition: Sendable {
     }
 
     /// Returns a region's last recorded acknowledgement since it joined, if any.
-    public func replicationCursor(to destination: RegionID, since joined: HybridTimestamp) -> ReplicationCursor? {
+    public func replicationCursor(to destination: RegionID, since joined: HybridTimestamp)
+        -> ReplicationCursor?
+    {
         self.outbound.first { $0.destination == destination && $0.joined == joined }?.cursor
     }
 
@@ -153,7 +155,9 @@ public struct Partition: Sendable {
         self.pending.discard()
         self.pending.rebase(on: self)
         self.refreshIndexKeyNames()
-        for (index, payload) in self.appliedThisTurn { self.pending.addToOverlay(payload, at: index) }
+        for (index, payload) in self.appliedThisTurn {
+            self.pending.addToOverlay(payload, at: index)
+        }
     }
 
     /// Discards the pending state, because a former leader's proposals may never commit.
@@ -223,7 +227,7 @@ public struct Proposal: Equatable, Sendable {
     public let payload: [UInt8]
     /// The item versions to keep in the overlay until they are visible in the store.
     var changes: [ItemChange] = []
-    var totals: ChangeTotals?
+    var totals: LocalWriteTotals?
     var inbound: InboundCursors.Entry?
     var fence: IndexSourceWatermarks.Entry?
     var startedIndex: MaintainedIndex?

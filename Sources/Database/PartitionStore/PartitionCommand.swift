@@ -134,15 +134,19 @@ enum PartitionCommand: Equatable {
                 writer.writeVarint(upTo)
             }
         case .indexDropped(let id): Self.encodePayload(.indexDropped) { $0.writeVarint(id.number) }
-        case .indexBatch(let command): Self.encodePayload(.indexBatch, reserving: 1_024, command.encode)
-        case .transaction(let command): Self.encodePayload(.transaction, reserving: 1_024, command.encode)
+        case .indexBatch(let command):
+            Self.encodePayload(.indexBatch, reserving: 1_024, command.encode)
+        case .transaction(let command):
+            Self.encodePayload(.transaction, reserving: 1_024, command.encode)
         case .streamChanged(let command): Self.encodePayload(.streamChanged, command.encode)
         case .readerMoved(let position): Self.encodePayload(.readerMoved, position.encode)
         case .readerGone(let reader): Self.encodePayload(.readerGone) { $0.writeVarint(reader) }
         case .transfer(let command): Self.encodePayload(.transfer, command.encode)
-        case .inherited(let command): Self.encodePayload(.inherited, reserving: 1_024, command.encode)
+        case .inherited(let command):
+            Self.encodePayload(.inherited, reserving: 1_024, command.encode)
         case .archive(let command): Self.encodePayload(.archive, command.encode)
-        case .sharedLog(let command): Self.encodePayload(.sharedLog, reserving: 1_024, command.encode)
+        case .sharedLog(let command):
+            Self.encodePayload(.sharedLog, reserving: 1_024, command.encode)
         }
     }
 
@@ -249,7 +253,7 @@ struct WriteCommand: Equatable, Sendable {
     var isRemoval: Bool
     var deltas: PartitionStatsDelta
     /// The partition's running totals, this change included.
-    var totals: ChangeTotals
+    var totals: LocalWriteTotals
     /// The proposal time on the reference clock, which precedes the commit by one in-region round
     /// trip.
     var committedAt: Instant
@@ -265,7 +269,8 @@ struct WriteCommand: Equatable, Sendable {
     }
 
     var encoded: [UInt8] {
-        let size = Self.changeSize(key: self.key, record: self.record) + (self.stream?.former?.size ?? 0)
+        let size =
+            Self.changeSize(key: self.key, record: self.record) + (self.stream?.former?.size ?? 0)
         var writer = ByteWriter(reserving: 64 + size)
         writer.writeU8(self.kind.rawValue)
         writer.writeBool(self.isRemoval)
@@ -291,7 +296,7 @@ struct WriteCommand: Equatable, Sendable {
 extension WriteCommand {
     init(from reader: inout ByteReader, _ kind: PartitionCommand.Kind) throws(DecodingError) {
         self.isRemoval = try reader.readBool()
-        self.totals = try ChangeTotals(from: &reader)
+        self.totals = try LocalWriteTotals(from: &reader)
         self.committedAt = Instant(nanoseconds: try reader.readU64())
         self.deltas = try PartitionStatsDelta(from: &reader)
         self.key = try reader.readItemKey()
@@ -329,7 +334,7 @@ struct RemoteBatchCommand: Equatable {
     /// When the source sent the batch.
     var sentAt = Instant.zero
     /// One tag for each transactional change that the batch delivered or superseded.
-    var transactions: [TransactionTag] = []
+    var transactions: [OriginTransactionInfo] = []
 
     /// The inbound cursor after this batch, or nil if the batch does not advance it.
     var cursor: InboundCursors.Entry? {
@@ -367,7 +372,9 @@ struct RemoteBatchCommand: Equatable {
             writer.writeSizedBytes(winner.key.bytes)
             winner.deltas.encode(into: &writer)
             writer.writeSizedBytes(winner.record.bytes)
-            if isIndexed || isStreamed { writer.writeOptional(winner.index) { $1.encode(into: &$0) } }
+            if isIndexed || isStreamed {
+                writer.writeOptional(winner.index) { $1.encode(into: &$0) }
+            }
             if isStreamed { writer.writeOptional(winner.stream) { $1.encode(into: &$0) } }
         }
         writer.writeVarint(UInt64(self.conflicts.count))
@@ -415,7 +422,7 @@ extension RemoteBatchCommand {
         }
         self.sentAt = Instant(nanoseconds: try reader.readU64())
         for _ in 0..<(try reader.readCount()) {
-            self.transactions.append(try TransactionTag(from: &reader))
+            self.transactions.append(try OriginTransactionInfo(from: &reader))
         }
     }
 }

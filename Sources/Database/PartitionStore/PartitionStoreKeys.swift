@@ -26,7 +26,7 @@ public enum PartitionStoreKeys {
         case digest = 0x40
     }
 
-    /// The first kind in ``StoreSpace/meta`` that is not partition metadata.
+    /// The first kind in ``StoreKeyspace/meta`` that is not partition metadata.
     static let firstForeignKind: UInt8 = 0x80
 
     /// Returns the key for the state of a Raft group that is not a data partition.
@@ -35,7 +35,7 @@ public enum PartitionStoreKeys {
     }
 
     /// Returns the key of a shared log entry, which sorts after all metadata in
-    /// ``StoreSpace/meta``.
+    /// ``StoreKeyspace/meta``.
     static func sharedLogEntryKey(_ partition: PartitionID, index: UInt64) -> [UInt8] {
         self.prefix(partition) + [self.firstForeignKind + 1] + self.bigEndianBytes(index)
     }
@@ -71,7 +71,9 @@ public enum PartitionStoreKeys {
         self.prefix(partition) + self.bigEndianBytes(number)
     }
 
-    static func metadataKey(_ partition: PartitionID, kind: MetadataKind, offset: Int = 0) -> [UInt8] {
+    static func metadataKey(_ partition: PartitionID, kind: MetadataKind, offset: Int = 0)
+        -> [UInt8]
+    {
         var writer = ByteWriter(reserving: 9)
         writer.writeU64(partition.number.byteSwapped)
         writer.writeU8(kind.rawValue + UInt8(offset))

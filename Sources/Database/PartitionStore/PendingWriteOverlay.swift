@@ -4,7 +4,9 @@ import Primitives
 ///
 /// An entry lives from its proposal until the host commits the turn that applied it. The dictionary
 /// serves lookups, and a queue in log order drives eviction.
-struct PendingWriteOverlay<Key: Hashable & Sendable, Value: Equatable & Sendable>: Equatable, Sendable {
+struct PendingWriteOverlay<Key: Hashable & Sendable, Value: Equatable & Sendable>: Equatable,
+    Sendable
+{
     struct Entry: Equatable, Sendable {
         /// The log index of the write.
         var index: UInt64

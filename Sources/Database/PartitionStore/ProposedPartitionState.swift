@@ -16,7 +16,7 @@ public struct ProposedPartitionState: Sendable {
     var transactionRecords = PendingWriteOverlay<[UInt8], [UInt8]>()
 
     // Each of these is the property of `Partition` with the same name, advanced by the proposals.
-    public internal(set) var totals = ChangeTotals()
+    public internal(set) var totals = LocalWriteTotals()
     public internal(set) var stage = Partition.LifecycleStage.open
     public internal(set) var transfer: ParentToChildTransfer?
     public internal(set) var archiving = PartitionArchiveState()
@@ -137,8 +137,13 @@ public struct ProposedPartitionState: Sendable {
         self.addToOverlay(write.key, write.index, at: index)
     }
 
-    private mutating func addToOverlay(_ records: [TransactionCommand.RecordUpdate], at index: UInt64) {
-        for record in records { self.transactionRecords.insert(record.key, record.value, at: index) }
+    private mutating func addToOverlay(
+        _ records: [TransactionCommand.RecordUpdate],
+        at index: UInt64
+    ) {
+        for record in records {
+            self.transactionRecords.insert(record.key, record.value, at: index)
+        }
     }
 
     private mutating func addToOverlay(_ key: ItemKey, _ part: IndexWriteInfo?, at index: UInt64) {

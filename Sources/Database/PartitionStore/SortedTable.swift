@@ -22,13 +22,15 @@ struct SortedTable {
         }
 
         @inline(__always)
-        func compare(_ other: KeyPrefix) -> ScalarOrder {
+        func compare(_ other: KeyPrefix) -> ScalarComparisonResult {
             if self.high != other.high { return self.high < other.high ? .less : .greater }
             if self.low != other.low { return self.low < other.low ? .less : .greater }
             return .equal
         }
 
-        private static func loadBigEndianWord(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
+        private static func loadBigEndianWord(_ bytes: UnsafeRawBufferPointer, at offset: Int)
+            -> UInt64
+        {
             if offset + 8 <= bytes.count {
                 let word = bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
                 return UInt64(bigEndian: word)
@@ -109,12 +111,15 @@ struct SortedTable {
     /// Stores `value` without retaining it, and leaves the previous value, if any, in its place.
     mutating func put(_ key: [UInt8], swappingValue value: inout [UInt8]) {
         let position = self.lowerBound(key)
-        guard position.isMatch else { return self.insert(key, exchange(&value, with: []), at: position) }
+        guard position.isMatch else {
+            return self.insert(key, exchange(&value, with: []), at: position)
+        }
         self.runs[position.run].swapValue(at: position.offset, with: &value)
     }
 
     @inline(never)
-    private mutating func insert(_ key: [UInt8], _ value: consuming [UInt8], at position: Position) {
+    private mutating func insert(_ key: [UInt8], _ value: consuming [UInt8], at position: Position)
+    {
         var position = position
         self.count += 1
         let entry = Entry(prefix: key.withUnsafeBytes { KeyPrefix($0) }, key: key, value: value)
@@ -192,7 +197,10 @@ struct SortedTable {
         while true {
             if position.offset == 0 {
                 guard position.run > 0 else { return }
-                position = Position(run: position.run - 1, offset: self.runs[position.run - 1].count)
+                position = Position(
+                    run: position.run - 1,
+                    offset: self.runs[position.run - 1].count
+                )
             }
             position.offset -= 1
             let entry = self.runs[position.run][position.offset]
@@ -236,7 +244,7 @@ struct SortedTable {
     @inline(__always)
     private static func binarySearch(
         count: Int,
-        _ order: (Int) -> ScalarOrder
+        _ order: (Int) -> ScalarComparisonResult
     ) -> (index: Int, isMatch: Bool) {
         var (low, high) = (0, count)
         while low < high {
@@ -252,7 +260,9 @@ struct SortedTable {
 
     /// Compares two keys that have the same prefix.
     @inline(__always)
-    private static func compareKeys(_ stored: [UInt8], _ key: UnsafeRawBufferPointer) -> ScalarOrder {
+    private static func compareKeys(_ stored: [UInt8], _ key: UnsafeRawBufferPointer)
+        -> ScalarComparisonResult
+    {
         guard min(stored.count, key.count) > KeyPrefix.size else {
             return stored.count == key.count ? .equal : stored.count < key.count ? .less : .greater
         }

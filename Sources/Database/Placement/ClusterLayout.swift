@@ -101,7 +101,9 @@ public struct ClusterLayout: Sendable {
 
     /// The ring with which a region began.
     public func initialRing(of region: RegionID) -> HashRing {
-        HashRing(self.members.filter { $0.region == region && $0.isInitialMember }.map(\.ringMember))
+        HashRing(
+            self.members.filter { $0.region == region && $0.isInitialMember }.map(\.ringMember)
+        )
     }
 
     public func region(named name: String) -> RegionID? {

@@ -74,7 +74,7 @@ public struct HashRing: Equatable, Sendable {
         var chosen: [UInt16] = []
         var passedOver: [UInt16] = []
         guard wanted > 0 else { return [] }
-        let start = self.points.indices.bisect { self.points[$0].token >= token }
+        let start = self.points.indices.binarySearchFirst { self.points[$0].token >= token }
         for step in 0..<self.points.count {
             let member = self.points[(start + step) % self.points.count].member
             guard !chosen.contains(member), !passedOver.contains(member) else { continue }

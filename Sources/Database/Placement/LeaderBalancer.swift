@@ -22,7 +22,9 @@ public struct LeaderBalancer {
     private var led: [NodeID: [Int]] = [:]
 
     /// About `limit` shifts at most; none when leaders are as even as they can be.
-    public static func planTransfers(for partitions: [PlacedPartition], limit: Int) -> [LeaderTransfer] {
+    public static func planTransfers(for partitions: [PlacedPartition], limit: Int)
+        -> [LeaderTransfer]
+    {
         var balance = LeaderBalancer(partitions)
         var shifts: [LeaderTransfer] = []
         while shifts.count < limit, let path = balance.nextTransferPath() {

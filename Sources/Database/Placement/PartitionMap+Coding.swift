@@ -38,10 +38,15 @@ extension PartitionMap {
     /// Decodes a map and rejects one that violates an invariant.
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        guard try reader.readU8() == Self.format else { throw DecodingError(offset: reader.offset - 1) }
+        guard try reader.readU8() == Self.format else {
+            throw DecodingError(offset: reader.offset - 1)
+        }
         self.version = try reader.readVarint()
         self.nextPartition = try reader.readPartitionID()
-        try Self.requireValidEncoding(self.version < .max / 2 && self.nextPartition.number < .max / 2, at: reader)
+        try Self.requireValidEncoding(
+            self.version < .max / 2 && self.nextPartition.number < .max / 2,
+            at: reader
+        )
         try Self.requireValidEncoding(self.nextPartition > .catalog, at: reader)
         for _ in 0..<(try reader.readCount()) {
             let table = try Self.decodeTable(from: &reader)
@@ -55,7 +60,10 @@ extension PartitionMap {
             try Self.requireValidEncoding(left.id < right.id, at: reader)
         }
         if let first = self.positions.first, let last = self.positions.last {
-            try Self.requireValidEncoding(first.id > .catalog && last.id < self.nextPartition, at: reader)
+            try Self.requireValidEncoding(
+                first.id > .catalog && last.id < self.nextPartition,
+                at: reader
+            )
         }
     }
 
@@ -101,7 +109,9 @@ extension PartitionMap {
         return replicas
     }
 
-    private static func requireValidEncoding(_ holds: Bool, at reader: ByteReader) throws(DecodingError) {
+    private static func requireValidEncoding(_ holds: Bool, at reader: ByteReader)
+        throws(DecodingError)
+    {
         guard holds else { throw DecodingError(offset: reader.offset) }
     }
 
@@ -118,7 +128,10 @@ extension PartitionMap {
             )
             for partition in table.groups {
                 let name = "partition \(partition.id.number)"
-                broken.expect(Self.isValidReplicaSet(partition.replicas), "\(name) has other replicas")
+                broken.expect(
+                    Self.isValidReplicaSet(partition.replicas),
+                    "\(name) has other replicas"
+                )
                 broken.expect(
                     partition.id > .catalog && partition.id < self.nextPartition,
                     "\(name) was not handed out"

@@ -45,19 +45,25 @@ public struct PartitionMap: Equatable, Sendable {
     /// The partition that holds a storage key, or nil when the map does not know the table.
     public func partition(of table: TableID, holding key: [UInt8]) -> PlacedPartition? {
         guard let index = self.tablePosition(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].searchPartitionIndex { $0.isAfterKey(key) }]
+        return self.tables[index].partitions[
+            self.tables[index].searchPartitionIndex { $0.isAfterKey(key) }
+        ]
     }
 
     /// Returns only the id of the partition that holds a storage key, which avoids a copy.
     public func partitionID(of table: TableID, holding key: [UInt8]) -> PartitionID? {
         guard let index = self.tablePosition(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].searchPartitionIndex { $0.isAfterKey(key) }].id
+        return self.tables[index].partitions[
+            self.tables[index].searchPartitionIndex { $0.isAfterKey(key) }
+        ].id
     }
 
     /// The partition that holds the first keys of a token.
     public func partition(of table: TableID, for token: HashToken) -> PlacedPartition? {
         guard let index = self.tablePosition(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].searchPartitionIndex { KeyBoundary(token) < $0 }]
+        return self.tables[index].partitions[
+            self.tables[index].searchPartitionIndex { KeyBoundary(token) < $0 }
+        ]
     }
 
     /// Returns the serving partitions that overlap a range, in key order.
@@ -66,7 +72,9 @@ public struct PartitionMap: Equatable, Sendable {
     {
         guard let index = self.tablePosition(of: table) else { return [] }
         let first = self.tables[index].searchPartitionIndex { range.start < $0 }
-        let last = self.tables[index].searchPartitionIndex { start in range.end.map { $0 <= start } ?? false }
+        let last = self.tables[index].searchPartitionIndex { start in
+            range.end.map { $0 <= start } ?? false
+        }
         return self.tables[index].partitions[first...last]
     }
 
@@ -77,7 +85,7 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     /// Whether requests are routed to a partition.
-    public func isServing(_ id: PartitionID) -> Bool { self.servingIndex(of: id) != nil }
+    public func isServing(_ id: PartitionID) -> Bool { self.servingPartitionIndex(of: id) != nil }
 
     /// The first partition that a table was placed with.
     public func firstInitialPartition(of table: TableID) -> PartitionID? {
@@ -89,7 +97,7 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     /// Returns a partition's zero-based index among its table's serving partitions.
-    public func servingIndex(of id: PartitionID) -> Int? {
+    public func servingPartitionIndex(of id: PartitionID) -> Int? {
         guard let position = self.position(of: id),
             position.partition < self.tables[position.table].partitions.count
         else { return nil }
@@ -100,11 +108,13 @@ public struct PartitionMap: Equatable, Sendable {
 
     /// How many partitions `node` is the preferred leader of.
     public func leaderCount(of node: NodeID) -> Int {
-        self.count { $0.preferredLeader.node == node }
+        self.countPartitions { $0.preferredLeader.node == node }
     }
 
     /// How many partitions `node` holds a replica of.
-    public func replicaCount(of node: NodeID) -> Int { self.count { $0.isReplicated(on: node) } }
+    public func replicaCount(of node: NodeID) -> Int {
+        self.countPartitions { $0.isReplicated(on: node) }
+    }
 
     /// The token at which the ring places a partition.
     public static func placementToken(table: TableID, range: KeyRange) -> HashToken {
@@ -135,7 +145,13 @@ public struct PartitionMap: Equatable, Sendable {
         let slot = self.insertionIndex(of: table)
         precondition(slot == self.tables.count || self.tables[slot].table != table)
         let ranges = KeyRange.splitEvenly(partitionCount)
-        let partitions = self.placePartitions(ranges, of: table, replicaCount: replicaCount, ring: ring, incarnations: incarnations)
+        let partitions = self.placePartitions(
+            ranges,
+            of: table,
+            replicaCount: replicaCount,
+            ring: ring,
+            incarnations: incarnations
+        )
         self.tables.insert(
             TablePartitions(table: table, firstPlaced: partitions[0].id, partitions: partitions),
             at: slot
@@ -153,8 +169,16 @@ public struct PartitionMap: Equatable, Sendable {
         ring: HashRing,
         incarnations: [ReplicaID]
     ) -> [PlacedPartition] {
-        guard let index = self.tablePosition(of: table) else { preconditionFailure("heirs of no table") }
-        var children = self.placePartitions(ranges, of: table, replicaCount: replicaCount, ring: ring, incarnations: incarnations)
+        guard let index = self.tablePosition(of: table) else {
+            preconditionFailure("heirs of no table")
+        }
+        var children = self.placePartitions(
+            ranges,
+            of: table,
+            replicaCount: replicaCount,
+            ring: ring,
+            incarnations: incarnations
+        )
         for slot in children.indices { children[slot].generation = generation }
         self.tables[index].inactive += children
         self.bumpVersionAndReindex()
@@ -167,7 +191,8 @@ public struct PartitionMap: Equatable, Sendable {
         var table = self.tables[first.table]
         let slots = first.partition..<first.partition + parents.count
         let serving = table.inactive.filter { children.contains($0.id) }
-        table.inactive = table.inactive.filter { !children.contains($0.id) } + table.partitions[slots]
+        table.inactive =
+            table.inactive.filter { !children.contains($0.id) } + table.partitions[slots]
         table.partitions.replaceSubrange(slots, with: serving)
         precondition(table.coversAllKeys, "heirs have the keys of their parents")
         self.tables[first.table] = table
@@ -300,14 +325,16 @@ public struct PartitionMap: Equatable, Sendable {
         var positions: [PartitionPosition] = []
         for (index, table) in self.tables.enumerated() {
             for (number, partition) in table.groups.enumerated() {
-                positions.append(PartitionPosition(id: partition.id, table: index, partition: number))
+                positions.append(
+                    PartitionPosition(id: partition.id, table: index, partition: number)
+                )
             }
         }
         positions.sort { $0.id < $1.id }
         self.positions = positions
     }
 
-    private func count(where matches: (PlacedPartition) -> Bool) -> Int {
+    private func countPartitions(where matches: (PlacedPartition) -> Bool) -> Int {
         self.tables.reduce(0) { $0 + $1.partitions.count(where: matches) }
     }
 
@@ -317,11 +344,11 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     private func insertionIndex(of table: TableID) -> Int {
-        self.tables.indices.bisect { self.tables[$0].table >= table }
+        self.tables.indices.binarySearchFirst { self.tables[$0].table >= table }
     }
 
     private func position(of id: PartitionID) -> PartitionPosition? {
-        let slot = self.positions.indices.bisect { self.positions[$0].id >= id }
+        let slot = self.positions.indices.binarySearchFirst { self.positions[$0].id >= id }
         guard slot < self.positions.count, self.positions[slot].id == id else { return nil }
         return self.positions[slot]
     }

@@ -40,7 +40,9 @@ public struct RingChangeImpact: Equatable, Sendable {
         let indexes = Dictionary(uniqueKeysWithValues: zip(nodes, nodes.indices))
         self.loads = nodes.map { NodeReplicaCounts(node: $0) }
         let had = Self.idealNodeShares(before, copies: replicationFactor)
-        let gained = Self.idealNodeShares(after, copies: replicationFactor).reduce(0) { sum, share in
+        let gained = Self.idealNodeShares(after, copies: replicationFactor).reduce(0) {
+            sum,
+            share in
             sum + max(0, share.value - had[share.key, default: 0])
         }
         self.ideal = (gained * groups.count + Self.fullShare / 2) / Self.fullShare

@@ -32,7 +32,9 @@ public struct TablePartitions: Hashable, Sendable {
 
     /// Returns the index of the last partition for whose start `startsLater` is false.
     func searchPartitionIndex(startsLater: (KeyBoundary) -> Bool) -> Int {
-        (1..<self.partitions.count).bisect { startsLater(self.partitions[$0].range.start) } - 1
+        (1..<self.partitions.count).binarySearchFirst {
+            startsLater(self.partitions[$0].range.start)
+        } - 1
     }
 
     /// Whether the serving ranges cover the key space without gaps or overlaps.

@@ -55,7 +55,10 @@ extension Configuration {
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let start = reader.offset
-        self.init(voters: try Self.decodeMembers(&reader), learners: try Self.decodeMembers(&reader))
+        self.init(
+            voters: try Self.decodeMembers(&reader),
+            learners: try Self.decodeMembers(&reader)
+        )
         self.epoch = try reader.readVarint()
         guard self.isValid else { throw DecodingError(offset: start) }
     }
@@ -74,7 +77,9 @@ extension Configuration {
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
     }
 
-    private static func decodeMembers(_ reader: inout ByteReader) throws(DecodingError) -> [ReplicaID] {
+    private static func decodeMembers(_ reader: inout ByteReader) throws(DecodingError)
+        -> [ReplicaID]
+    {
         let count = try reader.readCount()
         guard count <= ConsensusLimits.membersMax else {
             throw DecodingError(offset: reader.offset)

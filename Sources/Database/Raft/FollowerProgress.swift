@@ -62,7 +62,9 @@ struct FollowerProgress: Sendable {
 
     // MARK: Queries
 
-    private var hasUnacknowledged: Bool { self.state == .probing(isSent: true) || !self.window.isEmpty }
+    private var hasUnacknowledged: Bool {
+        self.state == .probing(isSent: true) || !self.window.isEmpty
+    }
 
     /// Returns whether nothing needs to be sent to the peer, or nothing can be.
     func isIdle(last: LogIndex, commit: LogIndex) -> Bool {
@@ -85,7 +87,9 @@ struct FollowerProgress: Sendable {
     ///
     /// Inlined, since most peers need nothing and a call would copy their state.
     @inline(__always)
-    func nextMessage(base: LogIndex, last: LogIndex, commit: LogIndex, appendsMax: Int) -> NextMessage? {
+    func nextMessage(base: LogIndex, last: LogIndex, commit: LogIndex, appendsMax: Int)
+        -> NextMessage?
+    {
         guard !self.isDown else { return nil }
         let lacksEntries = self.next <= last
         switch self.state {

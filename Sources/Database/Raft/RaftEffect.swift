@@ -19,7 +19,7 @@ public enum RaftEffect: Equatable, Sendable {
     /// Apply these committed entries, which are delivered once and in order.
     ///
     /// Every kind is included: the host stores a configuration entry's payload, with its index, as
-    /// applied state. Confirm with `applied(through:)`.
+    /// applied state. Confirm with `markApplied(through:)`.
     case apply([Entry])
     /// Proposals are accepted from here on; strong reads only once ``Replica/leaderReady``.
     case becameLeader(Term)

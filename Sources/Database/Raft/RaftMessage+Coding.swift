@@ -52,7 +52,9 @@ extension RaftMessage {
     /// Decodes and validates one message, so that no later check is needed.
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let start = reader.offset
-        guard let tag = Tag(rawValue: try reader.readU8()) else { throw DecodingError(offset: start) }
+        guard let tag = Tag(rawValue: try reader.readU8()) else {
+            throw DecodingError(offset: start)
+        }
         switch tag {
         case .append:
             self = .append(try Append(decoding: &reader))
@@ -93,7 +95,9 @@ extension RaftMessage {
         }
     }
 
-    fileprivate static func decodeTermOrIndex(_ reader: inout ByteReader) throws(DecodingError) -> UInt64 {
+    fileprivate static func decodeTermOrIndex(_ reader: inout ByteReader) throws(DecodingError)
+        -> UInt64
+    {
         let value = try reader.readVarint()
         guard value <= Self.counterMax else { throw DecodingError(offset: reader.offset) }
         return value

@@ -17,7 +17,9 @@ extension Replica {
         }
         let rank = self.campaignRank(after: leader)
         var campaignAt = now + UInt64(rank) * ConsensusLimits.campaignStagger
-        if rank > 0 { campaignAt = campaignAt + self.randomJitter(below: ConsensusLimits.campaignStagger / 2) }
+        if rank > 0 {
+            campaignAt = campaignAt + self.randomJitter(below: ConsensusLimits.campaignStagger / 2)
+        }
         self.becomeFollower(self.term, leader: nil, into: &effects)
         self.role = .follower(leader: nil, campaignAt: min(planned ?? campaignAt, campaignAt))
         self.campaignIfDue(now: now, into: &effects)
@@ -28,7 +30,8 @@ extension Replica {
     ///
     /// A scheduled campaign or a pre-vote is cancelled. A real election continues, because the
     /// leader of an earlier term cannot return.
-    public mutating func handleLeaderReturned(_ leader: ReplicaID, into effects: inout [RaftEffect]) {
+    public mutating func handleLeaderReturned(_ leader: ReplicaID, into effects: inout [RaftEffect])
+    {
         switch self.role {
         case .follower(leader: nil, _), .preCandidate:
             self.becomeFollower(self.term, leader: leader, into: &effects)
@@ -101,7 +104,9 @@ extension Replica {
         return (own - lost + voters.count) % voters.count - 1
     }
 
-    private mutating func randomJitter(below bound: Nanoseconds) -> Nanoseconds { self.random.next(below: bound) }
+    private mutating func randomJitter(below bound: Nanoseconds) -> Nanoseconds {
+        self.random.next(below: bound)
+    }
 
     // MARK: Becoming
 

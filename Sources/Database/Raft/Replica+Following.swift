@@ -77,7 +77,7 @@ extension Replica {
         }
     }
 
-    /// Implements ``Bug/logCutPastMatch`` by dropping the possibly newer entries after an append.
+    /// Implements ``InjectedBug/logCutPastMatch`` by dropping the entries after an append.
     private mutating func injectTruncationBug(after index: LogIndex, _ storage: some LogStorage) {
         guard index < self.log.last.index,
             let kept = self.log.position(at: index, storage)
@@ -95,8 +95,11 @@ extension Replica {
             || self.log.term(at: previous.index, storage) == previous.term
     }
 
-    private func sendAppendResponse(_ outcome: Outcome, to leader: ReplicaID, into effects: inout [RaftEffect])
-    {
+    private func sendAppendResponse(
+        _ outcome: Outcome,
+        to leader: ReplicaID,
+        into effects: inout [RaftEffect]
+    ) {
         let response = RaftMessage.AppendResponse(term: self.term, outcome: outcome)
         effects.append(.send(leader, .appendResponse(response)))
     }

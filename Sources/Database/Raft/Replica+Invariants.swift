@@ -58,7 +58,10 @@ extension Replica {
         }
     }
 
-    private func checkLeaderInvariants(_ leadership: LeaderState, _ broken: inout InvariantViolations) {
+    private func checkLeaderInvariants(
+        _ leadership: LeaderState,
+        _ broken: inout InvariantViolations
+    ) {
         broken.expect(self.votedFor == self.id, "a leader that voted for another")
         broken.expect(leadership.first <= self.log.last.index, "a leader without its first entry")
         broken.expect(self.log.last.term == self.term, "a leader with entries of another term")

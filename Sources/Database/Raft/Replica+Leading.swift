@@ -64,7 +64,12 @@ extension Replica {
         var batch: [Entry] = []
         let isWaiting = self.commitIndex < self.log.last.index
         for index in self.peers.indices {
-            while let message = self.nextAppendMessage(forPeer: index, batch: &batch, storage, into: &effects) {
+            while let message = self.nextAppendMessage(
+                forPeer: index,
+                batch: &batch,
+                storage,
+                into: &effects
+            ) {
                 self.peers[index].recordSent(message)
                 effects.append(.send(self.peers[index].peer, .append(message)))
             }
@@ -92,10 +97,22 @@ extension Replica {
             self.peers[index].snapshotBegan()
             effects.append(.snapshotNeeded(to: self.peers[index].peer))
             return nil
-        case .probe(let hasEntries): return self.makeAppendMessage(from: next, hasEntries: hasEntries, batch: &batch, storage)
-        case .entries: return self.makeAppendMessage(from: next, hasEntries: true, batch: &batch, storage)
+        case .probe(let hasEntries):
+            return self.makeAppendMessage(
+                from: next,
+                hasEntries: hasEntries,
+                batch: &batch,
+                storage
+            )
+        case .entries:
+            return self.makeAppendMessage(from: next, hasEntries: true, batch: &batch, storage)
         case .commit:
-            var append = self.makeAppendMessage(from: next, hasEntries: false, batch: &batch, storage)
+            var append = self.makeAppendMessage(
+                from: next,
+                hasEntries: false,
+                batch: &batch,
+                storage
+            )
             append?.wantsResponse = false
             return append
         }
@@ -159,7 +176,11 @@ extension Replica {
         case .matched(let matched):
             guard matched <= self.log.last.index else { return }
             self.peers[index].recordResponse()
-            self.peers[index].recordMatch(matched, base: self.log.base.index, last: self.log.last.index)
+            self.peers[index].recordMatch(
+                matched,
+                base: self.log.base.index,
+                last: self.log.last.index
+            )
             if self.peers[index].isVoter { self.commitIfMajority(into: &effects) }
         case .rejected(let previous, let hint):
             self.peers[index].recordResponse()
@@ -180,14 +201,16 @@ extension Replica {
     mutating func commitIfMajority(into effects: inout [RaftEffect]) {
         guard case .leader(let leadership) = self.role else { return }
         var highest = self.commitIndex
-        if self.isVoter { self.raiseIfOnMajority(&highest, to: self.log.last.index) }
-        for peer in self.peers where peer.isVoter { self.raiseIfOnMajority(&highest, to: peer.match) }
+        if self.isVoter { self.raiseIndexIfMajorityMatched(&highest, to: self.log.last.index) }
+        for peer in self.peers where peer.isVoter {
+            self.raiseIndexIfMajorityMatched(&highest, to: peer.match)
+        }
         guard highest > self.commitIndex, highest >= leadership.first else { return }
         self.advanceCommit(to: highest)
         if !self.isVoter { self.stepDownIfRemoved(into: &effects) }
     }
 
-    private func raiseIfOnMajority(_ highest: inout LogIndex, to index: LogIndex) {
+    private func raiseIndexIfMajorityMatched(_ highest: inout LogIndex, to index: LogIndex) {
         guard index > highest else { return }
         var holders = self.isVoter ? 1 : 0
         holders += self.peers.count { $0.isVoter && $0.match >= index }
@@ -209,17 +232,20 @@ extension Replica {
         var responsive = self.isVoter ? 1 : 0
         responsive += self.peers.count { $0.isVoter && !$0.isUnresponsive(at: now) }
         guard responsive < self.configuration.majority else { return }
-        self.resign(into: &effects)
+        self.stepDownAndNotify(into: &effects)
     }
 
     /// Resigns when the host has lost contact with a majority, which an idle leader cannot detect.
     public mutating func stepDown(into effects: inout [RaftEffect]) {
-        if self.isLeader { self.resign(into: &effects) }
+        if self.isLeader { self.stepDownAndNotify(into: &effects) }
     }
 
     /// Steps down and notifies the followers, which cannot otherwise detect it while this node is
     /// alive.
-    mutating func resign(except successor: ReplicaID? = nil, into effects: inout [RaftEffect]) {
+    mutating func stepDownAndNotify(
+        except successor: ReplicaID? = nil,
+        into effects: inout [RaftEffect]
+    ) {
         for peer in self.peers where !peer.isDown && peer.peer != successor {
             effects.append(.send(peer.peer, .resigned(self.term)))
         }
@@ -229,7 +255,8 @@ extension Replica {
     // MARK: Connections
 
     /// Handles a new connection to a peer, which may have restarted or missed messages.
-    public mutating func handlePeerReconnected(_ peer: ReplicaID, into effects: inout [RaftEffect]) {
+    public mutating func handlePeerReconnected(_ peer: ReplicaID, into effects: inout [RaftEffect])
+    {
         if let index = self.peers.firstIndex(where: { $0.peer == peer }) {
             self.peers[index].connectionReset()
         } else if peer == self.leader {
@@ -288,6 +315,6 @@ extension Replica {
         transfer.deadline = deadline
         leadership.transfer = deadline <= now ? nil : transfer
         self.role = .leader(leadership)
-        if deadline <= now, transfer.isSent { self.resign(into: &effects) }
+        if deadline <= now, transfer.isSent { self.stepDownAndNotify(into: &effects) }
     }
 }

@@ -104,7 +104,11 @@ extension Replica {
         self.peers = members.filter { $0 != self.id }.map { member in
             let isVoter = self.configuration.voters.contains(member)
             guard var progress = known.first(where: { $0.peer == member }) else {
-                return FollowerProgress(peer: member, isVoter: isVoter, next: self.log.last.index.next)
+                return FollowerProgress(
+                    peer: member,
+                    isVoter: isVoter,
+                    next: self.log.last.index.next
+                )
             }
             progress.isVoter = isVoter
             return progress
@@ -121,6 +125,6 @@ extension Replica {
             if peer.match > successor?.match ?? .zero { successor = peer }
         }
         if let successor { effects.append(.send(successor.peer, .timeoutNow(self.term))) }
-        self.resign(except: successor?.peer, into: &effects)
+        self.stepDownAndNotify(except: successor?.peer, into: &effects)
     }
 }

@@ -19,8 +19,8 @@ public import Primitives
 /// ``needsFlush``, flush again in the next turn.
 ///
 /// Messages may be lost, duplicated and reordered without harm to safety. For an idle group to make
-/// progress, the host must call `handlePeerReconnected` at both ends whenever a message may have been lost,
-/// such as after a reconnection.
+/// progress, the host must call `handlePeerReconnected` at both ends whenever a message may have
+/// been lost, such as after a reconnection.
 public struct Replica: Sendable {
     enum Role: Equatable, Sendable {
         /// Follows `leader`, or waits for one. Can transition to:
@@ -102,7 +102,12 @@ public struct Replica: Sendable {
     public var bug: InjectedBug?
 
     /// A replica as its host restored it; `seed` must differ between members of a group.
-    public init(id: ReplicaID, restored: RestoredRaftState, seed: UInt64, _ storage: some LogStorage) {
+    public init(
+        id: ReplicaID,
+        restored: RestoredRaftState,
+        seed: UInt64,
+        _ storage: some LogStorage
+    ) {
         precondition(restored.base.index <= restored.applied)
         precondition(restored.applied <= restored.commit && restored.commit <= restored.last.index)
         precondition(restored.last.term <= restored.term)
@@ -157,7 +162,7 @@ public struct Replica: Sendable {
     }
 
     /// Whether this peer accepted this leader in this term since its connection began.
-    public func isConfirmed(by peer: ReplicaID) -> Bool {
+    public func isLeadershipConfirmed(by peer: ReplicaID) -> Bool {
         self.peers.contains { $0.peer == peer && $0.isConfirmed }
     }
 
@@ -329,7 +334,10 @@ public struct Replica: Sendable {
     }
 
     /// Delivers committed entries: all at once from memory, or a slice at a time from storage.
-    private mutating func emitCommittedEntries(_ storage: some LogStorage, into effects: inout [RaftEffect]) {
+    private mutating func emitCommittedEntries(
+        _ storage: some LogStorage,
+        into effects: inout [RaftEffect]
+    ) {
         guard self.delivered < self.commitIndex else { return }
         let isInMemory = self.delivered.next >= self.log.tailFirst
         if !isInMemory, self.appliedIndex < self.delivered { return }
@@ -386,7 +394,7 @@ public struct RestoredRaftState: Equatable, Sendable {
     /// The entry before the first in the log: the last one compacted or covered by a snapshot.
     public var base: LogPosition
     public var last: LogPosition
-    /// The last entry known to be committed; `markApplied` if the host does not keep it.
+    /// The last entry known to be committed; `applied` if the host does not keep it.
     public var commit: LogIndex
     public var applied: LogIndex
 

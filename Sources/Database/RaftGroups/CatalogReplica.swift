@@ -19,7 +19,11 @@ public final class CatalogReplica: RaftGroupReplica {
     }
 
     /// Passes the entries to the node, each with the ticket of the request that proposed it.
-    override func applyToStateMachine(_ entries: [Entry], through last: LogIndex, _ turn: inout EventLoopContext) {
+    override func applyToStateMachine(
+        _ entries: [Entry],
+        through last: LogIndex,
+        _ turn: inout EventLoopContext
+    ) {
         precondition(entries.last?.index == last, "the applied index is that of the last entry")
         let handed = entries.map { entry in
             let isAwaited = self.waiters.first?.index == entry.index

@@ -68,12 +68,13 @@ public struct EventLoopContext {
 
     /// The factor by which background copying may speed up, which is 1 while clients are active.
     public var copySpeedup: Int {
-        let hasClients = self.lastRequestAt.map { self.now.since($0) < RaftGroupTiming.idle } == true
+        let hasClients =
+            self.lastRequestAt.map { self.now.since($0) < RaftGroupTiming.idle } == true
         return hasClients ? 1 : RaftGroupLimits.idleSpeedup
     }
 
     /// Records a client's read of a version that may belong to a partially replicated transaction.
-    mutating func recordVersionRead(of origin: OriginatingTransaction?) {
+    mutating func recordRemoteTransactionRead(of origin: OriginatingTransaction?) {
         guard let origin, origin.region != self.settings.region else { return }
         self.arrivals.recordRead(origin.transaction, from: origin.region, at: self.now)
     }
@@ -107,19 +108,23 @@ public struct EventLoopContext {
     }
 
     /// How many deletions of expired items were proposed since the last call.
-    public mutating func takeExpiredCount() -> Int { exchange(&self.expiredCount, with: 0) }
+    public mutating func takeExpiredItemCount() -> Int { exchange(&self.expiredCount, with: 0) }
 
     // MARK: Histories
 
     /// Returns the versions applied since the last call, in order per partition.
     ///
     /// Call it after the turn is committed.
-    public mutating func takeAppliedVersions() -> [AppliedWriteRecord] { exchange(&self.applied, with: []) }
+    public mutating func takeAppliedVersions() -> [AppliedWriteRecord] {
+        exchange(&self.applied, with: [])
+    }
 
     /// Returns the TTL deletions proposed since the last call.
     ///
     /// Call it before performing the turn's effects, so that no client has observed them yet.
-    public mutating func takeTTLDeletions() -> [TTLDeletionRecord] { exchange(&self.ttlDeletions, with: []) }
+    public mutating func takeTTLDeletions() -> [TTLDeletionRecord] {
+        exchange(&self.ttlDeletions, with: [])
+    }
 }
 
 /// An action that a replica requests from its node.
@@ -134,7 +139,7 @@ public enum ReplicaOutput {
     ///
     /// `wasRead` means that the request proposed no entry.
     case waiterFailed(PendingResponseID, wasRead: Bool)
-    /// Apply catalog entries and confirm them with ``GroupReplica/markApplied(through:_:)``.
+    /// Apply catalog entries and confirm them with `RaftGroupReplica.markApplied`.
     case apply([CatalogLogEntry], CatalogReplica)
     /// The replica is the leader and has applied all entries of earlier terms.
     case leaderReady(PartitionReplica)

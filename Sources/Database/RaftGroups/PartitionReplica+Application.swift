@@ -12,10 +12,13 @@ extension PartitionReplica {
     ) throws(ProposalError) -> LogIndex {
         // After a table is deleted, its log holds only entries about streams.
         guard !self.isSealed || proposal.isStreamCommand else { throw .notLeader(hint: nil) }
-        guard self.partition.pending.stage == .open || self.partition.allowsProposal(proposal) else {
+        guard self.partition.pending.stage == .open || self.partition.allowsProposal(proposal)
+        else {
             throw .notLeader(hint: nil)
         }
-        let index = try self.raft.propose(self.partition.makeLogPayload(for: proposal, clocks: turn.clocks))
+        let index = try self.raft.propose(
+            self.partition.makeLogPayload(for: proposal, clocks: turn.clocks)
+        )
         self.partition.didPropose(proposal, at: index.value)
         turn.replacedVersions.cacheVersions(replacedBy: proposal)
         turn.scheduler.markDirty(self)
@@ -49,7 +52,7 @@ extension PartitionReplica {
             }
         }
         // Entries are messages from the leader, so the hybrid clock must observe them.
-        turn.clocks.hybrid.observe(self.partition.newestTimestamp)
+        turn.clocks.hybrid.advance(past: self.partition.newestTimestamp)
         let records = self.partition.takeAppliedWriteRecords()
         if !records.isEmpty { turn.applied += records }
     }
@@ -80,7 +83,7 @@ extension PartitionReplica {
         self.readersStage = self.partition.stage
         self.startRegionReplicators(&turn)
         self.reconcileIndexReaders(&turn)
-        self.reconcileShards(&turn)
+        self.reconcileStreamShards(&turn)
         self.reconcileChildTransfer(&turn)
         self.reconcileArchiver(&turn)
     }

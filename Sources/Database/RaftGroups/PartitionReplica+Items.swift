@@ -10,12 +10,14 @@ import Primitives
 extension PartitionReplica {
     // MARK: Reads
 
-    public func readRecord(_ key: ItemKey, _ turn: inout EventLoopContext) throws(StoreError) -> ItemRecord? {
+    public func readRecord(_ key: ItemKey, _ turn: inout EventLoopContext) throws(StoreError)
+        -> ItemRecord?
+    {
         func readStoredRecord(_ partition: inout Partition) throws(StoreError) -> ItemRecord? {
             try partition.readStoredRecord(key, from: turn.store)
         }
         let record = try readStoredRecord(&self.partition)
-        turn.recordVersionRead(of: record?.origin)
+        turn.recordRemoteTransactionRead(of: record?.origin)
         return record
     }
 
@@ -23,7 +25,9 @@ extension PartitionReplica {
     ///
     /// Tombstones count toward the record limit, so a page can be empty and still have a
     /// continuation key.
-    public func readPage(_ read: RangeRead, _ turn: inout EventLoopContext) throws(StoreError) -> RangeReadPage {
+    public func readPage(_ read: RangeRead, _ turn: inout EventLoopContext) throws(StoreError)
+        -> RangeReadPage
+    {
         var read = read
         read.recordsMax = turn.settings.pageRecords
         var page = try self.partition.readPage(read, from: turn.store)
@@ -31,7 +35,7 @@ extension PartitionReplica {
         if turn.settings.bug == .backwardPageLosesItem, read.reverse, page.end == .limit {
             page.items = page.items.dropLast()
         }
-        for origin in page.origins { turn.recordVersionRead(of: origin) }
+        for origin in page.origins { turn.recordRemoteTransactionRead(of: origin) }
         return page
     }
 
@@ -54,8 +58,15 @@ extension PartitionReplica {
         unitsMax: Int = .max,
         _ turn: inout EventLoopContext
     ) throws(StoreError) -> RemoteBatchEvaluation {
-        func evaluateInPlace(_ partition: inout Partition) throws(StoreError) -> RemoteBatchEvaluation {
-            try partition.evaluateRemoteBatch(batch, unitsMax: unitsMax, clocks: &turn.clocks, store: turn.store)
+        func evaluateInPlace(_ partition: inout Partition) throws(StoreError)
+            -> RemoteBatchEvaluation
+        {
+            try partition.evaluateRemoteBatch(
+                batch,
+                unitsMax: unitsMax,
+                clocks: &turn.clocks,
+                store: turn.store
+            )
         }
         return try evaluateInPlace(&self.partition)
     }
@@ -72,7 +83,9 @@ extension PartitionReplica {
     }
 
     /// Evaluates changes to this partition of a global index.
-    public func evaluateIndexBatch(_ batch: IndexUpdateBatch, _ turn: EventLoopContext) throws(StoreError) -> IncomingBatchDecision {
+    public func evaluateIndexBatch(_ batch: IndexUpdateBatch, _ turn: EventLoopContext)
+        throws(StoreError) -> IncomingBatchDecision
+    {
         try self.partition.evaluateIndexBatch(batch, store: turn.store)
     }
 }

@@ -36,7 +36,9 @@ extension PartitionReplica {
     ) -> Bool {
         // The period may have become shorter.
         self.ttlSweep.nextAt = min(self.ttlSweep.nextAt, turn.now + turn.settings.expiryPeriod)
-        guard self.acceptsWrites, !self.isStrong, self.ttlSweep.nextAt <= turn.now else { return false }
+        guard self.acceptsWrites, !self.isStrong, self.ttlSweep.nextAt <= turn.now else {
+            return false
+        }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
         var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
         if keepsRecentWrites {
@@ -44,9 +46,15 @@ extension PartitionReplica {
             expiry.writtenUntil = now - min(now, turn.settings.expiryPeriod / 2)
         }
         do throws(StoreError) {
-            let found = try self.partition.expiredKeys(expiry, after: self.ttlSweep.after, turn.store)
+            let found = try self.partition.expiredKeys(
+                expiry,
+                after: self.ttlSweep.after,
+                turn.store
+            )
             for key in found.keys {
-                guard self.deleteExpiredItem(key, expiry: expiry, grace: Int(grace), &turn) else { return true }
+                guard self.deleteExpiredItem(key, expiry: expiry, grace: Int(grace), &turn) else {
+                    return true
+                }
             }
             self.ttlSweep.after = found.next
             if found.next == nil {

@@ -13,7 +13,9 @@ extension PartitionReplica {
         _ share: PartitionSubtransaction,
         _ turn: inout EventLoopContext
     ) throws(StoreError) -> TransactionPrepareResult {
-        func evaluateInPlace(_ partition: inout Partition) throws(StoreError) -> TransactionPrepareResult {
+        func evaluateInPlace(_ partition: inout Partition) throws(StoreError)
+            -> TransactionPrepareResult
+        {
             try partition.evaluatePrepare(share, clocks: &turn.clocks, store: turn.store)
         }
         return try evaluateInPlace(&self.partition)
@@ -54,14 +56,22 @@ extension PartitionReplica {
 
     /// Claims an idempotency token if it is unused, and returns the fingerprint of its owner.
     public func claimIdempotencyToken(
-        _ use: IdempotencyTokenUse,
+        _ use: IdempotencyTokenAndHash,
         by transaction: TransactionID,
         _ turn: EventLoopContext
     ) throws(StoreError) -> UInt64 {
-        try self.partition.claimIdempotencyToken(use, by: transaction, clocks: turn.clocks, store: turn.store)
+        try self.partition.claimIdempotencyToken(
+            use,
+            by: transaction,
+            clocks: turn.clocks,
+            store: turn.store
+        )
     }
 
-    public func releaseIdempotencyToken(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+    public func releaseIdempotencyToken(
+        _ use: IdempotencyTokenAndHash,
+        by transaction: TransactionID
+    ) {
         self.partition.releaseIdempotencyToken(use, by: transaction)
     }
 
@@ -71,19 +81,24 @@ extension PartitionReplica {
         for id: TransactionID,
         _ turn: EventLoopContext
     ) throws(StoreError) -> TransactionDecision? {
-        func readStoredDecision(_ partition: inout Partition) throws(StoreError) -> TransactionDecision? {
+        func readStoredDecision(_ partition: inout Partition) throws(StoreError)
+            -> TransactionDecision?
+        {
             try partition.transactionDecision(for: id, in: turn.store)
         }
         return try readStoredDecision(&self.partition)
     }
 
-    /// Remembers that a transaction used a token; ``proposeUsedTokens(_:)`` logs it later.
-    public func markTokenUsed(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+    /// Remembers that a transaction used a token; ``proposeIdempotencyTokens(_:)`` logs it later.
+    public func markIdempotencyTokenUsed(
+        _ use: IdempotencyTokenAndHash,
+        by transaction: TransactionID
+    ) {
         self.partition.queueIdempotencyToken(use, by: transaction)
     }
 
     /// Proposes the used tokens to the log, and returns false if some remain.
-    public func proposeUsedTokens(_ turn: inout EventLoopContext) -> Bool {
+    public func proposeIdempotencyTokens(_ turn: inout EventLoopContext) -> Bool {
         func evaluateInPlace(
             _ partition: inout Partition
         ) throws(StoreError) -> (count: Int, proposal: Proposal?) {
@@ -116,11 +131,15 @@ extension PartitionReplica {
         bytesMax: Int,
         _ turn: inout EventLoopContext
     ) throws(StoreError) -> [TransactionalItemRead?]? {
-        func readItemsInPlace(_ partition: inout Partition) throws(StoreError) -> [TransactionalItemRead?]? {
+        func readItemsInPlace(_ partition: inout Partition) throws(StoreError)
+            -> [TransactionalItemRead?]?
+        {
             try partition.readForTransaction(keys: keys, bytesMax: bytesMax, turn.store)
         }
         let observations = try readItemsInPlace(&self.partition)
-        for observation in observations ?? [] { turn.recordVersionRead(of: observation?.origin) }
+        for observation in observations ?? [] {
+            turn.recordRemoteTransactionRead(of: observation?.origin)
+        }
         return observations
     }
 

@@ -34,7 +34,7 @@ public final class PartitionReplica: RaftGroupReplica {
 
     @exclusivity(unchecked) var tombstoneSweep = ItemSweepCursor()
     /// The horizon of the current tombstone sweep, set once the sweep finds old tombstones.
-    @exclusivity(unchecked) var horizon: TombstoneHorizon?
+    @exclusivity(unchecked) var horizon: TombstonePurgeBarrier?
     @exclusivity(unchecked) var ttlSweep = ItemSweepCursor()
     /// Cursor and next run of the sweep that deletes old transaction records.
     @exclusivity(unchecked) var transactionSweep: (after: [UInt8]?, nextAt: Instant) = (nil, .zero)
@@ -53,7 +53,7 @@ public final class PartitionReplica: RaftGroupReplica {
         self.partition = partition
         self.isTransferVisible = partition.stage != .inheriting
         super.init(stored, identity, restored, &turn)
-        turn.clocks.hybrid.observe(partition.newestTimestamp)
+        turn.clocks.hybrid.advance(past: partition.newestTimestamp)
     }
 
     /// Whether the partition owns its key range; false for an unfinished child and a closed parent.
@@ -64,7 +64,8 @@ public final class PartitionReplica: RaftGroupReplica {
     /// Whether this replica is a ready leader and the partition is open for writes.
     public var acceptsWrites: Bool {
         let stage = self.partition.pending.stage
-        return self.isReadyLeader && (stage == .open || stage == .closed && self.raft.bug == .parentOwnsOn)
+        return self.isReadyLeader
+            && (stage == .open || stage == .closed && self.raft.bug == .parentOwnsOn)
     }
 
     /// Returns whether the replica may serve strongly consistent reads.
@@ -91,7 +92,11 @@ public final class PartitionReplica: RaftGroupReplica {
 
     // MARK: The state machine
 
-    override func applyToStateMachine(_ entries: [Entry], through last: LogIndex, _ turn: inout EventLoopContext) {
+    override func applyToStateMachine(
+        _ entries: [Entry],
+        through last: LogIndex,
+        _ turn: inout EventLoopContext
+    ) {
         self.applyEntriesToItems(entries, &turn)
         let served = self.isReadyLeader
         self.markApplied(through: last, &turn)
@@ -122,9 +127,11 @@ public final class PartitionReplica: RaftGroupReplica {
         return self.feed.lowestReaderCursor(self.partition, self.destinationRegions, self.lineage)
     }
 
-    override func persistMetadata(_ turn: inout EventLoopContext) { self.partition.persistMeta(into: turn.store) }
+    override func persistMetadata(_ turn: inout EventLoopContext) {
+        self.partition.persistMetadata(into: turn.store)
+    }
 
-    override public func turnCommitted() {
+    override public func storeDidCommit() {
         self.partition.storeDidCommit()
         if !self.isTransferVisible { self.isTransferVisible = self.partition.stage != .inheriting }
     }

@@ -9,7 +9,11 @@ extension RaftGroupReplica {
     /// Handles a Raft message from another replica.
     ///
     /// - Returns: False if the message was dropped because a snapshot is being installed.
-    public func receiveRaftMessage(_ message: RaftMessage, from peer: ReplicaID, _ turn: inout EventLoopContext) -> Bool {
+    public func receiveRaftMessage(
+        _ message: RaftMessage,
+        from peer: ReplicaID,
+        _ turn: inout EventLoopContext
+    ) -> Bool {
         if let incoming = self.incomingSnapshot, case .append = message {
             // Appends cannot be used until the snapshot is complete. An append from a different
             // leader means that it never will be.
@@ -20,7 +24,8 @@ extension RaftGroupReplica {
         if case .requestVote = message {
             // A replica that has just installed a snapshot still follows its former leader.
             let leader =
-                self.raft.leader ?? (self.followedTerm == self.raft.term ? self.followedLeader : nil)
+                self.raft.leader
+                ?? (self.followedTerm == self.raft.term ? self.followedLeader : nil)
             // The lease blocks other candidates, but not the node that holds it.
             leaseHeld =
                 leader != self.raft.id && leader?.node != peer.node
@@ -75,7 +80,8 @@ extension RaftGroupReplica {
         guard let former = self.followedLeader, former.node == node,
             self.followedTerm == self.raft.term
         else { return false }
-        self.stepRaft(&turn) { raft, _, effects in raft.handleLeaderReturned(former, into: &effects) }
+        self.stepRaft(&turn) { raft, _, effects in raft.handleLeaderReturned(former, into: &effects)
+        }
         return true
     }
 
@@ -88,7 +94,8 @@ extension RaftGroupReplica {
     }
 
     private func handleLeaderLost(_ turn: inout EventLoopContext) {
-        self.stepRaft(&turn) { raft, now, effects in raft.handleLeaderLost(now: now, into: &effects) }
+        self.stepRaft(&turn) { raft, now, effects in raft.handleLeaderLost(now: now, into: &effects)
+        }
     }
 
     /// Handles a reconnection to a node, after which messages in flight may be lost.
@@ -96,7 +103,9 @@ extension RaftGroupReplica {
     /// - Returns: Whether the node hosts a member of the group.
     public func handleConnectionReset(_ node: NodeID, _ turn: inout EventLoopContext) -> Bool {
         guard let member = self.findMember(on: node) else { return false }
-        self.stepRaft(&turn) { raft, _, effects in raft.handlePeerReconnected(member, into: &effects) }
+        self.stepRaft(&turn) { raft, _, effects in
+            raft.handlePeerReconnected(member, into: &effects)
+        }
         return true
     }
 
@@ -170,7 +179,7 @@ extension RaftGroupReplica {
     }
 
     /// Finishes the flush: persists metadata, compacts the log and schedules remaining work.
-    public func endFlush(_ turn: inout EventLoopContext) {
+    public func finishRaftFlush(_ turn: inout EventLoopContext) {
         self.persistMetadata(&turn)
         let applied = self.raft.appliedIndex
         if applied > self.recordedThrough {
@@ -190,7 +199,10 @@ extension RaftGroupReplica {
 
     /// Returns how many entries to retain for lagging followers, limited by count and by bytes.
     private func retainedEntryCount(_ settings: RaftGroupSettings) -> UInt64 {
-        min(settings.logRetained, RaftGroupLimits.logRetainedBytes / UInt64(max(1, self.entryBytes)))
+        min(
+            settings.logRetained,
+            RaftGroupLimits.logRetainedBytes / UInt64(max(1, self.entryBytes))
+        )
     }
 
     /// Drops the part of the log that no follower, no reader and no restart needs.
@@ -211,7 +223,9 @@ extension RaftGroupReplica {
     }
 
     /// Returns the last entry that compaction may drop while keeping `retained` entries.
-    private func lastCompactableIndex(retaining retained: UInt64, _ settings: RaftGroupSettings) -> UInt64 {
+    private func lastCompactableIndex(retaining retained: UInt64, _ settings: RaftGroupSettings)
+        -> UInt64
+    {
         let applied = self.raft.appliedIndex.value
         guard applied > retained else { return 0 }
         var through = applied - retained
@@ -224,7 +238,10 @@ extension RaftGroupReplica {
     /// Schedules compaction once readers have advanced, even if the group receives no writes.
     public func scheduleCompaction(_ turn: inout EventLoopContext) {
         if !self.rebuilds.isEmpty {
-            self.expireSnapshotCatchUps(retained: self.retainedEntryCount(turn.settings), now: turn.now)
+            self.expireSnapshotCatchUps(
+                retained: self.retainedEntryCount(turn.settings),
+                now: turn.now
+            )
         }
         guard !self.isDirty, self.incomingSnapshot == nil else { return }
         let base = self.logBounds.base.index.value
@@ -237,7 +254,8 @@ extension RaftGroupReplica {
         }
         let retained = self.retainedEntryCount(turn.settings)
         guard applied - base > retained + retained / 4,
-            self.lastCompactableIndex(retaining: retained, turn.settings) >= base + max(1, retained / 4)
+            self.lastCompactableIndex(retaining: retained, turn.settings) >= base
+                + max(1, retained / 4)
         else { return }
         self.compactAt = applied
         turn.scheduler.markDirty(self)
@@ -261,7 +279,8 @@ extension RaftGroupReplica {
             case .send(let peer, let message): turn.emitOutput(.send(message, to: peer))
             case .apply(let entries): self.applyCommittedEntries(entries, &turn)
             case .becameLeader: self.becameLeader(turn.peers)
-            case .becameFollower(let term, let leader): self.becameFollower(in: term, leader: leader, &turn)
+            case .becameFollower(let term, let leader):
+                self.becameFollower(in: term, leader: leader, &turn)
             case .configurationChanged: break
             case .snapshotNeeded(let peer): turn.emitOutput(.snapshotNeeded(to: peer))
             }
@@ -275,7 +294,8 @@ extension RaftGroupReplica {
     /// This must precede any other message to that node, because the node-level lease no longer
     /// covers this group.
     private func notifyFormerLeader(_ term: Term, _ turn: inout EventLoopContext) {
-        guard let former = self.followedLeader, self.followedTerm < term, former != self.raft.id else {
+        guard let former = self.followedLeader, self.followedTerm < term, former != self.raft.id
+        else {
             return
         }
         self.followedLeader = nil
@@ -284,7 +304,7 @@ extension RaftGroupReplica {
     }
 
     private func becameLeader(_ peers: ClusterPeers) {
-        for member in self.otherMembers where peers.liveness.isLost(member.node) {
+        for member in self.otherMembers where peers.liveness.isNodeLost(member.node) {
             self.raft.markPeerDown(member)
         }
         self.followedLeader = nil

@@ -19,7 +19,10 @@ extension RaftGroupReplica {
         var previous = applied
         for waiter in self.waiters {
             broken.expect(waiter.index >= previous, "waiters out of order, or answered late")
-            broken.expect(waiter.index <= self.logBounds.last.index, "waiting for what is not logged")
+            broken.expect(
+                waiter.index <= self.logBounds.last.index,
+                "waiting for what is not logged"
+            )
             previous = waiter.index
         }
         (self as? PartitionReplica)?.checkPartitionInvariants(turn, &broken)
@@ -27,7 +30,9 @@ extension RaftGroupReplica {
     }
 
     // Passing the state `inout` avoids copying it.
-    private static func checkRaftInvariants(_ raft: inout Replica) -> [String] { raft.checkInvariants() }
+    private static func checkRaftInvariants(_ raft: inout Replica) -> [String] {
+        raft.checkInvariants()
+    }
 
     // MARK: The disk
 
@@ -51,7 +56,10 @@ extension RaftGroupReplica {
             !turn.scheduler.committing.contains(where: { $0 === self })
         {
             do throws(StoreError) {
-                broken.append(contentsOf: try partition.verifyAgainstStore(turn.store), context: "recount")
+                broken.append(
+                    contentsOf: try partition.verifyAgainstStore(turn.store),
+                    context: "recount"
+                )
             } catch {
                 broken.expect(false, "a record cannot be read")
             }
@@ -100,7 +108,10 @@ extension RaftGroupReplica {
 }
 
 extension PartitionReplica {
-    fileprivate func checkPartitionInvariants(_ turn: EventLoopContext, _ broken: inout InvariantViolations) {
+    fileprivate func checkPartitionInvariants(
+        _ turn: EventLoopContext,
+        _ broken: inout InvariantViolations
+    ) {
         if self.raft.isLeader {
             broken.expect(
                 self.feed.regions.isEmpty || self.partition.isLeading,
@@ -114,12 +125,19 @@ extension PartitionReplica {
             broken.expect(self.raft.isLeader, "a voter without leadership")
             broken.append(contentsOf: session.voter.checkInvariants(), context: "shared log")
         }
-        if self.incomingSnapshot == nil, turn.failure == nil { self.checkItemInvariants(turn.settings, &broken) }
+        if self.incomingSnapshot == nil, turn.failure == nil {
+            self.checkItemInvariants(turn.settings, &broken)
+        }
         self.checkFeedInvariants(applied: self.raft.appliedIndex.value, &broken)
     }
 
-    private func checkItemInvariants(_ settings: RaftGroupSettings, _ broken: inout InvariantViolations) {
-        func findViolations(_ partition: inout Partition) -> [String] { partition.checkInvariants() }
+    private func checkItemInvariants(
+        _ settings: RaftGroupSettings,
+        _ broken: inout InvariantViolations
+    ) {
+        func findViolations(_ partition: inout Partition) -> [String] {
+            partition.checkInvariants()
+        }
         broken.append(contentsOf: findViolations(&self.partition), context: "items")
         broken.expect(
             !settings.usesHybridClock || self.partition.conflictCounts.skewInversions == 0,
@@ -137,7 +155,10 @@ extension PartitionReplica {
     private func checkFeedInvariants(applied: UInt64, _ broken: inout InvariantViolations) {
         broken.append(contentsOf: self.feed.checkInvariants(applied: applied), context: "feed")
         for index in self.feed.indexes {
-            broken.append(contentsOf: index.checkInvariants(applied: applied), context: "index \(index.id.number)")
+            broken.append(
+                contentsOf: index.checkInvariants(applied: applied),
+                context: "index \(index.id.number)"
+            )
         }
         guard !self.feed.regions.isEmpty else { return }
         let base = self.logBounds.base.index.value

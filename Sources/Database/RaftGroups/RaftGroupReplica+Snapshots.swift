@@ -90,7 +90,8 @@ struct IncomingSnapshot {
 /// Installs a snapshot chunk by chunk, after which the replica restarts from it.
 extension RaftGroupReplica {
     /// Stores the next chunk of a snapshot, and returns whether to acknowledge it.
-    public func receiveSnapshotChunk(_ chunk: SnapshotChunk, _ turn: inout EventLoopContext) -> Bool {
+    public func receiveSnapshotChunk(_ chunk: SnapshotChunk, _ turn: inout EventLoopContext) -> Bool
+    {
         guard !self.raft.isLeader, self.raft.term.value <= chunk.term else { return false }
         if let header = chunk.header {
             // Entries acknowledged since the snapshot started may count toward a commit. Never
@@ -105,7 +106,8 @@ extension RaftGroupReplica {
                 deadline: turn.now
             )
         }
-        guard let incoming = self.incomingSnapshot, !incoming.isAbandoned, incoming.from == chunk.from,
+        guard let incoming = self.incomingSnapshot, !incoming.isAbandoned,
+            incoming.from == chunk.from,
             incoming.stream == chunk.stream, incoming.nextSequence == chunk.sequence
         else { return false }
         self.stored.appendEntries(chunk.entries)
@@ -151,7 +153,7 @@ extension RaftGroupReplica {
 
     /// Carries over state from the object that a snapshot replaced, so the leader's lease stays
     /// valid.
-    public func inheritState(from former: RaftGroupReplica) {
+    public func inheritLeaseState(from former: RaftGroupReplica) {
         precondition(self.id == former.id, "a replica replaces one of the same group")
         precondition(self.raft.term >= former.raft.term, "a term was forgotten")
         self.followedLeader = former.followedLeader

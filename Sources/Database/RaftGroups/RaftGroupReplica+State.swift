@@ -37,14 +37,14 @@ extension RaftGroupReplica {
     }
 
     public var isChangingMembers: Bool {
-        func readIsChangePending(_ raft: inout Replica) -> Bool { raft.isConfigurationPending }
-        return readIsChangePending(&self.raft)
+        func readPeerStatuses(_ raft: inout Replica) -> Bool { raft.isConfigurationPending }
+        return readPeerStatuses(&self.raft)
     }
 
     /// The other members as their leader sees them.
     public var peers: [Replica.PeerStatus] {
-        func readIsChangePending(_ raft: inout Replica) -> [Replica.PeerStatus] { raft.peerStatuses }
-        return readIsChangePending(&self.raft)
+        func readPeerStatuses(_ raft: inout Replica) -> [Replica.PeerStatus] { raft.peerStatuses }
+        return readPeerStatuses(&self.raft)
     }
 
     /// The group's members other than this replica, learners included.
@@ -56,8 +56,10 @@ extension RaftGroupReplica {
     func findMember(on node: NodeID) -> ReplicaID? { self.otherMembers.first { $0.node == node } }
 
     func isLeadershipConfirmed(by peer: ReplicaID) -> Bool {
-        func readIsChangePending(_ raft: inout Replica) -> Bool { raft.isConfirmed(by: peer) }
-        return readIsChangePending(&self.raft)
+        func readPeerStatuses(_ raft: inout Replica) -> Bool {
+            raft.isLeadershipConfirmed(by: peer)
+        }
+        return readPeerStatuses(&self.raft)
     }
 
     // MARK: Leadership
@@ -84,29 +86,35 @@ extension RaftGroupReplica {
     /// This is weaker than a lease. On slow links a leader never holds a lease but still serves
     /// writes.
     public func isActiveLeader(_ peers: ClusterPeers, now: Instant) -> Bool {
-        guard self.isReadyLeader, let silence = self.timeSinceQuorumContact(peers, now: now) else { return false }
-        return silence <= NodeTiming.failureTimeout
+        guard self.isReadyLeader, let silence = self.timeSinceQuorumContact(peers, now: now) else {
+            return false
+        }
+        return silence <= FailoverTiming.failureTimeout
     }
 
     // MARK: The log
 
     /// The ends of the log: the entry before its first, and its last.
     public var logBounds: (base: LogPosition, last: LogPosition) {
-        func readIsChangePending(_ raft: inout Replica) -> (LogPosition, LogPosition) { (raft.base, raft.last) }
-        return readIsChangePending(&self.raft)
+        func readPeerStatuses(_ raft: inout Replica) -> (LogPosition, LogPosition) {
+            (raft.base, raft.last)
+        }
+        return readPeerStatuses(&self.raft)
     }
 
     /// The term of a log entry, or nil when the log does not show it.
     public func term(at index: LogIndex) -> Term? {
-        func readIsChangePending(_ raft: inout Replica) -> Term? { raft.term(at: index, self.stored.log) }
-        return readIsChangePending(&self.raft)
+        func readPeerStatuses(_ raft: inout Replica) -> Term? {
+            raft.term(at: index, self.stored.log)
+        }
+        return readPeerStatuses(&self.raft)
     }
 
     public func entries(from first: LogIndex, through last: LogIndex) -> [Entry]? {
-        func readIsChangePending(_ raft: inout Replica) -> [Entry]? {
+        func readPeerStatuses(_ raft: inout Replica) -> [Entry]? {
             raft.entries(from: first, through: last, self.stored.log)
         }
-        return readIsChangePending(&self.raft)
+        return readPeerStatuses(&self.raft)
     }
 }
 

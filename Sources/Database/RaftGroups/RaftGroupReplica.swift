@@ -4,9 +4,10 @@ public import Raft
 /// The Raft half of a replica: its member of the group, its log, and the requests that wait on it.
 ///
 /// ``PartitionReplica`` and ``CatalogReplica`` add the state machine by overriding the methods
-/// declared here; everything else is final. The node passes each input with the ``Turn``, executes
-/// the ``ReplicaOutput``, and flushes the replica at the end of the turn. A plain `RaftGroupReplica`
-/// stands in for a partition that the catalog has just removed, until the node drops it.
+/// declared here; the rest is final. The node passes inputs with the ``EventLoopContext``, executes
+/// the ``ReplicaOutput``, and flushes the replica at the end of the turn. A plain
+/// `RaftGroupReplica` stands in for a partition that the catalog has just removed, until the node
+/// drops it.
 ///
 /// Replicas are classes because reading one field of a large struct in an array copies all of it.
 /// Only the node's methods reach them, so exclusive access needs no check at run time.
@@ -72,7 +73,11 @@ public class RaftGroupReplica {
     // MARK: The state machine
 
     /// Applies committed entries, and confirms them with ``markApplied(through:_:)``.
-    func applyToStateMachine(_ entries: [Entry], through last: LogIndex, _ turn: inout EventLoopContext) {
+    func applyToStateMachine(
+        _ entries: [Entry],
+        through last: LogIndex,
+        _ turn: inout EventLoopContext
+    ) {
         preconditionFailure("a replica without a state machine is dropped before it applies")
     }
 
@@ -95,11 +100,13 @@ public class RaftGroupReplica {
     func persistMetadata(_ turn: inout EventLoopContext) {}
 
     /// Reports that the turn's batch is committed to the store.
-    public func turnCommitted() {}
+    public func storeDidCommit() {}
 
     /// Fails every waiting request, because leadership or the replica is gone.
     public func failWaiters(_ turn: inout EventLoopContext) {
-        for waiter in self.waiters { turn.emitOutput(.waiterFailed(waiter.ticket, wasRead: waiter.needsLease)) }
+        for waiter in self.waiters {
+            turn.emitOutput(.waiterFailed(waiter.ticket, wasRead: waiter.needsLease))
+        }
         self.waiters = []
     }
 }

@@ -30,13 +30,13 @@ extension RaftReplicaRegistry {
             ended: ended
         )
         // Include partitions without a shard, since the log may have rejected their first one.
-        for case let group? in self.partitions { group.reconcileShards(&turn) }
+        for case let group? in self.partitions { group.reconcileStreamShards(&turn) }
     }
 
     /// Rolls over the given shards, skipping those that are already closed.
     public func rollOverShards(_ shards: [OpenShard], _ turn: inout EventLoopContext) {
         for shard in shards {
-            self[partition: shard.partition]?.reconcileShards(rolls: shard.start, &turn)
+            self[partition: shard.partition]?.reconcileStreamShards(rollingOver: shard.start, &turn)
         }
     }
 }
@@ -47,7 +47,9 @@ public enum StreamStorageBudget {
     ///
     /// An ended stream keeps its size, up to an equal share, and growing streams divide the rest.
     /// Short-lived tables therefore cost the others little.
-    public static func bytesPerPartition(of bytesMax: UInt64, growing: Int, ended: [UInt64]) -> UInt64 {
+    public static func bytesPerPartition(of bytesMax: UInt64, growing: Int, ended: [UInt64])
+        -> UInt64
+    {
         var left = bytesMax
         var takers = UInt64(growing + ended.count)
         for bytes in ended.sorted() where bytes <= left / takers {

@@ -51,7 +51,7 @@ public struct ReplicaScheduler {
         self.ticking.append(group)
     }
 
-    mutating func markApplied(_ group: RaftGroupReplica) { self.committing.append(group) }
+    mutating func awaitStoreCommit(_ group: RaftGroupReplica) { self.committing.append(group) }
 
     mutating func markSnapshotEnded(_ group: PartitionID) { self.installed.append(group) }
 
@@ -73,13 +73,15 @@ public struct ReplicaScheduler {
     }
 
     /// Notifies the groups that applied entries that the turn's batch is durable.
-    public mutating func notifyCommitted() {
+    public mutating func notifyStoreCommitted() {
         guard !self.committing.isEmpty else { return }
-        for group in self.committing { group.turnCommitted() }
+        for group in self.committing { group.storeDidCommit() }
         self.committing.clear()
     }
 
-    public mutating func takeReplicasToReload() -> [PartitionID] { exchange(&self.installed, with: []) }
+    public mutating func takeReplicasToReload() -> [PartitionID] {
+        exchange(&self.installed, with: [])
+    }
 
     public func checkInvariants(_ groups: RaftReplicaRegistry) -> [String] {
         var broken = InvariantViolations()

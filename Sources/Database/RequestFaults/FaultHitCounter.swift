@@ -39,7 +39,7 @@ public struct FaultHitCounter: Sendable {
     public mutating func countAndReserveHit(isAvailable: Bool = true) -> UInt64? {
         self.matched += 1
         // Drawing for every request makes the result depend only on the seed and the number.
-        let isDrawn = self.random.chance(self.sharePpm, outOf: Self.million)
+        let isDrawn = self.random.randomBool(self.sharePpm, outOf: Self.million)
         guard isAvailable, isDrawn, self.matched >= self.first,
             self.hits + self.reserved < self.hitsMax
         else { return nil }

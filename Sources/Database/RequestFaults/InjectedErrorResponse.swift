@@ -33,7 +33,10 @@ public struct InjectedErrorResponse: Equatable, Sendable {
             .accessDenied,
             "User is not authorized to perform this operation with an explicit deny"
         ),
-        InjectedErrorResponse(.unrecognizedClient, "The security token included in the request is invalid."),
+        InjectedErrorResponse(
+            .unrecognizedClient,
+            "The security token included in the request is invalid."
+        ),
         InjectedErrorResponse(.throttling, "Rate exceeded"),
         InjectedErrorResponse(
             .provisionedThroughputExceeded,
@@ -74,7 +77,9 @@ public struct InjectedErrorResponse: Equatable, Sendable {
     }
 
     /// Finds an error by its name, with or without "Exception", or by a status from 500 to 599.
-    public static func named(_ text: String, among errors: [InjectedErrorResponse] = known) -> InjectedErrorResponse? {
+    public static func find(named text: String, among errors: [InjectedErrorResponse] = known)
+        -> InjectedErrorResponse?
+    {
         if let status = Int(text), (500...599).contains(status) {
             var response = self.known[status == 500 ? 0 : 1]
             response.status = status

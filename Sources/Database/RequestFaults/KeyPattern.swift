@@ -33,7 +33,9 @@ public struct KeyPattern: Hashable, Sendable {
                 )
             }
             rest.removeFirst(name.count + 1)
-            var term = AttributePattern(name: String(decoding: name.drop { $0 == 0x20 }, as: UTF8.self))
+            var term = AttributePattern(
+                name: String(decoding: name.drop { $0 == 0x20 }, as: UTF8.self)
+            )
             while let byte = rest.popFirst(), byte != UInt8(ascii: ",") {
                 if byte == UInt8(ascii: "*") {
                     term.runs.append([])
@@ -53,11 +55,13 @@ public struct KeyPattern: Hashable, Sendable {
     /// Whether every named attribute exists and matches; `value` returns an attribute's text.
     public func matches(_ value: (_ name: String) -> String?) -> Bool {
         self.terms.allSatisfy { term in
-            value(term.name).map { Self.matchesWildcard(Array($0.utf8)[...], literals: term.runs) } ?? false
+            value(term.name).map { Self.matchesWildcard(Array($0.utf8)[...], literals: term.runs) }
+                ?? false
         }
     }
 
-    private static func matchesWildcard(_ text: ArraySlice<UInt8>, literals runs: [[UInt8]]) -> Bool {
+    private static func matchesWildcard(_ text: ArraySlice<UInt8>, literals runs: [[UInt8]]) -> Bool
+    {
         guard runs.count > 1 else { return text.elementsEqual(runs[0]) }
         guard text.starts(with: runs[0]) else { return false }
         var rest = text.dropFirst(runs[0].count)

@@ -18,12 +18,12 @@ public struct RequestFaultRule: Sendable {
 
     public static let latencyUsMax: UInt64 = 600_000_000
     /// The shapes of endpoint faults, each as an effect and its default error.
-    private static let shapes: [String: (effect: RequestEffect, error: String?)] = [
+    private static let shapes: [String: (effect: RequestFaultEffect, error: String?)] = [
         "refuse": (.error, "reset"), "silent": (.error, "timeout"), "errors": (.error, nil),
         "slow": (.delay, nil),
     ]
 
-    public let effect: RequestEffect
+    public let effect: RequestFaultEffect
     /// Whether the rule was given as a shape of an endpoint fault.
     public let isEndpointFault: Bool
     public let filter: RequestFilter
@@ -32,7 +32,7 @@ public struct RequestFaultRule: Sendable {
     public let latencyUs: UInt64?
     public var counter: FaultHitCounter
 
-    /// Validates a rule; `effect` is a ``RequestEffect`` or the shape of an endpoint fault.
+    /// Validates a rule; `effect` is a ``RequestFaultEffect`` or the shape of an endpoint fault.
     public init(
         effect name: String,
         region: String? = nil,
@@ -48,8 +48,8 @@ public struct RequestFaultRule: Sendable {
         latencyUs: UInt64? = nil
     ) throws(ValidationError) {
         let shape = Self.shapes[name]
-        guard let effect = shape?.effect ?? RequestEffect(rawValue: name) else {
-            let valid = RequestEffect.names.joined(separator: ", ")
+        guard let effect = shape?.effect ?? RequestFaultEffect(rawValue: name) else {
+            let valid = RequestFaultEffect.names.joined(separator: ", ")
             throw ValidationError(message: "unknown effect \(name); valid effects: \(valid)")
         }
         var filter = RequestFilter(
@@ -65,8 +65,14 @@ public struct RequestFaultRule: Sendable {
         }
         try Self.require(nth != 0, orThrow: "nth counts from 1")
         try Self.require(times != 0, orThrow: "times must be at least 1")
-        try Self.require(sharePpm ?? 0 <= FaultHitCounter.million, orThrow: "share must be at most 100%")
-        try Self.require(latencyUs ?? 0 <= Self.latencyUsMax, orThrow: "latency must be at most 10 minutes")
+        try Self.require(
+            sharePpm ?? 0 <= FaultHitCounter.million,
+            orThrow: "share must be at most 100%"
+        )
+        try Self.require(
+            latencyUs ?? 0 <= Self.latencyUsMax,
+            orThrow: "latency must be at most 10 minutes"
+        )
         try Self.require(
             latencyUs == nil || effect == .delay || effect == .lateWrite,
             orThrow: "\(name) takes no latency; only delay and late-write do"
@@ -80,32 +86,41 @@ public struct RequestFaultRule: Sendable {
 
     /// Returns why the effect cannot apply to the selected parts of a request, or nil if it can.
     public func inapplicableReason(for request: RequestSummary, at positions: [Int]) -> String? {
-        if case .error(let error) = self.failure, let reason = error.inapplicableReason(for: request) {
+        if case .error(let error) = self.failure,
+            let reason = error.inapplicableReason(for: request)
+        {
             return reason
         }
         guard self.effect == .staleRead || self.effect == .staleIndex else {
             return self.effect.inapplicableReason(for: request)
         }
         let parts = positions.map { request.parts[$0] }
-        return self.effect.inapplicableReason(for: RequestSummary(operation: request.operation, parts: parts))
+        return self.effect.inapplicableReason(
+            for: RequestSummary(operation: request.operation, parts: parts)
+        )
     }
 
     // MARK: Validation
 
-    private static func require(_ condition: Bool, orThrow message: String) throws(ValidationError) {
+    private static func require(_ condition: Bool, orThrow message: String) throws(ValidationError)
+    {
         if !condition { throw ValidationError(message: message) }
     }
 
     private static func parseFailure(
         _ name: String?,
-        of effect: RequestEffect
+        of effect: RequestFaultEffect
     ) throws(ValidationError) -> InjectedFailure? {
         let errors: [InjectedErrorResponse]
         switch effect {
         case .error: errors = InjectedErrorResponse.known + InjectedErrorResponse.specific
         // After a 4xx, a client may rely on the write not being applied.
-        case .lostResponse, .lateWrite: errors = InjectedErrorResponse.known.filter { $0.status >= 500 }
-        case .throttle: errors = InjectedErrorResponse.known.filter { RequestSummary.isThrottlingError($0.name) }
+        case .lostResponse, .lateWrite:
+            errors = InjectedErrorResponse.known.filter { $0.status >= 500 }
+        case .throttle:
+            errors = InjectedErrorResponse.known.filter {
+                RequestSummary.isThrottlingError($0.name)
+            }
         default:
             try self.require(name == nil, orThrow: "\(effect.rawValue) takes no error")
             return nil
@@ -115,7 +130,8 @@ public struct RequestFaultRule: Sendable {
         else { return nil }
         if !isThrottle, name == "reset" { return .reset }
         if !isThrottle, name == "timeout" { return .timeout }
-        guard let error = InjectedErrorResponse.named(name, among: errors), !isThrottle || error.status < 500
+        guard let error = InjectedErrorResponse.find(named: name, among: errors),
+            !isThrottle || error.status < 500
         else {
             let valid = errors.map(\.name) + (isThrottle ? [] : ["500 to 599", "reset", "timeout"])
             throw ValidationError(
@@ -137,11 +153,14 @@ public struct RequestFaultRule: Sendable {
                 throw ValidationError(message: "\(name) cannot apply to \(operation): \(reason)")
             }
         }
-        let isPossible = OperationRegistry.all.contains { self.inapplicableReason(forOperation: $0.name) == nil }
+        let isPossible = OperationRegistry.all.contains {
+            self.inapplicableReason(forOperation: $0.name) == nil
+        }
         let selector = self.filter.index == nil ? "a key" : "an index"
         try Self.require(
             isPossible,
-            orThrow: "\(name) applies to no request that is selected by \(selector); remove that selector"
+            orThrow:
+                "\(name) applies to no request that is selected by \(selector); remove that selector"
         )
     }
 
@@ -155,13 +174,19 @@ public struct RequestFaultRule: Sendable {
             return "its requests contain no key"
         }
         guard !kinds.isEmpty else {
-            return self.inapplicableReason(for: RequestSummary(operation: operation, parts: []), at: [])
+            return self.inapplicableReason(
+                for: RequestSummary(operation: operation, parts: []),
+                at: []
+            )
         }
         let reasons = kinds.filter { self.filter.index == nil || $0.isRead }.map { kind in
             let index = kind == .query || kind == .scan ? "index" : nil
             var part = RequestSummary.ItemOperation(kind: kind, table: "table", index: index)
             part.isConsistent = RequestSummary(operation: operation, parts: []).isTransaction
-            return self.inapplicableReason(for: RequestSummary(operation: operation, parts: [part]), at: [0])
+            return self.inapplicableReason(
+                for: RequestSummary(operation: operation, parts: [part]),
+                at: [0]
+            )
         }
         return reasons.contains(nil) ? nil : reasons[0]
     }

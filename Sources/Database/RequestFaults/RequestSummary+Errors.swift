@@ -44,7 +44,8 @@ extension RequestSummary {
             name.map { $0.hasPrefix("Provisioned") }
             ?? (table?["ProvisionedThroughput"]?.uint64Member("ReadCapacityUnits") ?? 0 > 0
                 && self.operation != "BatchExecuteStatement")
-        let locals = table?.arrayMember("LocalSecondaryIndexes").map { $0["IndexName"]?.string } ?? []
+        let locals =
+            table?.arrayMember("LocalSecondaryIndexes").map { $0["IndexName"]?.string } ?? []
         let index = locals.contains(part.index) ? nil : part.index
         let throttle = ThrottlingReason(
             part.kind.isRead ? .read : .write,
@@ -61,7 +62,9 @@ extension RequestSummary {
         return self.makeCancellationError(CancellationReason(throttle), at: positions)
     }
 
-    private func makeCancellationError(_ reason: CancellationReason, at positions: [Int]) -> ServiceError {
+    private func makeCancellationError(_ reason: CancellationReason, at positions: [Int])
+        -> ServiceError
+    {
         .transactionCancelled(
             self.parts.indices.map { positions.contains($0) ? reason : CancellationReason.none }
         )

@@ -14,7 +14,9 @@ extension RequestSummary.ItemOperation {
         self.isConsistent = json["ConsistentRead"] == true
         switch statement {
         case .insert(let insertion):
-            for (name, value) in insertion.item.unpacked().entries { self.setKeyAttribute(name, value) }
+            for (name, value) in insertion.item.unpacked().entries {
+                self.setKeyAttribute(name, value)
+            }
             self.condition = "attribute_not_exists(key)"
         case .update(let change), .delete(let change):
             self.kind = change.update == nil ? .delete : .update
@@ -39,18 +41,21 @@ extension RequestSummary.ItemOperation {
 
     /// Keeps the attribute if its type can be that of a key.
     private mutating func setKeyAttribute(_ name: [UInt8], _ value: AttributeValue) {
-        func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+        func decodeUTF8(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
         switch value {
-        case .string(let bytes): self.attributes[text(name)] = ["S": .string(text(bytes))]
-        case .number(let number): self.attributes[text(name)] = ["N": .string(number.description)]
+        case .string(let bytes):
+            self.attributes[decodeUTF8(name)] = ["S": .string(decodeUTF8(bytes))]
+        case .number(let number):
+            self.attributes[decodeUTF8(name)] = ["N": .string(number.description)]
         case .binary(let bytes):
-            self.attributes[text(name)] = ["B": .string(text(Base64.encoded(bytes)))]
+            self.attributes[decodeUTF8(name)] = ["B": .string(decodeUTF8(Base64.encoded(bytes)))]
         default: break
         }
     }
 
     private static func formatClause(_ clause: TranslatedClause) -> String {
-        RequestSummary.resolvePlaceholders(in: String(decoding: clause.text, as: UTF8.self)) { placeholder in
+        RequestSummary.resolvePlaceholders(in: String(decoding: clause.text, as: UTF8.self)) {
+            placeholder in
             guard let index = Int(placeholder.dropFirst(2)), clause.names.indices.contains(index)
             else { return nil }
             return String(decoding: clause.names[index], as: UTF8.self)

@@ -61,7 +61,9 @@ public struct RequestSummary: Equatable, Sendable {
             for member in body["RequestItems"]?.members ?? [] { self.addBatchOperations(member) }
         case "TransactGetItems", "TransactWriteItems":
             for action in body.arrayMember("TransactItems").compactMap(\.members?.first) {
-                if let kind = Self.actions[action.name] { self.addItemOperation(kind, from: action.value) }
+                if let kind = Self.actions[action.name] {
+                    self.addItemOperation(kind, from: action.value)
+                }
             }
         case "ExecuteStatement": self.parts = ItemOperation(statement: body).map { [$0] } ?? []
         case "BatchExecuteStatement", "ExecuteTransaction":
@@ -96,21 +98,35 @@ public struct RequestSummary: Equatable, Sendable {
         let table: JSONValue = ["TableName": .string(member.name)]
         for key in member.value.arrayMember("Keys") {
             let isConsistent = member.value["ConsistentRead"] ?? false
-            self.addItemOperation(.get, from: table.addingMembers(["Key": key, "ConsistentRead": isConsistent]))
+            self.addItemOperation(
+                .get,
+                from: table.addingMembers(["Key": key, "ConsistentRead": isConsistent])
+            )
         }
         for action in (member.value.array ?? []).compactMap(\.members?.first) {
-            if let kind = Self.actions[action.name] { self.addItemOperation(kind, from: table.addingMembers(action.value)) }
+            if let kind = Self.actions[action.name] {
+                self.addItemOperation(kind, from: table.addingMembers(action.value))
+            }
         }
     }
 
     private mutating func addItemOperation(_ kind: Kind, from body: JSONValue) {
         guard let table = body["TableName"]?.string else { return }
-        var part = ItemOperation(kind: kind, table: Self.extractTableName(table), index: body["IndexName"]?.string)
+        var part = ItemOperation(
+            kind: kind,
+            table: Self.extractTableName(table),
+            index: body["IndexName"]?.string
+        )
         part.attributes = body["Key"] ?? body["Item"] ?? Self.keyEqualityValues(ofQuery: body)
-        part.update = Self.resolvedExpression("UpdateExpression", in: body) ?? Self.formatLegacyUpdate(body)
+        part.update =
+            Self.resolvedExpression("UpdateExpression", in: body) ?? Self.formatLegacyUpdate(body)
         part.condition =
-            Self.resolvedExpression(kind == .query ? "KeyConditionExpression" : "ConditionExpression", in: body)
-            ?? Self.resolvedExpression("SearchConditionExpression", in: body) ?? Self.formatLegacyCondition(body)
+            Self.resolvedExpression(
+                kind == .query ? "KeyConditionExpression" : "ConditionExpression",
+                in: body
+            )
+            ?? Self.resolvedExpression("SearchConditionExpression", in: body)
+            ?? Self.formatLegacyCondition(body)
         part.isConsistent = body["ConsistentRead"] == true
         self.parts.append(part)
     }
@@ -138,7 +154,9 @@ public struct RequestSummary: Equatable, Sendable {
         }
     }
 
-    static func resolvePlaceholders(in text: String, name: (_ placeholder: String) -> String?) -> String {
+    static func resolvePlaceholders(in text: String, name: (_ placeholder: String) -> String?)
+        -> String
+    {
         self.tokenizeExpression(text).map { $0.hasPrefix("#") ? name($0) ?? $0 : $0 }.joined()
     }
 

@@ -14,7 +14,7 @@ public struct UnprocessedItemsSplit: Sendable {
         filter.key == nil ? Array(selected.dropFirst(selected.count / 2)) : selected
     }
 
-    /// Leaves out the items at `chooseUnprocessed` among the parts of the request's ``RequestSummary``.
+    /// Leaves out the items at `positions` among the parts of the request's ``RequestSummary``.
     public init(_ body: JSONValue, withholding positions: [Int]) {
         var (kept, withheld, start) = ([JSONValue.Member](), [JSONValue.Member](), 0)
         for table in body["RequestItems"]?.members ?? [] {
@@ -22,7 +22,12 @@ public struct UnprocessedItemsSplit: Sendable {
             func selectItems(isWithheld: Bool) -> [JSONValue.Member] {
                 let chosen = items.indices.filter { positions.contains(start + $0) == isWithheld }
                 guard !chosen.isEmpty else { return [] }
-                return [.init(table.name, Self.replacingItems(in: table.value, with: chosen.map { items[$0] }))]
+                return [
+                    .init(
+                        table.name,
+                        Self.replacingItems(in: table.value, with: chosen.map { items[$0] })
+                    )
+                ]
             }
             kept += selectItems(isWithheld: false)
             withheld += selectItems(isWithheld: true)
@@ -48,7 +53,8 @@ public struct UnprocessedItemsSplit: Sendable {
             let isRead = table.value.array == nil
             let member = isRead ? "UnprocessedKeys" : "UnprocessedItems"
             var entries = response[member] ?? [:]
-            let items = (entries[table.name].map(Self.extractItems) ?? []) + Self.extractItems(table.value)
+            let items =
+                (entries[table.name].map(Self.extractItems) ?? []) + Self.extractItems(table.value)
             entries[table.name] = Self.replacingItems(in: table.value, with: items)
             response[member] = entries
             guard isRead else { continue }
@@ -63,7 +69,8 @@ public struct UnprocessedItemsSplit: Sendable {
         entry.array ?? entry.arrayMember("Keys")
     }
 
-    private static func replacingItems(in original: JSONValue, with items: [JSONValue]) -> JSONValue {
+    private static func replacingItems(in original: JSONValue, with items: [JSONValue]) -> JSONValue
+    {
         guard original.array == nil else { return .array(items) }
         var entry = original
         entry["Keys"] = .array(items)
@@ -73,11 +80,16 @@ public struct UnprocessedItemsSplit: Sendable {
     /// Whether a node certainly accepts a batch's keys and items, given each table's description.
     ///
     /// A node does not see the unprocessed items, so it cannot reject the batch because of them.
-    public static func fitsSchemas(_ batch: Operation, tables: [String: JSONValue]) -> Bool {
+    public static func isBatchValidForSchemas(_ batch: Operation, tables: [String: JSONValue])
+        -> Bool
+    {
         switch batch {
         case .batchGetItem(let request):
             request.tables.allSatisfy { share in
-                self.areValidWrites(share.keys.map { .delete(key: $0) }, forTable: tables[share.table])
+                self.areValidWrites(
+                    share.keys.map { .delete(key: $0) },
+                    forTable: tables[share.table]
+                )
             }
         case .batchWriteItem(let request):
             request.tables.allSatisfy { self.areValidWrites($0.writes, forTable: tables[$0.table]) }
@@ -85,7 +97,9 @@ public struct UnprocessedItemsSplit: Sendable {
         }
     }
 
-    private static func areValidWrites(_ writes: [BatchWrite], forTable description: JSONValue?) -> Bool {
+    private static func areValidWrites(_ writes: [BatchWrite], forTable description: JSONValue?)
+        -> Bool
+    {
         guard let description, let table = TableKeys(description) else { return false }
         let indexes = table.indexes.map {
             IndexDefinition(name: $0.name, keys: $0.keys, projection: .all)
@@ -96,7 +110,7 @@ public struct UnprocessedItemsSplit: Sendable {
             case .delete(let key): return try? ItemKey(table.schema, keyAttributes: key).bytes
             case .put(let item):
                 guard indexes.allSatisfy({ (try? $0.validateKeys(of: item)) != nil }),
-                    !item.isTooLarge(with: locals, table.schema)
+                    !item.exceedsSizeLimit(withIndexes: locals, schema: table.schema)
                 else { return nil }
                 return try? ItemKey(table.schema, from: item).bytes
             }

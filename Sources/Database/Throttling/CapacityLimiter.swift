@@ -19,7 +19,7 @@ public final class CapacityLimiter {
     }
 
     /// The capacity left in the most constrained bucket.
-    public struct Headroom: Equatable, Sendable {
+    public struct RemainingCapacity: Equatable, Sendable {
         /// In millionths of a unit.
         public let microunits: Int64
         public let cause: ThrottleCause
@@ -49,7 +49,7 @@ public final class CapacityLimiter {
     @exclusivity(unchecked) private var total: LocalBucket
     /// The key ranges' buckets, sorted by ID; an absent bucket is full.
     @exclusivity(unchecked) private var ranges: [(id: ThrottleRangeID, copy: LocalBucket)] = []
-    @exclusivity(unchecked) private var rangeNumbers = SortedNumbers()
+    @exclusivity(unchecked) private var rangeNumbers = SortedIntegerKeys()
     /// The time until which at least one key range is exhausted.
     @exclusivity(unchecked) private var rangesOpenAt = Instant.zero
 
@@ -75,7 +75,7 @@ public final class CapacityLimiter {
         self.peak.advance(to: now)
         self.updateConfiguration(self.terms, now: now)
         self.ranges.removeAll { $0.copy.unreported == 0 && $0.copy.bucket.isFull(at: now) }
-        self.rangeNumbers = SortedNumbers(self.ranges.map(\.id.number))
+        self.rangeNumbers = SortedIntegerKeys(self.ranges.map(\.id.number))
     }
 
     // MARK: Admitting
@@ -84,30 +84,37 @@ public final class CapacityLimiter {
     ///
     /// Without a location every key range counts, which is how an index throttles all writes to its
     /// table.
-    public func findExhaustedBucket(at location: KeyLocation?, now: Instant) -> Headroom? {
+    public func findExhaustedBucket(at location: KeyLocation?, now: Instant) -> RemainingCapacity? {
         if self.rangesOpenAt > now,
             location.map({ self.keyRangeBucket(at: $0)?.hasTokens(at: now) == false }) ?? true
         {
-            return Headroom(microunits: 0, cause: .keyRange, isKeyRange: true)
+            return RemainingCapacity(microunits: 0, cause: .keyRange, isKeyRange: true)
         }
         guard !self.total.bucket.hasTokens(at: now) else { return nil }
-        return Headroom(microunits: 0, cause: self.allowance.cause, isKeyRange: false)
+        return RemainingCapacity(microunits: 0, cause: self.allowance.cause, isKeyRange: false)
     }
 
-    /// Returns the capacity left at a location; `yieldingTo` reserves room for requests of that
+    /// Returns the capacity left at a location; `microunits` reserves room for requests of that
     /// size.
-    public func headroom(at location: KeyLocation?, reserving microunits: Int64? = nil, now: Instant) -> Headroom {
+    public func remainingCapacity(
+        at location: KeyLocation?,
+        reserving microunits: Int64? = nil,
+        now: Instant
+    ) -> RemainingCapacity {
         let left = { (bucket: TokenBucket) in
-            microunits.map { bucket.spareTokens(reserving: $0, at: now) } ?? bucket.availableTokens(at: now)
+            microunits.map { bucket.spareTokens(reserving: $0, at: now) }
+                ?? bucket.availableTokens(at: now)
         }
-        let whole = Headroom(
+        let whole = RemainingCapacity(
             microunits: left(self.total.bucket),
             cause: self.allowance.cause,
             isKeyRange: false
         )
-        let range = left(location.flatMap(self.keyRangeBucket) ?? TokenBucket(.perPartition(self.use), now: now))
+        let range = left(
+            location.flatMap(self.keyRangeBucket) ?? TokenBucket(.perPartition(self.use), now: now)
+        )
         return range < whole.microunits
-            ? Headroom(microunits: range, cause: .keyRange, isKeyRange: true) : whole
+            ? RemainingCapacity(microunits: range, cause: .keyRange, isKeyRange: true) : whole
     }
 
     /// Spends capacity and returns whether to report it to other nodes immediately.
@@ -125,7 +132,8 @@ public final class CapacityLimiter {
 
     @inline(__always)
     private func spend(_ microunits: Int64, in range: ThrottleRangeID, now: Instant) -> Bool {
-        let position = self.rangeNumbers.position(of: range.number) ?? self.addRangeBucket(range, now: now)
+        let position =
+            self.rangeNumbers.position(of: range.number) ?? self.addRangeBucket(range, now: now)
         guard self.ranges[position].copy.spend(microunits, now: now) else { return false }
         // An empty bucket always makes the report urgent, so this is the only path that can see
         // one.
@@ -141,13 +149,18 @@ public final class CapacityLimiter {
     }
 
     /// Returns the owner's levels of the changed buckets, or of all that are not full.
-    public func takeBucketLevelReport(includingUnchanged ofAll: Bool, now: Instant) -> TokenBucketSyncMessage.Entry? {
+    public func takeBucketLevelReport(includingUnchanged ofAll: Bool, now: Instant)
+        -> TokenBucketSyncMessage.Entry?
+    {
         self.takeBucketReport(where: { $0.unreported > 0 || ofAll && !$0.bucket.isFull(at: now) }) {
             $0.bucket.availableTokens(at: now)
         }
     }
 
-    private func takeBucketReport(where isIncluded: (LocalBucket) -> Bool, _ amount: (LocalBucket) -> Int64)
+    private func takeBucketReport(
+        where isIncluded: (LocalBucket) -> Bool,
+        _ amount: (LocalBucket) -> Int64
+    )
         -> TokenBucketSyncMessage.Entry?
     {
         guard isIncluded(self.total) || self.ranges.contains(where: { isIncluded($0.copy) }) else {
@@ -183,12 +196,13 @@ public final class CapacityLimiter {
     /// Adopts the owner's levels, minus the local spending that is not yet reported.
     public func applyBucketLevels(_ entry: TokenBucketSyncMessage.Entry, now: Instant) {
         self.raiseOnDemandPeak(to: entry.peak, now: now)
-        self.total.bucket.set(level: entry.total - self.total.unreported, now: now)
+        self.total.bucket.setTokenLevel(entry.total - self.total.unreported, now: now)
         for range in entry.ranges {
             let position =
-                self.rangeNumbers.position(of: range.id.number) ?? self.addRangeBucket(range.id, now: now)
+                self.rangeNumbers.position(of: range.id.number)
+                ?? self.addRangeBucket(range.id, now: now)
             let level = range.amount - self.ranges[position].copy.unreported
-            self.ranges[position].copy.bucket.set(level: level, now: now)
+            self.ranges[position].copy.bucket.setTokenLevel(level, now: now)
         }
         self.rangesOpenAt = self.ranges.reduce(.zero) { max($0, $1.copy.bucket.opensAt) }
     }

@@ -4,7 +4,7 @@ public import Primitives
 public struct CapacityLimiters {
     /// By table, then by use.
     public private(set) var all: [CapacityLimiter] = []
-    private var numbers = SortedNumbers()
+    private var numbers = SortedIntegerKeys()
     private var hasUpdates = false
     /// Whether a bucket is so low that the update should not wait for the next tick.
     public private(set) var isUrgent = false
@@ -21,12 +21,15 @@ public struct CapacityLimiters {
     }
 
     public mutating func insert(_ account: CapacityLimiter) {
-        self.all.insert(account, at: self.numbers.insert(Self.lookupKey(account.table, account.use)))
+        self.all.insert(
+            account,
+            at: self.numbers.insert(Self.lookupKey(account.table, account.use))
+        )
     }
 
     public mutating func removeAll(where isGone: (CapacityLimiter) -> Bool) {
         self.all.removeAll(where: isGone)
-        self.numbers = SortedNumbers(self.all.map { Self.lookupKey($0.table, $0.use) })
+        self.numbers = SortedIntegerKeys(self.all.map { Self.lookupKey($0.table, $0.use) })
     }
 
     /// Spends capacity, or does nothing if the table has no limiter.
@@ -57,13 +60,19 @@ public struct CapacityLimiters {
     }
 
     /// Returns the changes since the last update, and optionally unchanged levels too.
-    public mutating func takeUpdateForPeers(_ kind: TokenBucketSyncMessage.Kind, includingUnchanged ofAll: Bool, now: Instant)
+    public mutating func takeUpdateForPeers(
+        _ kind: TokenBucketSyncMessage.Kind,
+        includingUnchanged ofAll: Bool,
+        now: Instant
+    )
         -> TokenBucketSyncMessage?
     {
         guard self.hasUpdates || ofAll else { return nil }
         (self.hasUpdates, self.isUrgent) = (false, false)
         let entries = self.all.compactMap {
-            kind == .levels ? $0.takeBucketLevelReport(includingUnchanged: ofAll, now: now) : $0.takeSpendingReport()
+            kind == .levels
+                ? $0.takeBucketLevelReport(includingUnchanged: ofAll, now: now)
+                : $0.takeSpendingReport()
         }
         return entries.isEmpty ? nil : TokenBucketSyncMessage(kind, entries)
     }

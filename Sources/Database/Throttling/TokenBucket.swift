@@ -33,7 +33,9 @@ public struct TokenBucket: Equatable, Sendable {
         return min(self.depth, self.level &+ Int64(microseconds) &* self.rate)
     }
 
-    public func hasTokens(at now: Instant) -> Bool { self.level > 0 || self.availableTokens(at: now) > 0 }
+    public func hasTokens(at now: Instant) -> Bool {
+        self.level > 0 || self.availableTokens(at: now) > 0
+    }
 
     /// Returns the level minus a reserve for other requests.
     ///
@@ -53,13 +55,13 @@ public struct TokenBucket: Equatable, Sendable {
     /// Spends capacity and returns the new level.
     @discardableResult @inline(__always)
     public mutating func spend(microunits: Int64, now: Instant) -> Int64 {
-        self.set(level: self.availableTokens(at: now) - microunits, now: now)
+        self.setTokenLevel(self.availableTokens(at: now) - microunits, now: now)
         return self.level
     }
 
     /// Sets the level, clamped between the debt limit and the depth.
     @inline(__always)
-    public mutating func set(level: Int64, now: Instant) {
+    public mutating func setTokenLevel(_ level: Int64, now: Instant) {
         self.level = min(max(level, self.floor), self.depth)
         // The rest of a microsecond counts the next time.
         self.filledAt = self.filledAt + now.since(self.filledAt) / 1_000 * 1_000
@@ -69,6 +71,6 @@ public struct TokenBucket: Equatable, Sendable {
     public mutating func setLimit(_ allowance: CapacityLimit, now: Instant) {
         let level = self.availableTokens(at: now)
         self.allowance = allowance
-        self.set(level: level, now: now)
+        self.setTokenLevel(level, now: now)
     }
 }

@@ -22,7 +22,7 @@ public struct TokenBucketSyncMessage: Equatable, Sendable {
         case levels
     }
 
-    public struct KeyRangeAmount: Equatable, Sendable {
+    public struct KeyRangeTokens: Equatable, Sendable {
         let id: ThrottleRangeID
         let amount: Int64
 
@@ -38,7 +38,7 @@ public struct TokenBucketSyncMessage: Equatable, Sendable {
         let total: Int64
         /// The previous peak, in units a second.
         let peak: UInt64
-        public var ranges: [KeyRangeAmount] = []
+        public var ranges: [KeyRangeTokens] = []
 
         public init(_ table: TableID, _ use: CapacityKind, total: Int64, peak: UInt64) {
             self.table = table
@@ -88,7 +88,7 @@ public struct TokenBucketSyncMessage: Equatable, Sendable {
             )
             for _ in 0..<(try reader.readCount()) {
                 let id = ThrottleRangeID(try reader.readPartitionID(), slice: try reader.readU8())
-                entry.ranges.append(KeyRangeAmount(id, try Self.decodeAmount(from: &reader)))
+                entry.ranges.append(KeyRangeTokens(id, try Self.decodeAmount(from: &reader)))
             }
             entries.append(entry)
         }

@@ -79,11 +79,13 @@ public final class Keychain: Sendable {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         var status = stat()
         defer { if file >= 0 { close(file) } }
-        guard file >= 0, fstat(file, &status) == 0 else { throw Self.makeFileError(action: "read", path: path) }
+        guard file >= 0, fstat(file, &status) == 0 else {
+            throw Self.makeFileError(action: "read", path: path)
+        }
         guard status.st_mode & 0o077 == 0 else {
             throw KeyError(
                 message:
-                    "other users can access \(path); restrict it: chmod 600 \(Escape.shell(path))"
+                    "other users can access \(path); restrict it: chmod 600 \(TextEscaper.quoteForShell(path))"
             )
         }
         var bytes = [UInt8](repeating: 0, count: min(Int(status.st_size), Self.fileBytesMax))

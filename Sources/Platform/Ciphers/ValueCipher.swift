@@ -78,7 +78,12 @@ public final class ValueCipher {
         else { return nil }
         let master = UInt32(bigEndian: sealed.loadUnaligned(as: UInt32.self))
         var context = self.contexts[ContextKey(master: master, partition: partition)]
-        if context == nil { context = self.makeContext(master: try self.keys.key(withID: master), partition: partition) }
+        if context == nil {
+            context = self.makeContext(
+                master: try self.keys.key(withID: master),
+                partition: partition
+            )
+        }
         let cipher = context?.pointer
         let text = head + Self.headBytes
         // OpenSSL only reads it.

@@ -17,7 +17,11 @@ public struct AtollBinary: Equatable, Sendable {
     private static let buildDigits = 12
     private static let timeout: UInt64 = 30_000_000_000
 
-    public static let own = AtollBinary(build: Self.readOwnBuildID(), formats: .own, features: ["immediate"])
+    public static let own = AtollBinary(
+        build: Self.readOwnBuildID(),
+        formats: .own,
+        features: ["immediate"]
+    )
 
     public init(build: String, formats: FormatVersions, features: [String] = []) {
         self.features = features
@@ -26,10 +30,13 @@ public struct AtollBinary: Equatable, Sendable {
     }
 
     /// Validates what another process reports of its binary.
-    public init?(build: String, _ formats: NodeAPI.Program.Formats) {
+    public init?(build: String, _ formats: NodeAPI.BinaryVersionInfo.FormatVersionInfo) {
         let (oldest, written, newest) = (formats.oldest, formats.written, formats.newest)
         guard Self.isValidBuildID(build), oldest <= written, written <= newest else { return nil }
-        self.init(build: build, formats: FormatVersions(oldest: oldest, written: written, newest: newest))
+        self.init(
+            build: build,
+            formats: FormatVersions(oldest: oldest, written: written, newest: newest)
+        )
     }
 
     /// The binary of a node, with the format of its data in place of the one that it writes.
@@ -41,7 +48,9 @@ public struct AtollBinary: Equatable, Sendable {
     /// Reads the output of `atoll version --json`.
     public init?(_ json: JSONValue?) {
         guard let build = json?["build"]?.string,
-            let formats = try? json?["formats"]?.decoded(as: NodeAPI.Program.Formats.self)
+            let formats = try? json?["formats"]?.decoded(
+                as: NodeAPI.BinaryVersionInfo.FormatVersionInfo.self
+            )
         else { return nil }
         self.init(build: build, formats)
         self.features = json?.stringArrayMember("features") ?? []
@@ -52,7 +61,7 @@ public struct AtollBinary: Equatable, Sendable {
         text.utf8.count == self.buildDigits && text.utf8.allSatisfy { isxdigit(Int32($0)) != 0 }
     }
 
-    var reportedFormats: NodeAPI.Program.Formats {
+    var reportedFormats: NodeAPI.BinaryVersionInfo.FormatVersionInfo {
         let own = self.formats
         return .init { ($0.oldest, $0.written, $0.newest) = (own.oldest, own.written, own.newest) }
     }
@@ -87,7 +96,8 @@ public struct AtollBinary: Equatable, Sendable {
     /// Runs `version --json` on a binary, capturing the output in a temporary file beside it.
     ///
     /// - Throws: the reason that a cluster cannot use the binary, as the end of a sentence.
-    @MainLoop public static func queryVersion(_ path: String, on loop: EventLoop) async throws(ClusterError)
+    @MainLoop public static func queryVersion(_ path: String, on loop: EventLoop)
+        async throws(ClusterError)
         -> AtollBinary
     {
         let response = "\(path).\(getpid()).\(loop.now)"

@@ -50,8 +50,8 @@ public struct BinaryStore {
     }
 
     public func removeAll(except builds: Set<String>) {
-        for name in Files.entryNames(in: self.path) where AtollBinary.isValidBuildID(name) && !builds.contains(name)
-        {
+        for name in Files.entryNames(in: self.path)
+        where AtollBinary.isValidBuildID(name) && !builds.contains(name) {
             // A leftover only wastes space.
             try? Files.remove("\(self.path)/\(name)")
         }

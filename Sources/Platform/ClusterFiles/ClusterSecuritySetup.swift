@@ -62,7 +62,7 @@ public struct ClusterSecuritySetup {
             throw ClusterError(FileError("restrict access to", self.directory.path))
         }
         try self.addKey(to: self.directory.clusterKey)
-        DialPolicy.restrictToOwnUser()
+        OutboundConnectionPolicy.restrictToOwnUser()
     }
 
     /// Creates the access key file, if missing, with a root key for programs that Atoll starts.
@@ -75,8 +75,11 @@ public struct ClusterSecuritySetup {
             throw ClusterError(error)
         }
         // Nodes inherit it, for their triggers. The root's own key may be replaced.
-        let authenticator = ClusterClientAccess(self.settings, directory: self.directory.path) { try? Files.read($0) }
-        if let id = authenticator.nonRootKey(in: .current) { setenv(ClusterClientAccess.keyAtStartVariable, id, 1) }
+        let authenticator = ClusterClientCredentials(self.settings, directory: self.directory.path)
+        { try? Files.read($0) }
+        if let id = authenticator.nonRootKey(in: .current) {
+            setenv(ClusterClientCredentials.keyAtStartVariable, id, 1)
+        }
     }
 
     private func addKey(to path: String) throws(ClusterError) {

@@ -6,7 +6,7 @@ public import Topology
 /// A DAX cluster as it should be: its nodes, their ports and their settings.
 public struct DaxClusterLayout: Equatable, Sendable {
     /// The source of the cluster's definition.
-    public enum Origin: String, Sendable { case topology, api }
+    public enum DefinitionSource: String, Sendable { case topology, api }
 
     public struct Node: Equatable, Sendable {
         public var name: String
@@ -18,7 +18,7 @@ public struct DaxClusterLayout: Equatable, Sendable {
 
     public let name: String
     public let region: String
-    public let origin: Origin
+    public let origin: DefinitionSource
     /// The discovery port, on which every node listens so that it survives any node's failure.
     public let port: UInt16
     /// The gateway's port of its region.
@@ -29,7 +29,7 @@ public struct DaxClusterLayout: Equatable, Sendable {
     public init(
         _ name: String,
         in region: String,
-        from origin: Origin,
+        from origin: DefinitionSource,
         ports: (discovery: UInt16, database: UInt16),
         _ settings: DaxSettings,
         nodes: [(place: Int, zone: String)]
@@ -48,7 +48,9 @@ public struct DaxClusterLayout: Equatable, Sendable {
     }
 
     /// The clusters of a topology; their nodes go to the zones of their region in turn.
-    public static func declaredClusters(in topology: Topology, ports: ClusterPorts) -> [DaxClusterLayout] {
+    public static func declaredClusters(in topology: Topology, ports: ClusterPorts)
+        -> [DaxClusterLayout]
+    {
         topology.presentRegions.compactMap { region in
             guard let settings = region.dax, !region.zones.isEmpty else { return nil }
             let rank = Int(region.id.rank)

@@ -7,12 +7,13 @@ import UserText
 
 extension ParsedCommand {
     /// The value of `--like`.
-    public func parseEmulator() throws(UsageError) -> Emulator? {
+    public func parseEmulator() throws(UsageError) -> ThirdPartyEmulator? {
         guard let name = self.optionValue("--like") else { return nil }
-        guard let emulator = Emulator(rawValue: name) else {
+        guard let emulator = ThirdPartyEmulator(rawValue: name) else {
             throw UsageError(
-                "--like \(Escape.terminal(name)) is not a known emulator",
-                hint: "Use \(Emulator.allCases.map(\.rawValue).joined(separator: " or "))."
+                "--like \(TextEscaper.escapeForTerminal(name)) is not a known emulator",
+                hint:
+                    "Use \(ThirdPartyEmulator.allCases.map(\.rawValue).joined(separator: " or "))."
             )
         }
         return emulator
@@ -23,7 +24,7 @@ extension ParsedCommand {
         guard let text = self.optionValue(option) else { return nil }
         guard let port = UInt16(text), TopologyLimits.ports.contains(Int(port)) else {
             throw UsageError(
-                "\(option) \(Escape.terminal(text)) is invalid",
+                "\(option) \(TextEscaper.escapeForTerminal(text)) is invalid",
                 hint: "Use a port from 1024 to 65535."
             )
         }
@@ -45,22 +46,24 @@ extension Topology {
 extension ClusterDirectory {
     private static let reasonsShownMax = 20
 
-    /// The file in which a stopping gateway leaves its `ToleratedRequests`.
+    /// The file in which a stopping gateway leaves its `ToleratedInvalidRequests`.
     public var toleratedFile: String { self.path + "/tolerated.json" }
 
     /// Lists the requests of a stopped cluster that AWS would have rejected; empty if none.
     public var toleratedSummary: String {
         let json = try? JSONValue(parsing: Files.read(self.toleratedFile))
-        guard let list: ToleratedRequests = try? json?.decoded() else { return "" }
+        guard let list: ToleratedInvalidRequests = try? json?.decoded() else { return "" }
         let groups = Dictionary(grouping: list.requests) { "\($0.operation) \($0.reason)" }
             .sorted { $0.key < $1.key }.map(\.value)
         var text = "atoll: --like accepted these requests, which AWS would have rejected:\n"
         for group in groups.prefix(Self.reasonsShownMax) {
             let others =
-                group.count > 1 ? " and \(DisplayFormat.pluralize(group.count - 1, "more table"))" : ""
+                group.count > 1
+                ? " and \(DisplayFormat.pluralize(group.count - 1, "more table"))" : ""
             let count = DisplayFormat.pluralize(group.map(\.count).reduce(0, +), "request")
-            text += "  \(group[0].operation) \(Escape.terminal(group[0].table))\(others) (\(count))"
-            text += "\n    \(Escape.terminal(group[0].reason, max: 300))\n"
+            text +=
+                "  \(group[0].operation) \(TextEscaper.escapeForTerminal(group[0].table))\(others) (\(count))"
+            text += "\n    \(TextEscaper.escapeForTerminal(group[0].reason, max: 300))\n"
         }
         let rest = groups.dropFirst(Self.reasonsShownMax).joined().map(\.count)
             .reduce(list.omitted, +)

@@ -28,7 +28,8 @@ public struct KeyFileMonitor {
             return "\(self.path) was deleted while the cluster was running and has been restored"
         }
         defer { self.hasReportedMissing = true }
-        return self.hasReportedMissing ? nil : "\(self.path) is missing; restore it, or nodes cannot restart"
+        return self.hasReportedMissing
+            ? nil : "\(self.path) is missing; restore it, or nodes cannot restart"
     }
 }
 

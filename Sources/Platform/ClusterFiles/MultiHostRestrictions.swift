@@ -8,13 +8,16 @@ public enum MultiHostRestrictions {
     private static let remoteNodesReason = "the nodes of this cluster run on other hosts"
 
     /// Validates `--attach` against the topology and the other start options.
-    public static func validateOptions(_ command: ParsedCommand, topology: Topology) throws(ClusterError) {
+    public static func validateOptions(_ command: ParsedCommand, topology: Topology)
+        throws(ClusterError)
+    {
         let start = StartCommand(command)
         guard command.hasOption("--attach") == topology.hasHosts else {
             throw topology.hasHosts
                 ? ClusterError(
                     "\(topology.path) lists hosts, so agents run its nodes",
-                    hint: "Attach to them: \(start.commandLine(adding: [("--attach", "")])); or remove "
+                    hint:
+                        "Attach to them: \(start.commandLine(adding: [("--attach", "")])); or remove "
                         + "'hosts' to run all nodes on this machine."
                 )
                 : ClusterError(
@@ -50,7 +53,11 @@ public enum MultiHostRestrictions {
                 + "with --fresh."
         default: return nil
         }
-        return APIError(409, "this command is not supported because \(self.remoteNodesReason)", hint: hint)
+        return APIError(
+            409,
+            "this command is not supported because \(self.remoteNodesReason)",
+            hint: hint
+        )
     }
 
     /// Returns why a backup, export or import operation is unsupported; nil if it is supported.

@@ -24,7 +24,9 @@ public struct NodeBinarySelection {
         self.origin = origin
     }
 
-    public func binary(forNode node: String) -> AtollBinary { self.changes[node]?.program ?? self.common }
+    public func binary(forNode node: String) -> AtollBinary {
+        self.changes[node]?.program ?? self.common
+    }
 
     /// Returns the binary that a node ran before its last upgrade, if any.
     public func previousBinary(of node: String) -> AtollBinary? { self.changes[node]?.former }
@@ -41,7 +43,8 @@ public struct NodeBinarySelection {
     }
 
     public func path(of program: AtollBinary) -> String {
-        let isOrigin = program.build == AtollBinary.own.build && !self.store.contains(build: program.build)
+        let isOrigin =
+            program.build == AtollBinary.own.build && !self.store.contains(build: program.build)
         return isOrigin ? self.origin : self.store.binaryPath(forBuild: program.build)
     }
 
@@ -72,7 +75,9 @@ public struct NodeBinarySelection {
     }
 
     /// Groups nodes by their reported binary, or by the selected one if they do not respond.
-    public func groupNodesByBinary(_ nodes: [(name: String, report: NodeAPI.Status?)]) -> [ProgramStatus] {
+    public func groupNodesByBinary(_ nodes: [(name: String, report: NodeAPI.Status?)])
+        -> [BinaryVersionStatus]
+    {
         var lines: [(program: AtollBinary, nodes: [String])] = [(.own, [])]
         for (name, report) in nodes {
             let chosen = self.binary(forNode: name)
@@ -86,10 +91,12 @@ public struct NodeBinarySelection {
             }
         }
         return lines.map { program, nodes in
-            ProgramStatus {
+            BinaryVersionStatus {
                 ($0.build, $0.formats, $0.nodes) = (program.build, program.reportedFormats, nodes)
                 $0.supervisor = program.build == AtollBinary.own.build
-                $0.file = self.store.contains(build: program.build) ? self.store.binaryPath(forBuild: program.build) : nil
+                $0.file =
+                    self.store.contains(build: program.build)
+                    ? self.store.binaryPath(forBuild: program.build) : nil
             }
         }
     }

@@ -35,11 +35,14 @@ public struct StartupPlan: Equatable, Sendable {
         self.startsFresh = true
         try directory.checkAccess()
         guard !topology.hasHosts else {
-            try self.prepareAttach(in: directory, isFresh: isFresh)
+            try self.prepareRemoteAttach(in: directory, isFresh: isFresh)
             return
         }
-        guard !isFresh, let known = try Self.loadMembership(in: directory, reader: reader) else { return }
-        guard known.cluster == cluster || known.cluster == SnapshotInstaller(in: directory).origin else {
+        guard !isFresh, let known = try Self.loadMembership(in: directory, reader: reader) else {
+            return
+        }
+        guard known.cluster == cluster || known.cluster == SnapshotInstaller(in: directory).origin
+        else {
             throw ClusterError(
                 "\(directory.path) belongs to cluster \(known.cluster), and this is cluster "
                     + cluster,
@@ -49,11 +52,15 @@ public struct StartupPlan: Equatable, Sendable {
         }
         var membership = known
         for region in Set(renewed).sorted() {
-            guard known.rank(ofRegion: region) != nil else {
+            guard known.regionIndex(named: region) != nil else {
                 let names = known.regions.filter { !$0.isGone }.map(\.name)
                 throw ClusterError(
                     "there is no data for region \(region)"
-                        + SpellingSuggestion.didYouMeanSuffix(for: region, among: names, otherwise: ""),
+                        + SpellingSuggestion.didYouMeanSuffix(
+                            for: region,
+                            among: names,
+                            otherwise: ""
+                        ),
                     hint: "Regions with data are \(names.joined(separator: ", "))."
                 )
             }
@@ -61,11 +68,11 @@ public struct StartupPlan: Equatable, Sendable {
         }
         // Manual node additions and removals persist until the topology file is edited.
         let mismatches = membership.mismatches(with: topology).filter { mismatch in
-            mismatch.region.map { membership.hasEditedNodes(region: $0, in: topology) } ?? true
+            mismatch.region.map { membership.hasNodeListChanged(region: $0, in: topology) } ?? true
         }
         var holdings = RegionTableInventory([:])
         if !mismatches.isEmpty
-            || topology.regions.contains(where: { known.rank(ofRegion: $0.name) == nil })
+            || topology.regions.contains(where: { known.regionIndex(named: $0.name) == nil })
         {
             let summary = StoredTableSummary(known, directory, reader)
             guard !summary.isEmpty || mismatches.isEmpty else { return }
@@ -74,9 +81,14 @@ public struct StartupPlan: Equatable, Sendable {
             }
             holdings = summary.inventory
         }
-        let admitted = try Self.applyTopology(topology, to: membership, previous: known, inventory: holdings)
+        let admitted = try Self.applyTopology(
+            topology,
+            to: membership,
+            previous: known,
+            inventory: holdings
+        )
         self.joining = topology.regions.map(\.name).filter {
-            known.rank(ofRegion: $0) == nil || renewed.contains($0)
+            known.regionIndex(named: $0) == nil || renewed.contains($0)
         }
         // There is no existing region to join.
         if self.joining.count == topology.regions.count { self.joining = [] }
@@ -87,18 +99,25 @@ public struct StartupPlan: Equatable, Sendable {
         let emptied = renewed.flatMap(known.nodes).map(\.name)
         self.discarded = Files.entryNames(in: directory.nodesDirectory).filter { node in
             if emptied.contains(node) { return true }
-            guard let stored = reader.membership(directory.dataDirectory(node)) else { return false }
-            return admitted.descends(from: stored) && admitted.id(ofNode: node) != stored.id(ofNode: node)
+            guard let stored = reader.membership(directory.dataDirectory(node)) else {
+                return false
+            }
+            return admitted.isSameOrLaterVersion(of: stored)
+                && admitted.id(ofNode: node) != stored.id(ofNode: node)
         }
     }
 
     /// Prepares to attach to nodes on other hosts; any local data belongs to another cluster.
-    private mutating func prepareAttach(in directory: ClusterDirectory, isFresh: Bool) throws(ClusterError)
+    private mutating func prepareRemoteAttach(in directory: ClusterDirectory, isFresh: Bool)
+        throws(ClusterError)
     {
         self.startsFresh = isFresh
         // Only a region's agents know whether it still has to bootstrap.
-        for region in self.membership.regions { self.membership.markRegionBootstrapped(region.name) }
-        guard Files.entryNames(in: directory.nodesDirectory).contains(where: directory.holdsData) else {
+        for region in self.membership.regions {
+            self.membership.markRegionBootstrapped(region.name)
+        }
+        guard Files.entryNames(in: directory.nodesDirectory).contains(where: directory.holdsData)
+        else {
             return
         }
         throw ClusterError(
@@ -114,7 +133,13 @@ public struct StartupPlan: Equatable, Sendable {
         previous known: ClusterMembership,
         inventory holdings: RegionTableInventory
     ) throws(ClusterError) -> ClusterMembership {
-        let fullPlan = TopologyPlan(topology, membership, running: nil, holdings, nodes: .edited)
+        let fullPlan = TopologyChangePlan(
+            topology,
+            membership,
+            running: nil,
+            holdings,
+            nodes: .edited
+        )
         guard fullPlan.rejections.isEmpty else {
             throw ClusterError(
                 "the data of cluster \(membership.cluster) is incompatible with \(topology.path)",
@@ -124,11 +149,12 @@ public struct StartupPlan: Equatable, Sendable {
         }
         // An erased region gets only the table replicas that are explicitly requested.
         let isRenewed = topology.regions.contains {
-            known.rank(ofRegion: $0.name) != nil && membership.rank(ofRegion: $0.name) == nil
+            known.regionIndex(named: $0.name) != nil
+                && membership.regionIndex(named: $0.name) == nil
         }
         // Node changes wait until the cluster serves, because only then can their moves be
         // reported.
-        return TopologyPlan(
+        return TopologyChangePlan(
             topology,
             membership,
             running: nil,
@@ -178,7 +204,11 @@ private struct StoredTableSummary {
 
     private var regions: [Region] = []
 
-    init(_ membership: ClusterMembership, _ directory: ClusterDirectory, _ reader: OfflineNodeReader) {
+    init(
+        _ membership: ClusterMembership,
+        _ directory: ClusterDirectory,
+        _ reader: OfflineNodeReader
+    ) {
         for region in membership.regions where !region.isGone {
             var found = Region(name: region.name, isNew: region.state == .new)
             var version: UInt64 = 0
@@ -226,6 +256,9 @@ private struct StoredTableSummary {
             tables[region.name] = Dictionary(region.tables.map { ($0.name, $0.regions) }) { $1 }
         }
         let strong = self.regions.flatMap(\.tables).filter(\.isStrong)
-        return RegionTableInventory(tables, strong: strong.map { .init(name: $0.name, regions: $0.regions) })
+        return RegionTableInventory(
+            tables,
+            strong: strong.map { .init(name: $0.name, regions: $0.regions) }
+        )
     }
 }

@@ -47,8 +47,11 @@ public enum TemporaryDataDirectory {
     }
 
     private static func removeAbandoned(in parent: String) {
-        for root in Files.entryNames(in: parent).map({ "\(parent)/\($0)" }).filter(self.isTemporary) {
-            let clusters = Files.entryNames(in: root).map { ClusterDirectory(path: "\(root)/\($0)") }
+        for root in Files.entryNames(in: parent).map({ "\(parent)/\($0)" }).filter(self.isTemporary)
+        {
+            let clusters = Files.entryNames(in: root).map {
+                ClusterDirectory(path: "\(root)/\($0)")
+            }
             // A process locks its cluster's directory before it writes the first file there.
             let hasStarted = clusters.contains { !Files.entryNames(in: $0.path).isEmpty }
             if hasStarted, !clusters.contains(where: DirectoryLock.isHeld) { self.remove(root) }

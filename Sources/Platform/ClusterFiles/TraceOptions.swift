@@ -29,6 +29,8 @@ extension TraceSettings {
     public var shareText: String { Quantity.format(partsPerMillion: self.millionths) }
 
     /// The arguments for the gateway, which makes the sampling decision.
-    public var gatewayArguments: [String] { self.nodeArguments + ["--trace-share", self.shareText] }
+    public var gatewayArguments: [String] {
+        self.nodeArguments + ["--trace-share", self.shareText]
+    }
     public var nodeArguments: [String] { ["--traces", self.address] }
 }

@@ -22,13 +22,18 @@ public struct TriggerFunctionStore {
         _ definition: FunctionDefinition,
         preferredName desiredName: String
     ) throws(FileError) -> String {
-        let letters = desiredName.filter { NameValidator.isAlphanumeric(String($0), allowing: "-_") }
+        let letters = desiredName.filter {
+            NameValidator.isAlphanumeric(String($0), allowing: "-_")
+        }
         let stem = letters.isEmpty ? "function" : String(letters.prefix(48))
         var name = stem
         var number = 2
         try Files.createDirectory(self.path)
         // Another process may define a function concurrently.
-        while try !Files.createIfAbsent(definition.json.serialized(), at: "\(self.path)/\(name).json"),
+        while try !Files.createIfAbsent(
+            definition.json.serialized(),
+            at: "\(self.path)/\(name).json"
+        ),
             self.definition(of: name) != definition
         {
             name = "\(stem)-\(number)"

@@ -6,8 +6,8 @@ public typealias CacheReport = DaxClusterStatus
 extension DaxClusterStatus.Node {
     /// The node's role, or why it has none.
     public var role: String { self.status?.role ?? self.state }
-    public var tables: [DaxNodeAPI.Status.Table] { self.status?.tables ?? [] }
-    public var counts: SupervisorAPI.DaxUse.Counts { .init(summing: self.tables) }
+    public var tables: [DaxNodeAPI.Status.TableCacheStats] { self.status?.tables ?? [] }
+    public var counts: SupervisorAPI.DaxUsage.CacheCounters { .init(summing: self.tables) }
     /// Includes negative entries.
     public var items: UInt64? { self.status.map { UInt64(clamping: $0.items &+ $0.negative) } }
 }
@@ -26,11 +26,11 @@ extension DaxClusterStatus {
     }
 
     /// The counters of the nodes that respond; nil if none does.
-    public var totals: SupervisorAPI.DaxUse.Totals? {
+    public var totals: SupervisorAPI.DaxUsage.Totals? {
         guard let ages = self.representativeNode?.status?.ages else { return nil }
         let responding = self.nodes.compactMap(\.status)
         let rows = responding.flatMap(\.tables)
-        var parts = SupervisorAPI.DaxUse.Breakdown()
+        var parts = SupervisorAPI.DaxUsage.TableAndAgeBreakdown()
         parts.isWhole = responding.count == self.nodes.count
         parts.tables = Dictionary(grouping: rows, by: \.name).sorted { $0.key < $1.key }
             .map { .init(summing: $0.value, name: $0.key) }
@@ -42,9 +42,9 @@ extension DaxClusterStatus {
     }
 }
 
-extension SupervisorAPI.DaxUse.Counts {
-    init(summing rows: [DaxNodeAPI.Status.Table], name: String? = nil) {
-        func sum(_ count: (DaxNodeAPI.Status.Table) -> UInt64) -> UInt64 {
+extension SupervisorAPI.DaxUsage.CacheCounters {
+    init(summing rows: [DaxNodeAPI.Status.TableCacheStats], name: String? = nil) {
+        func sum(_ count: (DaxNodeAPI.Status.TableCacheStats) -> UInt64) -> UInt64 {
             rows.map(count).reduce(0, &+)
         }
         self.init()

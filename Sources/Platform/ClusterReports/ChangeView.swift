@@ -2,7 +2,7 @@ public import CommandKit
 public import ControlAPI
 
 /// Renders a plan for a membership change.
-extension ChangePlan {
+extension TopologyChangePreview {
     /// Renders the differences and the planned moves.
     public func render(_ style: TextStyle) -> String {
         guard !self.differences.isEmpty else { return "" }
@@ -21,7 +21,7 @@ extension ChangePlan {
     }
 }
 
-extension ChangeStatus.Moves {
+extension TopologyChangeStatus.ReplicaMoveCounts {
     /// `12 of 48 replicas (25 %)`.
     fileprivate func formatReplicaShare(_ count: Int) -> String {
         let all = self.replicas
@@ -33,7 +33,7 @@ extension ChangeStatus.Moves {
 }
 
 /// Renders a membership change.
-extension ChangeStatus {
+extension TopologyChangeStatus {
     public var progressText: String {
         guard self.state != "proving" else { return "verifying the result" }
         return self.progress.isEmpty ? "beginning" : self.progress.joined(separator: "; ")
@@ -59,7 +59,9 @@ extension ChangeStatus {
     /// The full report of a change that has ended.
     public func renderFinalReport(_ style: TextStyle) -> String {
         var text = self.failures.map { "  " + style.red($0) + "\n" }.joined()
-        for moves in self.moves where moves.replicas != 0 { text += "  \(self.formatMoves(moves))\n" }
+        for moves in self.moves where moves.replicas != 0 {
+            text += "  \(self.formatMoves(moves))\n"
+        }
         var table = ReportTable(
             indent: 2,
             headings: ["node", "replicas before", "now", "leads", ""]
@@ -79,11 +81,12 @@ extension ChangeStatus {
         return text + "\(self.title): \(self.renderOutcome(style))\n"
     }
 
-    private func formatMoves(_ moves: Moves) -> String {
+    private func formatMoves(_ moves: ReplicaMoveCounts) -> String {
         let text =
             "\(moves.region): \(moves.formatReplicaShare(moves.moved)) moved, \(DisplayFormat.bytes(moves.bytes))"
         guard !self.resumed else { return text + ", since the cluster started" }
         return text + "; planned: \(moves.byRing), \(moves.idealText)"
-            + (moves.undone == 0 ? "" : "; \(DisplayFormat.pluralize(moves.undone, "move")) rolled back")
+            + (moves.undone == 0
+                ? "" : "; \(DisplayFormat.pluralize(moves.undone, "move")) rolled back")
     }
 }

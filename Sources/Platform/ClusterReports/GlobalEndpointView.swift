@@ -7,18 +7,21 @@ import Primitives
 public struct GlobalEndpointView {
     private static let eventsShown = 12
 
-    private let routing: GatewayAPI.Routing
+    private let routing: GatewayAPI.RoutingStatus
     private let style: TextStyle
 
-    public init(_ routing: GatewayAPI.Routing, _ style: TextStyle) {
+    public init(_ routing: GatewayAPI.RoutingStatus, _ style: TextStyle) {
         (self.routing, self.style) = (routing, style)
     }
 
     /// The output of `atoll route`.
     public var text: String {
-        func formatMilliseconds(_ span: UInt64) -> String { DisplayFormat.duration(.milliseconds(span)) }
+        func formatMilliseconds(_ span: UInt64) -> String {
+            DisplayFormat.duration(.milliseconds(span))
+        }
         let events = self.routing.events.suffix(Self.eventsShown).map { event in
-            self.style.dim("\(self.formatAge(since: event.at)) ago: ") + Self.describeEvent(event) + "\n"
+            self.style.dim("\(self.formatAge(since: event.at)) ago: ") + Self.describeEvent(event)
+                + "\n"
         }
         let read = self.routing.table.map {
             "each health check is a strongly consistent Scan of \($0) and counts toward its "
@@ -26,7 +29,8 @@ public struct GlobalEndpointView {
         }
         return self.endpoints + (read ?? "")
             + "health checks every \(formatMilliseconds(self.routing.intervalMs)), failure threshold "
-            + "\(self.routing.threshold); DNS TTL \(formatMilliseconds(self.routing.ttlMs))\n\n" + self.table
+            + "\(self.routing.threshold); DNS TTL \(formatMilliseconds(self.routing.ttlMs))\n\n"
+            + self.table
             + (events.isEmpty ? "" : "\n" + events.joined())
     }
 
@@ -42,16 +46,18 @@ public struct GlobalEndpointView {
         guard !regions.isEmpty else { return "" }
         let answered = Set(self.routing.answers.flatMap { $0.regions }).sorted()
         let target =
-            answered.isEmpty ? self.style.red("no address") : NameList.format(answered, max: 4)
+            answered.isEmpty
+            ? self.style.red("no address") : NameListFormatter.format(answered, max: 4)
         let problems = ["unhealthy", "switched off", "joining", "leaving"].map { word in
             let names = regions.filter { Self.problemLabels(of: $0).contains(word) }.map(\.region)
             return names.isEmpty
-                ? "" : "; " + self.style.yellow("\(word): \(NameList.format(names, max: 4))")
+                ? ""
+                : "; " + self.style.yellow("\(word): \(NameListFormatter.format(names, max: 4))")
         }
         return "global endpoint \(self.url) routes to \(target)\(problems.joined())\n"
     }
 
-    private static func problemLabels(of region: GatewayAPI.Routing.Region) -> [String] {
+    private static func problemLabels(of region: GatewayAPI.RoutingStatus.Region) -> [String] {
         (region.healthy ? [] : ["unhealthy"])
             + (region.on ? [] : [region.withheld.flatMap { $0 } ?? "switched off"])
     }
@@ -84,7 +90,7 @@ public struct GlobalEndpointView {
         return table.rendered(self.style)
     }
 
-    private func healthCell(for region: GatewayAPI.Routing.Region) -> TableCell {
+    private func healthCell(for region: GatewayAPI.RoutingStatus.Region) -> TableCell {
         let isHealthy = region.healthy
         guard region.streak > 0 else {
             return isHealthy ? .good("healthy") : .bad("unhealthy")
@@ -98,7 +104,7 @@ public struct GlobalEndpointView {
         return DisplayFormat.duration(now - min(now, time))
     }
 
-    private static func describeEvent(_ event: GatewayAPI.Routing.Event) -> String {
+    private static func describeEvent(_ event: GatewayAPI.RoutingStatus.Event) -> String {
         guard let kind = RouteEvent.Kind(rawValue: event.kind) else { return "?" }
         let region = event.region
         let clients = "clients" + (event.from.map { " in \($0)" } ?? "")

@@ -4,10 +4,14 @@ public import ControlAPI
 /// Renders the hosts of an attached cluster; the text is empty for a cluster on one machine.
 public struct HostStatusView {
     private let hosts: [HostStatus]
-    private let cuts: [ClusterStatus.Cut]
+    private let cuts: [ClusterStatus.UnreachableHostPair]
     private let style: TextStyle
 
-    public init(_ hosts: [HostStatus], cuts: [ClusterStatus.Cut] = [], _ style: TextStyle) {
+    public init(
+        _ hosts: [HostStatus],
+        cuts: [ClusterStatus.UnreachableHostPair] = [],
+        _ style: TextStyle
+    ) {
         (self.hosts, self.cuts, self.style) = (hosts, cuts, style)
     }
 
@@ -28,10 +32,13 @@ public struct HostStatusView {
                 unreachable.isEmpty
                     ? .number("\(agents.count)")
                     : .warningNumber("\(agents.count - unreachable.count) of \(agents.count)"),
-                .number(trip ?? "–"), Self.clockOffsetCell(ClockOffset(host.clockOffsetNs, host.clockErrorNs)),
+                .number(trip ?? "–"),
+                Self.clockOffsetCell(ClockOffset(host.clockOffsetNs, host.clockErrorNs)),
             ])
-            errors += unreachable.map { String(repeating: " ", count: indent) + self.formatAgentError($0) }
-                .joined()
+            errors += unreachable.map {
+                String(repeating: " ", count: indent) + self.formatAgentError($0)
+            }
+            .joined()
         }
         for cut in self.cuts {
             errors += self.style.red("\(cut.from) cannot reach \(cut.to)")

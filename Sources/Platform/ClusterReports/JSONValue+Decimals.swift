@@ -1,7 +1,9 @@
 public import JSON
 
 extension JSONValue {
-    public static func capacityUnits(halfUnits: UInt64) -> JSONValue { .decimal(halfUnits &* 5, places: 1) }
+    public static func capacityUnits(halfUnits: UInt64) -> JSONValue {
+        .decimal(halfUnits &* 5, places: 1)
+    }
 
     /// Scales an integer without trailing zeros: 12,500 with three places is `12.5`.
     public static func decimal(_ value: UInt64, places: Int) -> JSONValue {

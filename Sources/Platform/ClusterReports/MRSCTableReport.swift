@@ -4,7 +4,7 @@ public import Dashboard
 
 /// The state of an MRSC table in its three regions, as their voters report it.
 public struct MRSCTableReport: Sendable {
-    typealias Log = NodeAPI.StrongTable.Log
+    typealias Log = NodeAPI.MRSCTableStatus.SharedLogStatus
 
     /// The state of a region, which is the worst state among its partitions.
     enum RegionQuorumState: String, CaseIterable {
@@ -47,9 +47,9 @@ public struct MRSCTableReport: Sendable {
     public struct NodeReport {
         public var region: String
         public var catalogVersion: UInt64
-        public var tables: [NodeAPI.StrongTable]
+        public var tables: [NodeAPI.MRSCTableStatus]
 
-        public init(region: String, catalogVersion: UInt64, tables: [NodeAPI.StrongTable]) {
+        public init(region: String, catalogVersion: UInt64, tables: [NodeAPI.MRSCTableStatus]) {
             (self.region, self.catalogVersion, self.tables) = (region, catalogVersion, tables)
         }
     }
@@ -87,14 +87,14 @@ public struct MRSCTableReport: Sendable {
         return tables.sorted { $0.name < $1.name }
     }
 
-    private init(_ reported: NodeAPI.StrongTable) {
+    private init(_ reported: NodeAPI.MRSCTableStatus) {
         self.name = reported.name
         self.voters = reported.voters
         self.witness = reported.witness
         self.partitionCount = reported.logs.count
     }
 
-    private mutating func merge(_ reported: NodeAPI.StrongTable, from region: String) {
+    private mutating func merge(_ reported: NodeAPI.MRSCTableStatus, from region: String) {
         self.gone.formUnion(reported.gone)
         self.leaving[region, default: []].formUnion(reported.leaving)
         for (index, log) in reported.logs.enumerated() where log != nil {
@@ -124,7 +124,7 @@ public struct MRSCTableReport: Sendable {
         return logs.count == self.partitionCount ? logs : nil
     }
 
-    private func countLogsLed(by region: String) -> Int? {
+    private func countLedPartitions(by region: String) -> Int? {
         self.activePartitionLogs(of: region)?.values.count {
             $0.leader == region && $0.heard?.isEmpty == false
         }
@@ -138,22 +138,24 @@ public struct MRSCTableReport: Sendable {
                     region: $0,
                     isWitness: name == self.witness,
                     state: self.state(of: name).rawValue,
-                    leads: self.countLogsLed(by: name)
+                    leads: self.countLedPartitions(by: name)
                 )
             }
         }
         return TimelineSample.StrongTableState(table: self.name, voters: voters)
     }
 
-    public var status: ClusterStatus.StrongTable {
+    public var status: ClusterStatus.MRSCTableStatus {
         let regions = self.voters.map { region in
             let behind = self.activePartitionLogs(of: region)?.map { index, log -> UInt64 in
                 let commit = self.logs.values.compactMap { $0[index]?.commit }.max() ?? 0
                 return commit - min(commit, log.applied ?? 0)
             }
-            return ClusterStatus.StrongRegion {
+            return ClusterStatus.MRSCRegionStatus {
                 ($0.region, $0.role) = (region, region == self.witness ? "witness" : "replica")
-                ($0.state, $0.leads) = (self.state(of: region).rawValue, self.countLogsLed(by: region))
+                ($0.state, $0.leads) = (
+                    self.state(of: region).rawValue, self.countLedPartitions(by: region)
+                )
                 $0.entriesBehind = behind?.reduce(0, +)
             }
         }
@@ -163,7 +165,9 @@ public struct MRSCTableReport: Sendable {
     }
 
     /// Renders the ``status`` of all tables.
-    public static func renderStatus(_ tables: [ClusterStatus.StrongTable], style: TextStyle) -> String {
+    public static func renderStatus(_ tables: [ClusterStatus.MRSCTableStatus], style: TextStyle)
+        -> String
+    {
         guard !tables.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["MRSC table", "region", "role", "state", "log leaders", "entries behind"]

@@ -4,7 +4,7 @@ import UserText
 
 /// Renders the output of `atoll partitions`.
 public struct PartitionView {
-    public typealias Listing = SupervisorAPI.Partitions
+    public typealias Listing = SupervisorAPI.PartitionsResponse
 
     private let report: Listing
     private let style: TextStyle
@@ -38,7 +38,8 @@ public struct PartitionView {
         for partition in partitions { grid.addRow(Self.makePartitionRow(partition)) }
         let initialCount = table.bornWith
         let head =
-            self.style.bold(Self.qualifiedName(table.table, index: table.index)) + " in \(table.region): "
+            self.style.bold(Self.qualifiedName(table.table, index: table.index))
+            + " in \(table.region): "
             + DisplayFormat.pluralize(partitions.count, "partition")
             + (initialCount == partitions.count ? "" : ", initially \(initialCount)")
         let lines =
@@ -56,7 +57,11 @@ public struct PartitionView {
     }
 
     private static func makePartitionRow(_ row: Listing.Partition) -> [TableCell] {
-        let reads = BoundedMetric(exact: row.readUnits, lowerBound: row.readUnitsMin, upperBound: row.readUnitsMax)
+        let reads = BoundedMetric(
+            exact: row.readUnits,
+            lowerBound: row.readUnitsMin,
+            upperBound: row.readUnitsMax
+        )
         let writes = BoundedMetric(
             exact: row.writeUnits,
             lowerBound: row.writeUnitsMin,
@@ -64,8 +69,10 @@ public struct PartitionView {
         )
         return [
             .number("\(row.place)"),
-            .plain(Self.boundaryText(row.from, key: row.fromKey)), .plain(Self.boundaryText(row.to, key: row.toKey)),
-            .number(row.items?.description ?? "–"), .number(row.bytes.map(DisplayFormat.bytes) ?? "–"),
+            .plain(Self.boundaryText(row.from, key: row.fromKey)),
+            .plain(Self.boundaryText(row.to, key: row.toKey)),
+            .number(row.items?.description ?? "–"),
+            .number(row.bytes.map(DisplayFormat.bytes) ?? "–"),
             .number(reads.formatted()), .number(writes.formatted()),
             row.leader.map(TableCell.plain) ?? .bad("none"),
             .warning(row.hotForNs.map { "hot for " + DisplayFormat.duration($0) } ?? ""),
@@ -74,10 +81,10 @@ public struct PartitionView {
 
     /// A boundary's position on the token ring, and its key if it is inside an item collection.
     private static func boundaryText(_ boundary: String?, key: String?) -> String {
-        let token = KeySpan.token(atBoundary: boundary ?? KeySpan.all.to)
+        let token = HexKeyRange.ringToken(atBoundary: boundary ?? HexKeyRange.all.to)
         let hundredths = (token.multipliedFullWidth(by: 20_000).high + 1) / 2
         let share = "\(hundredths / 100).\(String(100 + hundredths % 100).dropFirst())%"
-        return share + (key.map { " " + Escape.terminal($0, max: 40) } ?? "")
+        return share + (key.map { " " + TextEscaper.escapeForTerminal($0, max: 40) } ?? "")
     }
 
     private static func splitBlockerLines(_ partitions: [Listing.Partition]) -> [String] {
@@ -99,7 +106,7 @@ public struct PartitionView {
                     rate = most == least ? "\(most)" : "\(least) to \(most)"
                 }
                 guard least > 0 else { continue }
-                let name = Escape.terminal(key.key, max: 60)
+                let name = TextEscaper.escapeForTerminal(key.key, max: 60)
                 lines.append(
                     (least, "hot key: \(name) consumes \(rate) units/s, in partition \(index)")
                 )
@@ -109,7 +116,7 @@ public struct PartitionView {
     }
 
     /// Describes a split or merge: `split of 0.00% to 25.00% at 12.50%, due to size`.
-    public static func describeRepartition(_ repartition: NodeAPI.Succession) -> String {
+    public static func describeRepartition(_ repartition: NodeAPI.RepartitionStatus) -> String {
         let cause =
             switch repartition.cause {
             case "size": "due to size"
@@ -117,7 +124,8 @@ public struct PartitionView {
             case "cold": "due to low load"
             default: "requested manually"
             }
-        return "\(repartition.kind) of \(Self.boundaryText(repartition.from, key: repartition.fromKey)) to "
+        return
+            "\(repartition.kind) of \(Self.boundaryText(repartition.from, key: repartition.fromKey)) to "
             + "\(Self.boundaryText(repartition.to, key: repartition.toKey)) at "
             + "\(Self.boundaryText(repartition.at, key: repartition.atKey)), \(cause)"
             + (repartition.phase == "abandoned" ? ": aborted" : "")
@@ -152,7 +160,7 @@ public struct PartitionView {
         }
     }
 
-    private static func historyLines(_ repartitions: [NodeAPI.Succession]) -> [String] {
+    private static func historyLines(_ repartitions: [NodeAPI.RepartitionStatus]) -> [String] {
         let earlier = repartitions.count - Self.historyMax
         return (earlier > 0 ? ["\(earlier) earlier splits and merges: --json"] : [])
             + repartitions.suffix(Self.historyMax).map { repartition in

@@ -17,7 +17,7 @@ public struct TableReport: Sendable {
     public let name: String
     private let status: String
     /// Set while the replica lacks its replication permission.
-    public let denial: NodeAPI.Status.Denial?
+    public let denial: NodeAPI.Status.ReplicationDenialStatus?
     private var awaitedRegions: Set<String> = []
     public private(set) var partitions: [Partition]
 
@@ -90,6 +90,7 @@ public struct TableReport: Sendable {
     /// The number of partitions that have a leader: `4`, or `2 of 4`.
     public var ledText: TableCell {
         let count = self.partitions.count
-        return self.ledCount == count ? .number("\(count)") : .warningNumber("\(self.ledCount) of \(count)")
+        return self.ledCount == count
+            ? .number("\(count)") : .warningNumber("\(self.ledCount) of \(count)")
     }
 }

@@ -47,7 +47,10 @@ public final class Decompressor {
             let piece = [UInt8](unsafeUninitializedCapacity: Self.pieceBytesMax) { output, count in
                 let output = UnsafeMutableBufferPointer(rebasing: output[..<Self.pieceBytesMax])
                 count = self.input.withUnsafeBufferPointer {
-                    self.decompressChunk(UnsafeBufferPointer(rebasing: $0[self.offset...]), into: output)
+                    self.decompressChunk(
+                        UnsafeBufferPointer(rebasing: $0[self.offset...]),
+                        into: output
+                    )
                 }
             }
             self.mayHoldMore = self.isWithinMember && piece.count == Self.pieceBytesMax

@@ -12,7 +12,9 @@ public final class ZstdWriter {
     deinit { ZSTD_freeCCtx(self.context) }
 
     /// Consumes the bytes and returns the compressed output that is ready.
-    public func append(_ bytes: [UInt8]) -> [UInt8] { self.compress(bytes, directive: ZSTD_e_continue) }
+    public func append(_ bytes: [UInt8]) -> [UInt8] {
+        self.compress(bytes, directive: ZSTD_e_continue)
+    }
 
     /// Returns the rest of the frame.
     public func finish() -> [UInt8] { self.compress([], directive: ZSTD_e_end) }

@@ -29,7 +29,9 @@ public struct ControlRequest: Sendable {
         (self.isRemote, self.isClientWaiting) = (isRemote, isClientWaiting)
     }
 
-    public func queryValue(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
+    public func queryValue(_ name: String) -> String? {
+        self.query.first { $0.name == name }?.value
+    }
 }
 
 /// A JSON response of the control API.
@@ -92,7 +94,9 @@ public enum ServerResponse {
         let outer = remote.map { [$0.address] } ?? []
         do throws(LoopError) {
             for address in outer == [.wildcard] ? outer : [.loopback] + outer {
-                let listener = try loop.listen(port: self.port, at: address) { self.acceptConnection($0) }
+                let listener = try loop.listen(port: self.port, at: address) {
+                    self.acceptConnection($0)
+                }
                 self.listeners.append(listener)
                 self.port = listener.port
             }
@@ -138,7 +142,11 @@ public enum ServerResponse {
                         continue
                     }
                     isBusy = true
-                    let controlRequest = Self.makeRequest(request, bytes: parser.bytes, isRemote: isRemote) { tcp.isOpen }
+                    let controlRequest = Self.makeRequest(
+                        request,
+                        bytes: parser.bytes,
+                        isRemote: isRemote
+                    ) { tcp.isOpen }
                     MainLoop.startTask {
                         let response = await self.handler(controlRequest)
                         isBusy = false
@@ -176,7 +184,8 @@ public enum ServerResponse {
         return self.crossOriginGuard.checkRequest(request, bytes: bytes)
     }
 
-    private func respond(_ response: ServerResponse, to request: HTTPRequest, on tcp: TCPConnection) {
+    private func respond(_ response: ServerResponse, to request: HTTPRequest, on tcp: TCPConnection)
+    {
         var head = ResponseHead(
             status: 200,
             contentType: .json,
@@ -195,7 +204,8 @@ public enum ServerResponse {
             body = bytes
         case .service(let reply):
             (head.status, head.contentType) = (reply.status, .none)
-            let headers = reply.headers + [ServiceCall.Parameter("Content-Type", reply.contentType)]
+            let headers =
+                reply.headers + [AWSServiceRequest.Parameter("Content-Type", reply.contentType)]
             fields = headers.map { "\r\n\($0.name): \($0.value)" }.joined()
             body = reply.body
         case .events(let begin):
@@ -203,7 +213,9 @@ public enum ServerResponse {
             tcp.onEnd = nil
             return begin(EventStream(tcp))
         }
-        tcp.appendOutput { self.writer.appendResponse(head, body: body, fields: Array(fields.utf8), to: &$0) }
+        tcp.appendOutput {
+            self.writer.appendResponse(head, body: body, fields: Array(fields.utf8), to: &$0)
+        }
         if !request.keepsAlive { tcp.close() }
     }
 

@@ -79,7 +79,9 @@ struct OpenAPIGenerator {
             self.makeParameter($0.name, shape: $0.shape, in: "query", isRequired: $0.isRequired)
         }
         if let name = route.pathParameter?.name {
-            parameters.append(self.makeParameter(name, shape: .string, in: "path", isRequired: true))
+            parameters.append(
+                self.makeParameter(name, shape: .string, in: "path", isRequired: true)
+            )
         }
         if !parameters.isEmpty { operation["parameters"] = .array(parameters) }
         if route.hasBody, route.request != NoParameters.self {
@@ -89,11 +91,16 @@ struct OpenAPIGenerator {
                 "content": Self.makeContentObject(self.makeSchema(shape)),
             ]
         }
-        let body = Self.makeContentObject(self.makeSchema(JSONShape(of: route.response)), as: route.mediaType)
+        let body = Self.makeContentObject(
+            self.makeSchema(JSONShape(of: route.response)),
+            as: route.mediaType
+        )
         var responses: JSONValue = ["200": ["description": "Success.", "content": body]]
         if route.path == SupervisorAPI.splitPartition.path {
             let pending = Self.makeContentObject(
-                self.makeSchema(JSONShape(of: SupervisorAPI.Reshape.Pending.self))
+                self.makeSchema(
+                    JSONShape(of: SupervisorAPI.SplitOrMergeResponse.SplitPointPending.self)
+                )
             )
             responses["202"] = ["description": "Repeat the request with `id`.", "content": pending]
         }
@@ -134,15 +141,19 @@ struct OpenAPIGenerator {
             ["type": "integer", "minimum": .integer(min), "maximum": .integer(max)]
         case .choice(let names): ["type": "string", "enum": .array(names.map(JSONValue.string))]
         case .array(let element): ["type": "array", "items": self.makeSchema(element)]
-        case .dictionary(let value): ["type": "object", "additionalProperties": self.makeSchema(value)]
-        case .object(let type, let members): ["$ref": self.registerComponent(type, members: members)]
+        case .dictionary(let value):
+            ["type": "object", "additionalProperties": self.makeSchema(value)]
+        case .object(let type, let members):
+            ["$ref": self.registerComponent(type, members: members)]
         case .nullable where shape.nonNull == .any: [:]
         case .nullable: ["anyOf": [self.makeSchema(shape.nonNull), ["type": "null"]]]
         }
     }
 
     /// Adds the schema of a Swift type once, and returns its address.
-    private mutating func registerComponent(_ type: String, members: [JSONShape.Member]) -> JSONValue {
+    private mutating func registerComponent(_ type: String, members: [JSONShape.Member])
+        -> JSONValue
+    {
         if self.names[type] == nil {
             // Leaves out the module, and the contexts of private types and extensions.
             let parts = type.split(separator: ".").dropFirst().filter { !$0.hasPrefix("(") }
@@ -151,7 +162,9 @@ struct OpenAPIGenerator {
             }
             while self.names.values.contains(name) { name += "_" }
             self.names[type] = name
-            let schema = self.variants[type].map { self.makeUnionSchema(type, variants: $0) } ?? self.makeObjectSchema(members)
+            let schema =
+                self.variants[type].map { self.makeUnionSchema(type, variants: $0) }
+                ?? self.makeObjectSchema(members)
             self.schemas[name] = schema
         }
         return .string("#/components/schemas/" + self.names[type]!)
@@ -159,7 +172,10 @@ struct OpenAPIGenerator {
 
     private mutating func makeUnionSchema(_ type: String, variants: [MessageVariant]) -> JSONValue {
         let mapping = variants.map {
-            JSONValue.Member($0.kind, self.registerComponent("\(type).\($0.kind)", members: $0.members))
+            JSONValue.Member(
+                $0.kind,
+                self.registerComponent("\(type).\($0.kind)", members: $0.members)
+            )
         }
         return [
             "oneOf": .array(mapping.map { ["$ref": $0.value] }),

@@ -24,7 +24,8 @@ public struct RemoteAccessPolicy: Sendable {
         guard request.origin.isEmpty else {
             return .error(403, "requests from web pages are not allowed off loopback")
         }
-        return request.method == .get || request.isControl ? nil : CrossOriginGuard.missingControlHeader
+        return request.method == .get || request.isControl
+            ? nil : CrossOriginGuard.missingControlHeader
     }
 
     /// Compares in a time that does not depend on where the tokens differ.

@@ -9,7 +9,7 @@ struct RouteDescription {
     let summary: String
     let hasBody: Bool
     let pathParameter: (name: String, prefix: String)?
-    let request: any Message.Type
+    let request: any ControlAPIMessage.Type
     let response: any Decodable.Type
     let mediaType: String
     /// Whether a caller off loopback may use the route, given the token.

@@ -70,7 +70,12 @@ import JSON
     public func respond(to request: ControlRequest) async -> ServerResponse {
         let candidates = self.entries.filter { $0.route.matches(path: request.path) }
         guard let entry = candidates.first(where: { $0.route.method == request.method }) else {
-            return .control(Self.noRouteResponse(path: request.path, allowedMethods: candidates.map(\.route.method.name)))
+            return .control(
+                Self.noRouteResponse(
+                    path: request.path,
+                    allowedMethods: candidates.map(\.route.method.name)
+                )
+            )
         }
         guard entry.route.allowsRemote || !request.isRemote else {
             let message = "\(request.method.name) \(request.path) is served only on loopback"
@@ -83,7 +88,9 @@ import JSON
         self.entries.append((route, handler))
     }
 
-    private static func noRouteResponse(path: String, allowedMethods methods: [String]) -> ControlResponse {
+    private static func noRouteResponse(path: String, allowedMethods methods: [String])
+        -> ControlResponse
+    {
         guard !methods.isEmpty else {
             return .error(404, "no route \(path)", hint: "GET /v1 lists the routes.")
         }

@@ -5,7 +5,7 @@ public import JSON
 /// Times are microseconds since the timeline began. Samples are stored serialized; an hour of ten
 /// regions takes a few megabytes.
 public struct ClusterTimeline: Sendable {
-    public enum Kind: String, Sendable { case cluster, run, simulation }
+    public enum SourceKind: String, Sendable { case cluster, run, simulation }
 
     public struct Region: Sendable {
         public var name: String
@@ -43,7 +43,7 @@ public struct ClusterTimeline: Sendable {
         }
     }
 
-    public let kind: Kind
+    public let kind: SourceKind
     public let title: String
     /// The wall-clock start time since 1970; nil in virtual time.
     public let beganAtMilliseconds: UInt64?
@@ -63,7 +63,7 @@ public struct ClusterTimeline: Sendable {
     public var details: [JSONValue.Member] = []
 
     public init(
-        _ kind: Kind,
+        _ kind: SourceKind,
         title: String,
         beganAtMilliseconds: UInt64?,
         regions: [Region],

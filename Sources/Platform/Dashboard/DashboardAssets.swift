@@ -30,12 +30,18 @@ public enum DashboardAssets {
 
     /// Returns the dashboard of a running cluster; `token` authorizes changes.
     public static func makeLivePage(token: String) -> (html: [UInt8], headerLines: String) {
-        self.makeServedPage(extraHead: "<meta name=\"atoll-token\" content=\"\(token)\">\n", nonce: token)
+        self.makeServedPage(
+            extraHead: "<meta name=\"atoll-token\" content=\"\(token)\">\n",
+            nonce: token
+        )
     }
 
     /// Returns a dashboard that replays the timeline at `/v1/film`.
     public static func makeReplayPage(nonce: String) -> (html: [UInt8], headerLines: String) {
-        self.makeServedPage(extraHead: "<meta name=\"atoll-film\" content=\"/v1/film\">\n", nonce: nonce)
+        self.makeServedPage(
+            extraHead: "<meta name=\"atoll-film\" content=\"/v1/film\">\n",
+            nonce: nonce
+        )
     }
 
     private static func makeServedPage(
@@ -83,7 +89,9 @@ public enum DashboardAssets {
         head += "<style>\n\(styles)</style>\n"
         head += "<script type=\"application/json\" id=\"film\">"
         let rest = "</script>\n" + self.renderImportMap("{\(imports)}", nonce: "saved")
-        return self.renderTemplate(head: Array(head.utf8) + self.escapeForScriptTag(timeline) + rest.utf8)
+        return self.renderTemplate(
+            head: Array(head.utf8) + self.escapeForScriptTag(timeline) + rest.utf8
+        )
     }
 
     /// Escapes `<` so that the data cannot close its script element.

@@ -34,8 +34,12 @@ extension TimelineSample {
             pair.oldest = columns["oldest", index] ?? .null
             return pair
         }
-        self.triggers = (json["triggers"]?.array ?? []).compactMap { Trigger($0, regions: regions) }
-        self.caches = (json["caches"]?.array ?? []).compactMap { Cache($0, regions: regions) }
+        self.triggers = (json["triggers"]?.array ?? []).compactMap {
+            TriggerState($0, regions: regions)
+        }
+        self.caches = (json["caches"]?.array ?? []).compactMap {
+            DaxCacheState($0, regions: regions)
+        }
         self.route = json["route"].flatMap { GlobalEndpointState($0, regions: regions) }
         self.clocks = json["clocks"].map(ClockOffsets.init)
         self.strong = (json["strong"]?.array ?? []).map { StrongTableState($0, regions: regions) }

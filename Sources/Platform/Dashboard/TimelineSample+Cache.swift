@@ -2,7 +2,7 @@ public import JSON
 
 extension TimelineSample {
     /// A DAX cluster in one region.
-    public struct Cache: Equatable, Sendable {
+    public struct DaxCacheState: Equatable, Sendable {
         public struct Node: Equatable, Sendable {
             public var name: String
             /// `primary`, `replica`, or why it is neither, as `atoll status` calls it.

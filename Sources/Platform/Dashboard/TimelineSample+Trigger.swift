@@ -2,7 +2,7 @@ import JSON
 
 extension TimelineSample {
     /// A function that receives a table's changes in one region.
-    public struct Trigger: Equatable, Sendable {
+    public struct TriggerState: Equatable, Sendable {
         public var id: String
         /// The region's index in the timeline.
         public var region: Int

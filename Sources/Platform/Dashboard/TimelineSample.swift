@@ -66,8 +66,8 @@ public struct TimelineSample: Sendable {
     public var regions: [Region] = []
     public var nodes: [Node] = []
     public var links: [RegionLink] = []
-    public var triggers: [Trigger] = []
-    public var caches: [Cache] = []
+    public var triggers: [TriggerState] = []
+    public var caches: [DaxCacheState] = []
     public var route: GlobalEndpointState?
     /// The clock offsets; nil if the cluster runs on one machine.
     public var clocks: ClockOffsets?

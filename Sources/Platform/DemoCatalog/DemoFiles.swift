@@ -22,7 +22,10 @@ public enum DemoFiles {
 
     private static func read(_ path: String) -> JSONValue {
         do {
-            let document = try YAMLParser.parseDocument(in: EmbeddedFiles.bytes(of: path), rules: .template)
+            let document = try YAMLParser.parseDocument(
+                in: EmbeddedFiles.bytes(of: path),
+                rules: .template
+            )
             return document.map(self.json) ?? .null
         } catch {
             fatalError("\(path):\(error.line ?? 1): \(error.message)")

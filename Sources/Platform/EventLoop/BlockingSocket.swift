@@ -26,12 +26,18 @@ public final class BlockingSocket {
             Glibc.connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
         }
         guard status == 0 || errno == EINPROGRESS else { throw makeErrnoError(action) }
-        try self.waitUntilReady(for: POLLOUT, timeoutMilliseconds: timeoutMilliseconds, action: action)
+        try self.waitUntilReady(
+            for: POLLOUT,
+            timeoutMilliseconds: timeoutMilliseconds,
+            action: action
+        )
         var failure: Int32 = 0
         var length = socklen_t(MemoryLayout<Int32>.size)
         getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &length)
         if failure != 0 { throw LoopError(-failure, while: action) }
-        guard ofAnyUser || !DialPolicy.isRestrictedToOwnUser || self.ownerOfPeer == .own else {
+        guard
+            ofAnyUser || !OutboundConnectionPolicy.isRestrictedToOwnUser || self.ownerOfPeer == .own
+        else {
             throw LoopError(-EACCES, while: action)
         }
     }
@@ -65,7 +71,11 @@ public final class BlockingSocket {
             if sent >= 0 {
                 offset += sent
             } else if errno == EAGAIN {
-                try self.waitUntilReady(for: POLLOUT, timeoutMilliseconds: timeoutMilliseconds, action: "write to port \(self.port)")
+                try self.waitUntilReady(
+                    for: POLLOUT,
+                    timeoutMilliseconds: timeoutMilliseconds,
+                    action: "write to port \(self.port)"
+                )
             } else if errno != EINTR {
                 throw makeErrnoError("write to port \(self.port)")
             }
@@ -86,14 +96,22 @@ public final class BlockingSocket {
             }
             if failure == 0 { return bytes }
             if failure == EAGAIN {
-                try self.waitUntilReady(for: POLLIN, timeoutMilliseconds: timeoutMilliseconds, action: "read from port \(self.port)")
+                try self.waitUntilReady(
+                    for: POLLIN,
+                    timeoutMilliseconds: timeoutMilliseconds,
+                    action: "read from port \(self.port)"
+                )
             } else if failure != EINTR {
                 throw LoopError(-failure, while: "read from port \(self.port)")
             }
         }
     }
 
-    private func waitUntilReady(for events: Int32, timeoutMilliseconds milliseconds: Int, action: String) throws(LoopError) {
+    private func waitUntilReady(
+        for events: Int32,
+        timeoutMilliseconds milliseconds: Int,
+        action: String
+    ) throws(LoopError) {
         var entry = pollfd(fd: self.descriptor, events: Int16(events), revents: 0)
         while true {
             let ready = poll(&entry, 1, Int32(clamping: milliseconds))

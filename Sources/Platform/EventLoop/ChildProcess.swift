@@ -73,7 +73,7 @@ public final class ChildProcess: LoopHandle {
         guard let process = self.pointer(as: uv_process_t.self) else {
             throw LoopError(UV_ESRCH.rawValue, while: "signal process \(self.pid)")
         }
-        try checkStatus(uv_process_kill(process, signal), while: "signal process \(self.pid)")
+        try checkLibuvStatus(uv_process_kill(process, signal), while: "signal process \(self.pid)")
     }
 
     /// Kills the child and all of its current descendants.
@@ -129,7 +129,10 @@ public final class ChildProcess: LoopHandle {
         }
         var options = uv_process_options_t()
         options.exit_cb = { process, status, signal in
-            handleOwner(from: process?.pointee.data, as: ChildProcess.self)?.handleExit(status: status, signal: signal)
+            ownerOfHandle(from: process?.pointee.data, as: ChildProcess.self)?.handleExit(
+                status: status,
+                signal: signal
+            )
         }
         options.file = UnsafePointer(program)
         options.args = arguments.base
@@ -163,7 +166,7 @@ private final class ChildStdinPipe: LoopHandle {
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_NAMED_PIPE)
         guard let pipe = self.pointer(as: uv_pipe_t.self) else { return }
-        try checkStatus(uv_pipe_init(state.loop, pipe, 0), while: "create a pipe")
+        try checkLibuvStatus(uv_pipe_init(state.loop, pipe, 0), while: "create a pipe")
         self.register()
     }
 

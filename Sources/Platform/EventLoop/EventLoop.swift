@@ -76,7 +76,7 @@ final class LoopState {
     var isInTimers = false
     var acceptsOwnUserOnly = false
     @exclusivity(unchecked) var origin: UInt64 = 0
-    var hostDirectory: HostDirectory?
+    var hostDirectory: HostPortMap?
     private(set) var isShutDown = false
     @exclusivity(unchecked) private var unflushed: [TCPConnection] = []
 
@@ -141,11 +141,14 @@ private final class LoopIterationHook: LoopHandle {
     static func install(on state: LoopState, type: uv_handle_type) throws(LoopError) {
         let hook = LoopIterationHook(state, type)
         if type == UV_PREPARE, let prepare = hook.pointer(as: uv_prepare_t.self) {
-            try checkStatus(uv_prepare_init(state.loop, prepare), while: "prepare the event loop")
+            try checkLibuvStatus(
+                uv_prepare_init(state.loop, prepare),
+                while: "prepare the event loop"
+            )
             hook.register()
             uv_prepare_start(prepare) { LoopIterationHook.handleIterationEnd($0?.pointee.data) }
         } else if let after = hook.pointer(as: uv_check_t.self) {
-            try checkStatus(uv_check_init(state.loop, after), while: "prepare the event loop")
+            try checkLibuvStatus(uv_check_init(state.loop, after), while: "prepare the event loop")
             hook.register()
             uv_check_start(after) { LoopIterationHook.handleIterationEnd($0?.pointee.data) }
         }

@@ -26,6 +26,6 @@ public struct LoopError: Error, Equatable, Sendable, CustomStringConvertible {
 }
 
 /// Turns libuv's negative results into ``LoopError``.
-func checkStatus(_ status: Int32, while action: @autoclosure () -> String) throws(LoopError) {
+func checkLibuvStatus(_ status: Int32, while action: @autoclosure () -> String) throws(LoopError) {
     if status < 0 { throw LoopError(status, while: action()) }
 }

@@ -58,7 +58,9 @@ public class LoopHandle {
 
 /// Recovers the object behind a handle inside a callback, and notes that this turn ran something.
 @inline(__always)
-func handleOwner<Owner: LoopHandle>(from data: UnsafeMutableRawPointer?, as type: Owner.Type) -> Owner? {
+func ownerOfHandle<Owner: LoopHandle>(from data: UnsafeMutableRawPointer?, as type: Owner.Type)
+    -> Owner?
+{
     guard let data else { return nil }
     let owner = Unmanaged<Owner>.fromOpaque(data).takeUnretainedValue()
     owner.state.hasRun = true
@@ -71,6 +73,8 @@ func provideReadBuffer(
     _ suggestedBytes: Int,
     _ buffer: UnsafeMutablePointer<uv_buf_t>?
 ) {
-    guard let state = handleOwner(from: handle?.pointee.data, as: LoopHandle.self)?.state else { return }
+    guard let state = ownerOfHandle(from: handle?.pointee.data, as: LoopHandle.self)?.state else {
+        return
+    }
     buffer?.pointee = uv_buf_t(base: state.readBuffer, len: LoopState.readBufferBytes)
 }

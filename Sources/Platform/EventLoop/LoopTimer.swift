@@ -25,7 +25,7 @@ public final class LoopTimer: LoopHandle {
         let interval = every.map { max(1, $0.roundedUpToMilliseconds) } ?? 0
         uv_timer_start(
             handle,
-            { handleOwner(from: $0?.pointee.data, as: LoopTimer.self)?.handleExpiration() },
+            { ownerOfHandle(from: $0?.pointee.data, as: LoopTimer.self)?.handleExpiration() },
             delay,
             interval
         )

@@ -1,5 +1,5 @@
 /// The reason that a one-shot request got no response.
-public enum OneShotFailure: Error {
+public enum OneShotRequestError: Error {
     case unreachable(LoopError)
     case timedOut
     /// The connection closed before the response was complete.
@@ -22,7 +22,7 @@ extension EventLoop {
         _ request: [UInt8],
         timeout: UInt64,
         read: @escaping (UnsafeRawBufferPointer) -> Bool,
-        done: @escaping (OneShotFailure?) -> Void
+        done: @escaping (OneShotRequestError?) -> Void
     ) -> OneShotRequest {
         let open = OneShotRequest(done)
         open.timer = self.startTimer(afterNanoseconds: timeout) { open.finish(.timedOut) }
@@ -44,20 +44,20 @@ extension EventLoop {
 
 /// A request in flight on its own connection, which completes exactly once.
 public final class OneShotRequest {
-    fileprivate var done: ((OneShotFailure?) -> Void)?
+    fileprivate var done: ((OneShotRequestError?) -> Void)?
     fileprivate var tcp: TCPConnection?
     fileprivate var timer: LoopTimer?
     /// The time at which the request was sent; nil until connected.
     public fileprivate(set) var sentAt: UInt64?
 
-    fileprivate init(_ done: @escaping (OneShotFailure?) -> Void) { self.done = done }
+    fileprivate init(_ done: @escaping (OneShotRequestError?) -> Void) { self.done = done }
 
     public var isOpen: Bool { self.done != nil }
 
     /// Stops waiting for the response; the request may still execute.
     public func cancel() { self.finish(.closed) }
 
-    fileprivate func finish(_ failure: OneShotFailure?) {
+    fileprivate func finish(_ failure: OneShotRequestError?) {
         guard let done = self.done.take() else { return }
         self.timer?.cancel()
         self.tcp?.abort()

@@ -9,7 +9,7 @@ private final class StandardInputMonitor: LoopHandle {
         self.onEnd = onEnd
         super.init(state, UV_NAMED_PIPE)
         guard let pipe = self.pointer(as: uv_pipe_t.self) else { return }
-        try checkStatus(uv_pipe_init(state.loop, pipe, 0), while: "watch the parent")
+        try checkLibuvStatus(uv_pipe_init(state.loop, pipe, 0), while: "watch the parent")
         self.register()
     }
 
@@ -17,11 +17,14 @@ private final class StandardInputMonitor: LoopHandle {
         guard let pipe = self.pointer(as: uv_pipe_t.self),
             let stream = self.pointer(as: uv_stream_t.self), let handle = self.handle
         else { return }
-        try checkStatus(uv_pipe_open(pipe, STDIN_FILENO), while: "watch the parent")
+        try checkLibuvStatus(uv_pipe_open(pipe, STDIN_FILENO), while: "watch the parent")
         let status = uv_read_start(stream, provideReadBuffer) { stream, count, _ in
-            if count < 0 { handleOwner(from: stream?.pointee.data, as: StandardInputMonitor.self)?.handleEndOfInput() }
+            if count < 0 {
+                ownerOfHandle(from: stream?.pointee.data, as: StandardInputMonitor.self)?
+                    .handleEndOfInput()
+            }
         }
-        try checkStatus(status, while: "watch the parent")
+        try checkLibuvStatus(status, while: "watch the parent")
         uv_unref(handle)
     }
 
@@ -51,7 +54,7 @@ extension EventLoop {
     /// before this call. On Linux the kernel also kills this process, even if its loop is stuck.
     /// Call it from the main thread.
     public func dieWithParent(_ onEnd: @escaping () -> Void) throws(LoopError) {
-        try checkStatus(atoll_die_with_parent() == 0 ? 0 : -errno, while: "watch the parent")
+        try checkLibuvStatus(atoll_die_with_parent() == 0 ? 0 : -errno, while: "watch the parent")
         let monitor = try StandardInputMonitor(self.state, onEnd)
         do {
             try monitor.start()

@@ -56,15 +56,15 @@ extension EventLoop {
     public func makePreciseTimer(_ body: @escaping () -> Void) throws(LoopError) -> PreciseTimer {
         let flags = Int32(TFD_NONBLOCK) | Int32(TFD_CLOEXEC)
         let descriptor = timerfd_create(CLOCK_MONOTONIC, flags)
-        try checkStatus(descriptor < 0 ? -errno : 0, while: "create a timer")
+        try checkLibuvStatus(descriptor < 0 ? -errno : 0, while: "create a timer")
         let alarm = PreciseTimer(self.state, descriptor, body)
         guard let handle = alarm.pointer(as: uv_poll_t.self) else { return alarm }
         let status = uv_poll_init(self.state.loop, handle, descriptor)
         if status < 0 { Glibc.close(descriptor) }
-        try checkStatus(status, while: "watch a timer")
+        try checkLibuvStatus(status, while: "watch a timer")
         alarm.register()
         uv_poll_start(handle, Int32(UV_READABLE.rawValue)) { handle, _, _ in
-            handleOwner(from: handle?.pointee.data, as: PreciseTimer.self)?.handleExpiration()
+            ownerOfHandle(from: handle?.pointee.data, as: PreciseTimer.self)?.handleExpiration()
         }
         return alarm
     }

@@ -27,12 +27,12 @@ public final class ReadabilityMonitor: LoopHandle {
 
 extension EventLoop {
     /// Calls `body` for as long as there is something to read; it must read, or close the watch.
-    public func onInput(
+    public func onReadable(
         _ descriptor: Int32,
         _ body: @escaping () -> Void
     ) throws(LoopError) -> ReadabilityMonitor {
         let watcher = epoll_create1(Int32(EPOLL_CLOEXEC))
-        try checkStatus(watcher < 0 ? -errno : 0, while: "watch an input")
+        try checkLibuvStatus(watcher < 0 ? -errno : 0, while: "watch an input")
         var event = epoll_event()
         event.events = EPOLLIN.rawValue
         let isAdded = epoll_ctl(watcher, EPOLL_CTL_ADD, descriptor, &event) == 0
@@ -40,10 +40,10 @@ extension EventLoop {
         guard let handle = input.pointer(as: uv_poll_t.self) else { return input }
         let status = isAdded ? uv_poll_init(self.state.loop, handle, watcher) : -errno
         if status < 0 { Glibc.close(watcher) }
-        try checkStatus(status, while: "watch an input")
+        try checkLibuvStatus(status, while: "watch an input")
         input.register()
         uv_poll_start(handle, Int32(UV_READABLE.rawValue)) { handle, _, _ in
-            handleOwner(from: handle?.pointee.data, as: ReadabilityMonitor.self)?.handleReadable()
+            ownerOfHandle(from: handle?.pointee.data, as: ReadabilityMonitor.self)?.handleReadable()
         }
         return input
     }

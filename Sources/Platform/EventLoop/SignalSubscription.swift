@@ -26,15 +26,20 @@ extension EventLoop {
     ) throws(LoopError) -> SignalSubscription {
         let watcher = SignalSubscription(self.state, body)
         guard let handle = watcher.pointer(as: uv_signal_t.self) else { return watcher }
-        try checkStatus(uv_signal_init(self.state.loop, handle), while: "watch signal \(number)")
+        try checkLibuvStatus(
+            uv_signal_init(self.state.loop, handle),
+            while: "watch signal \(number)"
+        )
         watcher.register()
         let status = uv_signal_start(
             handle,
-            { handle, _ in handleOwner(from: handle?.pointee.data, as: SignalSubscription.self)?.body?() },
+            { handle, _ in
+                ownerOfHandle(from: handle?.pointee.data, as: SignalSubscription.self)?.body?()
+            },
             number
         )
         if status < 0 { watcher.beginClose() }
-        try checkStatus(status, while: "watch signal \(number)")
+        try checkLibuvStatus(status, while: "watch signal \(number)")
         return watcher
     }
 }

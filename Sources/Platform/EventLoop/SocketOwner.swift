@@ -25,14 +25,15 @@ public enum SocketOwner: Sendable {
         _ = withUnsafeMutablePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(probe, $0, &size) }
         }
-        return SockDiagQuery(local: address, remote: .init()).lookUpSocket()?.idiag_inode ?? 0 != 0
+        return SocketDiagnosticsQuery(local: address, remote: .init()).lookUpSocket()?.idiag_inode
+            ?? 0 != 0
     }
 
     init(local: sockaddr_in, remote: sockaddr_in, wasDialled: Bool) {
-        var found = SockDiagQuery(local: remote, remote: local).lookUpSocket()
+        var found = SocketDiagnosticsQuery(local: remote, remote: local).lookUpSocket()
         // A connection has no owner until it is accepted, so check the listener.
         if wasDialled, found?.idiag_inode == 0 {
-            found = SockDiagQuery(local: remote, remote: .init()).lookUpSocket()
+            found = SocketDiagnosticsQuery(local: remote, remote: .init()).lookUpSocket()
         }
         guard let found, found.idiag_inode != 0 || Self.isSupported else {
             self = .unknown
@@ -49,7 +50,7 @@ public enum SocketOwner: Sendable {
 }
 
 /// A `sock_diag(7)` query for one socket, in the kernel's memory layout.
-private struct SockDiagQuery {
+private struct SocketDiagnosticsQuery {
     private var header = nlmsghdr()
     private var request = inet_diag_req_v2()
 
@@ -117,7 +118,7 @@ private struct SockDiagQuery {
 /// Whether a peer that has stopped sending can still receive a response.
 ///
 /// A half-close and a full close send the same FIN. Only the peer's kernel can distinguish them.
-public enum PeerState: Sendable {
+public enum PeerCloseState: Sendable {
     case halfClosed
     case closed
     /// The peer is on another machine, or the kernel lacks `sock_diag`.
@@ -127,13 +128,13 @@ public enum PeerState: Sendable {
 extension TCPConnection {
     private static let kernelReportsSockets = SocketOwner.isSupported
 
-    var peerState: PeerState {
+    var peerState: PeerCloseState {
         // Atoll's own connections between hosts never half-close.
         guard self.cipher == nil, let local = self.socketAddress(using: uv_tcp_getsockname),
             let remote = self.socketAddress(using: uv_tcp_getpeername)
         else { return .closed }
         guard ListenAddress(remote).isLoopback, Self.kernelReportsSockets,
-            let reply = SockDiagQuery(local: remote, remote: local).queryKernel()
+            let reply = SocketDiagnosticsQuery(local: remote, remote: local).queryKernel()
         else { return .unknown }
         return reply.isReadable ? .halfClosed : .closed
     }
@@ -145,7 +146,8 @@ extension TCPConnection {
 
     func ownerOfPeer(wasDialled: Bool) -> SocketOwner {
         guard let local = self.socketAddress(using: uv_tcp_getsockname),
-            let remote = self.socketAddress(using: uv_tcp_getpeername), ListenAddress(remote).isLoopback
+            let remote = self.socketAddress(using: uv_tcp_getpeername),
+            ListenAddress(remote).isLoopback
         else { return .other }
         return SocketOwner(local: local, remote: remote, wasDialled: wasDialled)
     }

@@ -5,7 +5,7 @@ import Glibc
 ///
 /// Output is appended to one buffer and leaves at the turn's end with one system call; what the
 /// kernel does not take waits for it, and ``pendingBytes`` shows how much that is. The object stays
-/// alive until its `onClose`, whoever drops it.
+/// alive until its `onClose`, even if its owner releases it.
 public final class TCPConnection: LoopHandle {
     /// The amount of pending output at which the connection is aborted because its peer is not
     /// reading.
@@ -53,7 +53,7 @@ public final class TCPConnection: LoopHandle {
     init(_ state: LoopState) throws(LoopError) {
         super.init(state, UV_TCP)
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
-        try checkStatus(uv_tcp_init(state.loop, tcp), while: "create a socket")
+        try checkLibuvStatus(uv_tcp_init(state.loop, tcp), while: "create a socket")
         self.register()
     }
 
@@ -129,7 +129,8 @@ public final class TCPConnection: LoopHandle {
         self.state.scheduleFlush(self)
     }
 
-    private func writeRemainderAsync(from offset: Int, on stream: UnsafeMutablePointer<uv_stream_t>) {
+    private func writeRemainderAsync(from offset: Int, on stream: UnsafeMutablePointer<uv_stream_t>)
+    {
         let request = self.outbound.withUnsafeBytes {
             WriteRequest(self, UnsafeRawBufferPointer(rebasing: $0[offset...]))
         }
@@ -156,7 +157,7 @@ public final class TCPConnection: LoopHandle {
         else { return }
         self.isReading = true
         let status = uv_read_start(stream, provideReadBuffer) { stream, count, buffer in
-            let connection = handleOwner(from: stream?.pointee.data, as: TCPConnection.self)
+            let connection = ownerOfHandle(from: stream?.pointee.data, as: TCPConnection.self)
             if count == 0 { return }
             connection?.handleRead(count: count, buffer: buffer?.pointee.base)
         }
@@ -218,12 +219,12 @@ public final class TCPConnection: LoopHandle {
     ///
     /// The connection is aborted as soon as the peer is known to have closed its socket fully.
     @discardableResult
-    public func keepHalfOpen() -> PeerState {
+    public func keepHalfOpen() -> PeerCloseState {
         self.checkHalfClosedPeer(againAfter: Self.peerCheckNanoseconds.lowerBound)
     }
 
     @discardableResult
-    private func checkHalfClosedPeer(againAfter interval: UInt64) -> PeerState {
+    private func checkHalfClosedPeer(againAfter interval: UInt64) -> PeerCloseState {
         self.peerCheck.take()?.cancel()
         let state = self.peerState
         if state == .closed { self.abort() }
@@ -267,13 +268,19 @@ public final class TCPConnection: LoopHandle {
     ///
     /// A connection is spared until `timeout` has passed, unless the total exceeds `excessMax`
     /// times `bytesMax`.
-    public static func abortSlowReaders(_ connections: [TCPConnection], beyond bytesMax: Int, timeout: UInt64)
-    {
+    public static func abortSlowReaders(
+        _ connections: [TCPConnection],
+        beyond bytesMax: Int,
+        timeout: UInt64
+    ) {
         let now = uv_hrtime()
         let stuck = connections.compactMap { connection -> (TCPConnection, since: UInt64)? in
             guard connection.isOpen, let write = connection.inflight, let stream = connection.stream
             else { return nil }
-            return (connection, write.lastProgressTime(remaining: uv_stream_get_write_queue_size(stream), now: now))
+            return (
+                connection,
+                write.lastProgressTime(remaining: uv_stream_get_write_queue_size(stream), now: now)
+            )
         }
         var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
         for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {

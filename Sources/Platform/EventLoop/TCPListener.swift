@@ -7,7 +7,7 @@ public final class TCPListener: LoopHandle {
 
     private(set) public var port: UInt16 = 0
     private var onAccept: ((TCPConnection) -> Void)?
-    /// The unauthenticated connections; nil unless the port is in the loop's ``HostDirectory``.
+    /// The unauthenticated connections; nil unless the port is in the loop's ``HostPortMap``.
     private var handshakes: PendingHandshakes?
 
     private init(_ state: LoopState, _ onAccept: @escaping (TCPConnection) -> Void)
@@ -16,7 +16,7 @@ public final class TCPListener: LoopHandle {
         self.onAccept = onAccept
         super.init(state, UV_TCP)
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
-        try checkStatus(uv_tcp_init(state.loop, tcp), while: "create a socket")
+        try checkLibuvStatus(uv_tcp_init(state.loop, tcp), while: "create a socket")
         self.register()
     }
 
@@ -56,7 +56,7 @@ public final class TCPListener: LoopHandle {
         let isSet = setsockopt(descriptor, SOL_SOCKET, SO_REUSEPORT, &isOn, 4) == 0
         let status = isSet ? uv_tcp_open(tcp, descriptor) : -errno
         if status < 0 { Glibc.close(descriptor) }
-        try checkStatus(status, while: "share a port")
+        try checkLibuvStatus(status, while: "share a port")
     }
 
     private func listen(at address: ListenAddress, port: UInt16) throws(LoopError) {
@@ -68,13 +68,13 @@ public final class TCPListener: LoopHandle {
             // libuv reports a port in use only here.
             status = uv_listen(stream, Self.backlog) { stream, status in
                 guard status == 0 else { return }
-                handleOwner(from: stream?.pointee.data, as: TCPListener.self)?.accept()
+                ownerOfHandle(from: stream?.pointee.data, as: TCPListener.self)?.accept()
             }
         }
         if status == UV_EADDRINUSE.rawValue {
             throw LoopError(code: status, description: portInUseMessage(port))
         }
-        try checkStatus(status, while: "listen on \(address.text):\(port)")
+        try checkLibuvStatus(status, while: "listen on \(address.text):\(port)")
         guard let bound = self.socketAddress(using: uv_tcp_getsockname) else {
             throw LoopError(-errno, while: "get a socket's port")
         }
@@ -180,7 +180,13 @@ extension EventLoop {
         isShared: Bool = false,
         onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
-        try TCPListener.start(on: self.state, address: address, port: port, isShared: isShared, onAccept: onAccept)
+        try TCPListener.start(
+            on: self.state,
+            address: address,
+            port: port,
+            isShared: isShared,
+            onAccept: onAccept
+        )
     }
 
     /// Listens on `::1`; returns nil if this machine lacks that address.
@@ -212,7 +218,7 @@ extension EventLoop {
         }
     }
 
-    /// Connects to a local port, or to one in the ``HostDirectory``.
+    /// Connects to a local port, or to one in the ``HostPortMap``.
     ///
     /// `done` is called from the loop and sets the callbacks. `ofAnyUser` overrides
     /// ``DialPolicy/restrictToOwnUser()``.
@@ -230,9 +236,11 @@ extension EventLoop {
             return
         }
         if let directory = self.state.hostDirectory, let host = directory.hosts[port], !ofAnyUser {
-            return HostConnectAttempt(connection, to: host, port: port, done).start(using: directory)
+            return HostConnectAttempt(connection, to: host, port: port, done).start(
+                using: directory
+            )
         }
-        let wantsOwnUser = DialPolicy.isRestrictedToOwnUser && !ofAnyUser
+        let wantsOwnUser = OutboundConnectionPolicy.isRestrictedToOwnUser && !ofAnyUser
         ConnectRequest(connection, address, port, wantsOwnUser: wantsOwnUser, done).submit()
     }
 }
@@ -241,7 +249,9 @@ extension TCPConnection {
     public var isFromLoopback: Bool { self.peer?.isLoopback ?? false }
 
     /// The address of the other end; nil once it has gone.
-    public var peer: ListenAddress? { self.socketAddress(using: uv_tcp_getpeername).map(ListenAddress.init) }
+    public var peer: ListenAddress? {
+        self.socketAddress(using: uv_tcp_getpeername).map(ListenAddress.init)
+    }
 
     fileprivate func disableNagle() {
         if let tcp = self.pointer(as: uv_tcp_t.self) { uv_tcp_nodelay(tcp, 1) }

@@ -30,7 +30,7 @@ public struct TerminalModes: Sendable {
         return modes
     }
 
-    public func enableCbreak(on descriptor: Int32) {
+    public func disableLineBuffering(on descriptor: Int32) {
         var modes = self.cbreak
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }

@@ -22,13 +22,16 @@ public final class UDPResponder: LoopHandle {
 
     fileprivate func listen(port: UInt16) throws(LoopError) {
         guard let udp = self.pointer(as: uv_udp_t.self) else { return }
-        try checkStatus(uv_udp_init(self.state.loop, udp), while: "create a socket")
+        try checkLibuvStatus(uv_udp_init(self.state.loop, udp), while: "create a socket")
         self.register()
         let status = withSocketAddress(.loopback, port: port) { uv_udp_bind(udp, $0, 0) }
-        try checkStatus(status, while: "listen on 127.0.0.1:\(port) for UDP")
+        try checkLibuvStatus(status, while: "listen on 127.0.0.1:\(port) for UDP")
         uv_udp_recv_start(udp, provideReadBuffer) { udp, count, _, sender, _ in
             guard count > 0, let sender else { return }
-            handleOwner(from: udp?.pointee.data, as: UDPResponder.self)?.handleDatagram(count, from: sender)
+            ownerOfHandle(from: udp?.pointee.data, as: UDPResponder.self)?.handleDatagram(
+                count,
+                from: sender
+            )
         }
     }
 

@@ -7,7 +7,7 @@ public struct DaxProcessFaults: Sendable {
         public var region: String
         /// Nil means all DAX nodes of the region, including those that are created later.
         public var nodes: Set<String>?
-        public var effect: ProcessEffect
+        public var effect: ProcessFaultEffect
 
         public func affects(_ node: DaxClusterLayout.Node) -> Bool {
             self.region == node.region && self.nodes?.contains(node.name) ?? true
@@ -20,7 +20,7 @@ public struct DaxProcessFaults: Sendable {
 
     public mutating func add(
         fault: Int,
-        _ effect: ProcessEffect,
+        _ effect: ProcessFaultEffect,
         region: String,
         nodes: Set<String>? = nil
     ) {
@@ -38,20 +38,22 @@ public struct DaxProcessFaults: Sendable {
     }
 
     /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
-    public func effect(on node: DaxClusterLayout.Node) -> ProcessEffect? {
+    public func processEffect(on node: DaxClusterLayout.Node) -> ProcessFaultEffect? {
         let effects = self.entries(on: node).map(\.effect)
         return [.killed, .stopped].first(where: effects.contains)
     }
 
     /// Releases a node from the kill faults that name it, because it is being restarted.
-    public mutating func clearKills(of node: String) { _ = self.removeNode(node) { $0 == .killed } }
+    public mutating func removeKillFaults(of node: String) {
+        _ = self.removeNode(node) { $0 == .killed }
+    }
 
     /// Releases a node that has left from all faults, because a later node may reuse its name.
     ///
     /// - Returns: the faults that have no target left.
     public mutating func removeNode(
         _ node: String,
-        where isMeant: (ProcessEffect) -> Bool = { _ in true }
+        where isMeant: (ProcessFaultEffect) -> Bool = { _ in true }
     )
         -> [Int]
     {

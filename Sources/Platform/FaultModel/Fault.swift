@@ -16,7 +16,7 @@ public struct Fault: Sendable {
     /// The description in lists: `partition us-east-1 ⇄ eu-west-1`.
     public private(set) var title: String
     /// The effect on the processes of ``nodes`` and of the DAX nodes.
-    public private(set) var process: ProcessEffect?
+    public private(set) var process: ProcessFaultEffect?
     public private(set) var nodes: [Int] = []
     /// The DAX nodes that the fault names, all of one cluster.
     public private(set) var daxNodes: [DaxClusterLayout.Node] = []
@@ -34,13 +34,13 @@ public struct Fault: Sendable {
     public private(set) var tables: [String] = []
     /// The pattern of the keys whose replication is paused; nil means all.
     public private(set) var key: String?
-    public private(set) var endpoint: (region: Int, effect: EndpointEffect)?
+    public private(set) var endpoint: (region: Int, effect: EndpointFaultEffect)?
     /// The effect on selected requests or trigger batches.
-    public private(set) var rule: RequestRule?
+    public private(set) var rule: RequestFaultSpec?
     public private(set) var localPause: IndexOrStreamPause?
     /// The regions in which ``rule`` or ``localPause`` applies.
     public private(set) var regions: Set<Int> = []
-    public private(set) var disk: DiskEffect?
+    public private(set) var disk: DiskFaultEffect?
     public private(set) var diskNodes: [Int] = []
 
     /// False for a restart, which ends as soon as its processes have exited.
@@ -54,40 +54,68 @@ public struct Fault: Sendable {
         case .kill(let options), .restart(let options):
             try self.stopProcesses(of: options.target, effect: .killed, targets: targets)
             try self.applyWipeOptions(options)
-        case .freeze(let options): try self.stopProcesses(of: options.target, effect: .stopped, targets: targets)
+        case .freeze(let options):
+            try self.stopProcesses(of: options.target, effect: .stopped, targets: targets)
         case .partition(let options):
-            try self.changeLinks(between: options.a, and: options.b, oneWay: options.oneWay, to: .cut, targets: targets)
+            try self.changeLinks(
+                between: options.a,
+                and: options.b,
+                oneWay: options.oneWay,
+                to: .cut,
+                targets: targets
+            )
         case .slow(let options): try self.slowLinks(options, targets: targets)
         case .clock(let options): try self.skewClocks(options, targets: targets)
         case .pauseReplication(let options):
-            try self.pauseReplication(from: options.a, to: options.b, oneWay: options.oneWay, targets: targets)
-            self.title += " \(options.a) \(Self.directionArrow(oneWay: options.oneWay)) \(options.b ?? "all others")"
+            try self.pauseReplication(
+                from: options.a,
+                to: options.b,
+                oneWay: options.oneWay,
+                targets: targets
+            )
+            self.title +=
+                " \(options.a) \(Self.directionArrow(oneWay: options.oneWay)) \(options.b ?? "all others")"
             self.restrict(toTables: options.tables)
             try self.restrict(toKey: options.key)
         case .denyReplication(let options):
             // The region's catalog removes a replica that stays denied for too long.
             self.denied = try targets.resolveRegion(options.region)
-            try self.pauseReplication(from: options.region, to: nil, oneWay: false, targets: targets)
+            try self.pauseReplication(
+                from: options.region,
+                to: nil,
+                oneWay: false,
+                targets: targets
+            )
             self.title += " \(options.region)"
             self.restrict(toTables: options.tables)
         case .endpoint(let options): try self.failEndpoint(options, targets: targets)
         case .regionDown(let options): try self.failRegion(options, targets: targets)
         case .request(let options):
-            let rule = try RequestRule(options)
-            let selection = options.selector.describeSelection(of: rule.isForTriggers ? "batches" : "requests")
+            let rule = try RequestFaultSpec(options)
+            let selection = options.selector.describeSelection(
+                of: rule.isForTriggers ? "batches" : "requests"
+            )
             self.rule = rule
             self.title += " \(rule.effectText) for \(selection)"
             try self.restrict(toRegion: options.selector.region, targets: targets)
         case .pauseIndex(let options):
-            try self.pauseIndexOrStream(.index(options.index, of: options.table), in: options.region, targets: targets)
+            try self.pauseIndexOrStream(
+                .index(options.index, of: options.table),
+                in: options.region,
+                targets: targets
+            )
         case .pauseStream(let options):
-            try self.pauseIndexOrStream(.stream(of: options.table), in: options.region, targets: targets)
+            try self.pauseIndexOrStream(
+                .stream(of: options.table),
+                in: options.region,
+                targets: targets
+            )
         case .disk(let options):
-            let effect = try DiskEffect(options)
+            let effect = try DiskFaultEffect(options)
             (self.disk, self.diskNodes) = (effect, try targets.resolveNodes(options.target))
             self.title += " \(targets.displayName(of: options.target)) \(effect.text)"
         case .emptyDNS(let options):
-            var effect = EndpointEffect.none
+            var effect = EndpointFaultEffect.none
             effect.hasEmptyRecord = true
             self.endpoint = (try targets.resolveRegion(options.region), effect)
             self.title += " \(options.region)"
@@ -124,8 +152,8 @@ public struct Fault: Sendable {
         if let (region, effect) = self.endpoint { plan.add(fault: id, endpoint: region, effect) }
         guard let process = self.process else { return }
         if !self.hasDuration {
-            for node in self.nodes { plan.clearKills(of: node) }
-            for node in self.daxNodes { plan.dax.clearKills(of: node.name) }
+            for node in self.nodes { plan.removeKillFaults(of: node) }
+            for node in self.daxNodes { plan.dax.removeKillFaults(of: node.name) }
         }
         if !self.nodes.isEmpty { plan.add(fault: id, process, nodes: self.nodes) }
         if let region = self.daxRegion { plan.dax.add(fault: id, process, region: region) }
@@ -136,7 +164,11 @@ public struct Fault: Sendable {
 
     // MARK: Processes
 
-    private mutating func stopProcesses(of target: String, effect: ProcessEffect, targets: FaultTargetResolver)
+    private mutating func stopProcesses(
+        of target: String,
+        effect: ProcessFaultEffect,
+        targets: FaultTargetResolver
+    )
         throws(FaultError)
     {
         self.process = effect
@@ -145,7 +177,7 @@ public struct Fault: Sendable {
         self.title += " \(targets.displayName(of: target))"
     }
 
-    private mutating func applyWipeOptions(_ options: FaultSpec.Kill) throws(FaultError) {
+    private mutating func applyWipeOptions(_ options: FaultSpec.KillNode) throws(FaultError) {
         guard !options.wipe || self.daxNodes.isEmpty else {
             throw FaultError(
                 "\(options.target) has no disk to wipe",
@@ -176,7 +208,8 @@ public struct Fault: Sendable {
     ) throws(FaultError) {
         let sides = try targets.resolvePartitionSides(a, b)
         self.setLinks(between: sides.a, and: sides.b, oneWay: oneWay, to: effect)
-        self.title += " \(targets.displayName(of: a)) \(Self.directionArrow(oneWay: oneWay)) \(targets.displayName(of: b))"
+        self.title +=
+            " \(targets.displayName(of: a)) \(Self.directionArrow(oneWay: oneWay)) \(targets.displayName(of: b))"
     }
 
     private mutating func setLinks(
@@ -193,7 +226,7 @@ public struct Fault: Sendable {
         }
     }
 
-    private mutating func slowLinks(_ options: FaultSpec.Slow, targets: FaultTargetResolver)
+    private mutating func slowLinks(_ options: FaultSpec.SlowNetwork, targets: FaultTargetResolver)
         throws(FaultError)
     {
         let (latency, jitter) = (options.latencyUs, options.jitterUs)
@@ -220,7 +253,13 @@ public struct Fault: Sendable {
                 hint: "Specify --latency, --jitter, --loss or --bandwidth."
             )
         }
-        try self.changeLinks(between: options.a, and: options.b, oneWay: options.oneWay, to: effect, targets: targets)
+        try self.changeLinks(
+            between: options.a,
+            and: options.b,
+            oneWay: options.oneWay,
+            to: effect,
+            targets: targets
+        )
         var parts: [String] = []
         if latency > 0 { parts.append("+" + Quantity.format(nanoseconds: effect.latency)) }
         if jitter > 0 { parts.append("jitter " + Quantity.format(nanoseconds: effect.jitter)) }
@@ -229,7 +268,7 @@ public struct Fault: Sendable {
         self.title += " " + parts.joined(separator: ", ")
     }
 
-    private mutating func skewClocks(_ options: FaultSpec.Clock, targets: FaultTargetResolver)
+    private mutating func skewClocks(_ options: FaultSpec.ClockSkew, targets: FaultTargetResolver)
         throws(FaultError)
     {
         let nodes = try targets.resolveNodes(options.target)
@@ -257,7 +296,12 @@ public struct Fault: Sendable {
     // MARK: Replication
 
     /// Pauses replication from region `a` to region `b`, or to all others.
-    private mutating func pauseReplication(from a: String, to b: String?, oneWay: Bool, targets: FaultTargetResolver)
+    private mutating func pauseReplication(
+        from a: String,
+        to b: String?,
+        oneWay: Bool,
+        targets: FaultTargetResolver
+    )
         throws(FaultError)
     {
         let source = try targets.resolveRegion(a)
@@ -272,7 +316,11 @@ public struct Fault: Sendable {
         self.pauseReplication(between: source, and: others, oneWay: oneWay)
     }
 
-    private mutating func pauseReplication(between source: Int, and others: [Int], oneWay: Bool = false) {
+    private mutating func pauseReplication(
+        between source: Int,
+        and others: [Int],
+        oneWay: Bool = false
+    ) {
         for other in others {
             self.paused.insert(RegionPair(from: source, to: other))
             if !oneWay { self.paused.insert(RegionPair(from: other, to: source)) }
@@ -281,14 +329,14 @@ public struct Fault: Sendable {
 
     private mutating func restrict(toTables tables: [String]) {
         self.tables = tables
-        if !tables.isEmpty { self.title += " of \(NameList.format(tables, max: 4))" }
+        if !tables.isEmpty { self.title += " of \(NameListFormatter.format(tables, max: 4))" }
     }
 
     private mutating func restrict(toKey pattern: String?) throws(FaultError) {
         guard let pattern else { return }
         try KeyPattern.validate(pattern)
         self.key = pattern
-        self.title += " with \(Escape.terminal(pattern))"
+        self.title += " with \(TextEscaper.escapeForTerminal(pattern))"
     }
 
     /// Sets ``regions`` to one region, or to all if `name` is nil.
@@ -300,18 +348,27 @@ public struct Fault: Sendable {
         self.title += " in \(name)"
     }
 
-    private mutating func pauseIndexOrStream(_ pause: IndexOrStreamPause, in region: String?, targets: FaultTargetResolver)
+    private mutating func pauseIndexOrStream(
+        _ pause: IndexOrStreamPause,
+        in region: String?,
+        targets: FaultTargetResolver
+    )
         throws(FaultError)
     {
         self.localPause = pause
-        self.title += " \(Escape.terminal(pause.table))"
-        if case .index(let index?, _) = pause { self.title += " \(Escape.terminal(index))" }
+        self.title += " \(TextEscaper.escapeForTerminal(pause.table))"
+        if case .index(let index?, _) = pause {
+            self.title += " \(TextEscaper.escapeForTerminal(index))"
+        }
         try self.restrict(toRegion: region, targets: targets)
     }
 
     // MARK: Outages
 
-    private mutating func failEndpoint(_ options: FaultSpec.Endpoint, targets: FaultTargetResolver)
+    private mutating func failEndpoint(
+        _ options: FaultSpec.EndpointOutage,
+        targets: FaultTargetResolver
+    )
         throws(FaultError)
     {
         let region = try targets.resolveRegion(options.region)
@@ -327,7 +384,7 @@ public struct Fault: Sendable {
                     hint: "For example: --shape errors --operation PutItem --share 30%"
                 )
             }
-            let effect = EndpointEffect(
+            let effect = EndpointFaultEffect(
                 rejects: options.refuse,
                 isSilent: options.blackhole,
                 error: shapeless.compactMap(\.error).first,
@@ -337,27 +394,27 @@ public struct Fault: Sendable {
             self.title += shapeless.map(\.text).joined(separator: ", ")
             return
         }
-        let outage = try Outage(options, of: .endpoint, among: OutageShape.ofEndpoints)
+        let outage = try Outage(options, of: .endpoint, among: OutageKind.ofEndpoints)
         self.title += outage.text
         guard let selector = options.selector else {
             return self.endpoint = (region, outage.endpoint)
         }
         let name = targets.topology.regions[region].name
-        self.rule = try RequestRule(outage, for: selector, in: name)
+        self.rule = try RequestFaultSpec(outage, for: selector, in: name)
         self.regions = [region]
         self.title += " for \(selector.describeSelection())"
     }
 
     /// Reads the deprecated request form, which has no shape and may combine several effects.
-    private static func parseLegacyOutages(_ options: FaultSpec.Endpoint) throws(FaultError)
+    private static func parseLegacyOutages(_ options: FaultSpec.EndpointOutage) throws(FaultError)
         -> [Outage]
     {
         guard options.shape == nil else { return [] }
         let hasError = ![nil, false, 0].contains(options.error)
         let isSet = [options.refuse, options.blackhole, hasError, options.latencyUs > 0]
         var outages: [Outage] = []
-        for (shape, isSet) in zip(OutageShape.ofEndpoints, isSet) where isSet {
-            var single = FaultSpec.Endpoint()
+        for (shape, isSet) in zip(OutageKind.ofEndpoints, isSet) where isSet {
+            var single = FaultSpec.EndpointOutage()
             if shape == .errors { single.error = options.error }
             if shape == .slow { single.latencyUs = options.latencyUs }
             outages.append(try Outage(single, of: .endpoint, among: [shape], default: shape))
@@ -365,7 +422,10 @@ public struct Fault: Sendable {
         return outages
     }
 
-    private mutating func failRegion(_ options: FaultSpec.Endpoint, targets: FaultTargetResolver)
+    private mutating func failRegion(
+        _ options: FaultSpec.EndpointOutage,
+        targets: FaultTargetResolver
+    )
         throws(FaultError)
     {
         let (region, topology) = (try targets.resolveRegion(options.region), targets.topology)
@@ -380,7 +440,7 @@ public struct Fault: Sendable {
         let outage = try Outage(
             options,
             of: .regionDown,
-            among: OutageShape.allCases,
+            among: OutageKind.allCases,
             default: .dead
         )
         self.endpoint = (region, outage.endpoint)
@@ -390,9 +450,14 @@ public struct Fault: Sendable {
             self.process = outage.shape == .dead ? .killed : .stopped
             (self.nodes, self.daxRegion) = (nodes, topology.regions[region].name)
         case .cut: self.setLinks(between: nodes, and: others, to: .cut)
-        case .slow: self.setLinks(between: nodes, and: others, to: LinkSettings(latency: outage.latency))
+        case .slow:
+            self.setLinks(between: nodes, and: others, to: LinkSettings(latency: outage.latency))
         // The region refuses other regions' connections, as it does those of clients.
-        case .reject: self.pauseReplication(between: region, and: topology.presentRanks.filter { $0 != region })
+        case .reject:
+            self.pauseReplication(
+                between: region,
+                and: topology.presentRanks.filter { $0 != region }
+            )
         case .errors: break
         }
     }

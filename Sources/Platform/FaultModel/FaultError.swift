@@ -4,9 +4,9 @@ public import ControlAPI
 public struct FaultError: Error, Equatable, Sendable {
     public var message: String
     public var hint: String
-    public var measurements: [Measurement]
+    public var measurements: [FaultMeasurement]
 
-    public init(_ message: String, hint: String = "", measurements: [Measurement] = []) {
+    public init(_ message: String, hint: String = "", measurements: [FaultMeasurement] = []) {
         self.message = message
         self.hint = hint
         self.measurements = measurements

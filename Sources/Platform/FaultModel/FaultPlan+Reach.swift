@@ -3,7 +3,9 @@ public import Topology
 
 extension FaultPlan {
     /// Returns the nodes and regions that a fault affects.
-    public func affectedTargets(of fault: Int, in topology: Topology) -> (nodes: [Int], regions: [Int]) {
+    public func affectedTargets(of fault: Int, in topology: Topology) -> (
+        nodes: [Int], regions: [Int]
+    ) {
         var regions = self.regions(touchedBy: fault)
         let nodes = self.nodes(touchedBy: fault)
         for node in nodes { regions.insert(Int(topology.nodes[node].region.rank)) }

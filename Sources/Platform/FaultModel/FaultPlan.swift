@@ -3,22 +3,22 @@ public import Primitives
 public import Topology
 
 /// The effect of a fault on a node's process.
-public enum ProcessEffect: Hashable, Sendable {
+public enum ProcessFaultEffect: Hashable, Sendable {
     case killed
     /// The process is frozen: it keeps its connections but does not respond.
     case stopped
 }
 
 /// The effect of one fault, or of all faults combined, on a region's endpoint.
-public struct EndpointEffect: Hashable, Sendable {
+public struct EndpointFaultEffect: Hashable, Sendable {
     public var rejects: Bool
     public var isSilent: Bool
     /// The handling of writes while ``isSilent``.
-    public var inFlight: InFlightPolicy
+    public var inFlight: InFlightWritePolicy
     /// An HTTP status or an error's name.
     public var error: String?
     /// The outages that only selected requests meet.
-    var partial: [RequestRule] = []
+    var partial: [RequestFaultSpec] = []
     public var latency: Nanoseconds
     /// Whether the region's DNS record is empty; its ports keep working.
     public var hasEmptyRecord = false
@@ -26,7 +26,7 @@ public struct EndpointEffect: Hashable, Sendable {
     public init(
         rejects: Bool = false,
         isSilent: Bool = false,
-        inFlight: InFlightPolicy = .drop,
+        inFlight: InFlightWritePolicy = .drop,
         error: String? = nil,
         latency: Nanoseconds = 0
     ) {
@@ -37,7 +37,7 @@ public struct EndpointEffect: Hashable, Sendable {
         self.latency = latency
     }
 
-    public static let none = EndpointEffect()
+    public static let none = EndpointFaultEffect()
 }
 
 /// A pause of the changes that flow from a table to its indexes or its stream, within a region.
@@ -65,15 +65,15 @@ public struct FaultPlan: Sendable {
     public var dax = DaxProcessFaults()
     private let baseClocks: [ClockSettings]
     private var clocks: [(fault: Int, nodes: [Int: ClockSettings])] = []
-    private var processes: [(fault: Int, nodes: Set<Int>, effect: ProcessEffect)] = []
+    private var processes: [(fault: Int, nodes: Set<Int>, effect: ProcessFaultEffect)] = []
     private var replication: [(fault: Int, pairs: Set<RegionPair>, tables: [String])] = []
     private var keyPauses: [(fault: Int, pairs: Set<RegionPair>, tables: [String], key: String)] =
         []
     private var localPauses: [(fault: Int, regions: Set<Int>, pause: IndexOrStreamPause)] = []
-    private var rules: [(fault: Int, regions: Set<Int>, rule: RequestRule)] = []
-    private var disks: [(fault: Int, nodes: [Int], effect: DiskEffect)] = []
+    private var rules: [(fault: Int, regions: Set<Int>, rule: RequestFaultSpec)] = []
+    private var disks: [(fault: Int, nodes: [Int], effect: DiskFaultEffect)] = []
     private var denials: [(fault: Int, region: Int, tables: [String])] = []
-    private var endpoints: [(fault: Int, region: Int, effect: EndpointEffect)] = []
+    private var endpoints: [(fault: Int, region: Int, effect: EndpointFaultEffect)] = []
 
     public init(links: LinkFaultPlan, clocks: [ClockSettings]) {
         self.links = links
@@ -90,7 +90,7 @@ public struct FaultPlan: Sendable {
 
     /// Carries the process and endpoint faults over to a new topology; the caller must enter all
     /// other effects again.
-    public func rebased(on topology: Topology) -> FaultPlan {
+    public func withTopology(_ topology: Topology) -> FaultPlan {
         var plan = FaultPlan(topology)
         plan.dax = self.dax
         plan.dax.removeFaults(outsideRegions: topology.presentRegions.map(\.name))
@@ -102,7 +102,7 @@ public struct FaultPlan: Sendable {
         return plan
     }
 
-    public mutating func add(fault: Int, _ effect: ProcessEffect, nodes: [Int]) {
+    public mutating func add(fault: Int, _ effect: ProcessFaultEffect, nodes: [Int]) {
         self.processes.append((fault, Set(nodes), effect))
     }
 
@@ -127,11 +127,11 @@ public struct FaultPlan: Sendable {
         self.localPauses.append((fault, regions, pause))
     }
 
-    mutating func add(fault: Int, _ rule: RequestRule, in regions: Set<Int>) {
+    mutating func add(fault: Int, _ rule: RequestFaultSpec, in regions: Set<Int>) {
         self.rules.append((fault, regions, rule))
     }
 
-    mutating func add(fault: Int, _ effect: DiskEffect, nodes: [Int]) {
+    mutating func add(fault: Int, _ effect: DiskFaultEffect, nodes: [Int]) {
         self.disks.append((fault, nodes, effect))
     }
 
@@ -140,7 +140,7 @@ public struct FaultPlan: Sendable {
         self.denials.append((fault, region, tables))
     }
 
-    public mutating func add(fault: Int, endpoint region: Int, _ effect: EndpointEffect) {
+    public mutating func add(fault: Int, endpoint region: Int, _ effect: EndpointFaultEffect) {
         self.endpoints.append((fault, region, effect))
     }
 
@@ -161,7 +161,7 @@ public struct FaultPlan: Sendable {
     /// Removes a fault, except the endpoint effect of one that also stops nodes.
     ///
     /// Such an endpoint stays down until its nodes can serve. ``remove(fault:)`` then releases it.
-    public mutating func removeKeepingEndpoint(fault: Int) {
+    public mutating func removeExceptEndpointOutage(fault: Int) {
         let stopsNodes = self.processes.contains { $0.fault == fault }
         let endpoints = self.endpoints
         self.remove(fault: fault)
@@ -169,7 +169,7 @@ public struct FaultPlan: Sendable {
     }
 
     /// Releases a node from all faults that keep it dead, because it is being restarted.
-    public mutating func clearKills(of node: Int) {
+    public mutating func removeKillFaults(of node: Int) {
         for index in self.processes.indices where self.processes[index].effect == .killed {
             self.processes[index].nodes.remove(node)
         }
@@ -177,19 +177,19 @@ public struct FaultPlan: Sendable {
     }
 
     /// Returns the faults that keep a node's process dead or frozen.
-    public func processFaults(on node: Int, effect: ProcessEffect) -> [Int] {
+    public func processFaults(on node: Int, effect: ProcessFaultEffect) -> [Int] {
         self.processes.filter { $0.effect == effect && $0.nodes.contains(node) }.map(\.fault)
     }
 
     /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
-    public func processEffect(of node: Int) -> ProcessEffect? {
+    public func processEffect(of node: Int) -> ProcessFaultEffect? {
         [.killed, .stopped].first { !self.processFaults(on: node, effect: $0).isEmpty }
     }
 
-    public func baseClock(of node: Int) -> ClockSettings { self.baseClocks[node] }
+    public func baseClockSettings(of node: Int) -> ClockSettings { self.baseClocks[node] }
 
     /// Adds the offsets and drifts of all faults to the topology's clock settings.
-    public func clock(of node: Int) -> ClockSettings {
+    public func effectiveClockSettings(of node: Int) -> ClockSettings {
         var sum = self.baseClocks[node]
         for clock in self.clocks {
             guard let effect = clock.nodes[node] else { continue }
@@ -237,18 +237,20 @@ public struct FaultPlan: Sendable {
     }
 
     /// The rules that the gateway applies, the oldest first.
-    public var gatewayRules: [RequestRule] { self.rules.map(\.rule).filter { !$0.isForTriggers } }
+    public var gatewayRules: [RequestFaultSpec] {
+        self.rules.map(\.rule).filter { !$0.isForTriggers }
+    }
 
     /// The rules that a region's nodes apply to their triggers, the oldest first.
-    public func triggerRules(in region: Int) -> [RequestRule] {
+    public func triggerFaultRules(in region: Int) -> [RequestFaultSpec] {
         self.rules.filter { $0.regions.contains(region) && $0.rule.isForTriggers }.map(\.rule)
     }
 
     /// Combines the faults of a node's disk: delays add, and any failure applies.
-    public func diskEffect(of node: Int) -> DiskEffect {
-        var sum = DiskEffect.none
+    public func diskEffect(of node: Int) -> DiskFaultEffect {
+        var sum = DiskFaultEffect.none
         for disk in self.disks where disk.nodes.contains(node) {
-            sum.latency = min(sum.latency + disk.effect.latency, DiskEffect.latencyMax)
+            sum.latency = min(sum.latency + disk.effect.latency, DiskFaultEffect.latencyMax)
             sum.isFailing = sum.isFailing || disk.effect.isFailing
             sum.isFull = sum.isFull || disk.effect.isFull
         }
@@ -265,8 +267,8 @@ public struct FaultPlan: Sendable {
     ///
     /// One refusal or silence is enough, `drop` overrides `deliver`, delays add, and the latest
     /// error applies.
-    public func endpointEffect(of region: Int) -> EndpointEffect {
-        var sum = EndpointEffect.none
+    public func endpointEffect(of region: Int) -> EndpointFaultEffect {
+        var sum = EndpointFaultEffect.none
         for endpoint in self.endpoints where endpoint.region == region {
             sum.rejects = sum.rejects || endpoint.effect.rejects
             if endpoint.effect.isSilent, !sum.isSilent || sum.inFlight == .deliver {
@@ -278,7 +280,7 @@ public struct FaultPlan: Sendable {
             sum.latency += endpoint.effect.latency
         }
         sum.partial = self.rules.filter { $0.regions.contains(region) }.map(\.rule)
-            .filter { OutageShape(rawValue: $0.effect) != nil }
+            .filter { OutageKind(rawValue: $0.effect) != nil }
         return sum
     }
 

@@ -36,7 +36,8 @@ public struct FaultSchedule: Equatable, Sendable {
             throw FaultError("--count requires --every", hint: "For example: --every 5s --count 3")
         }
         let time = timing.isUnscaled ? .real : topology.tables.time
-        self.duration = fault.hasDuration ? time.scaledDuration(ofUserValue: .milliseconds(duration)) : 0
+        self.duration =
+            fault.hasDuration ? time.scaledDuration(ofUserValue: .milliseconds(duration)) : 0
         self.period = time.scaledDuration(ofUserValue: .milliseconds(period))
         self.count = period == 0 ? 1 : count == 0 ? nil : Int(count)
         self.isEndless = self.count == nil || fault.hasDuration && self.duration == 0
@@ -64,7 +65,9 @@ public struct FaultSchedule: Equatable, Sendable {
     public var repeats: Bool { self.period > 0 }
 
     /// The time from the first start to the start of an occurrence, which are numbered from 1.
-    public func startOffset(ofOccurrence occurrence: Int) -> Nanoseconds { UInt64(occurrence - 1) * self.period }
+    public func startOffset(ofOccurrence occurrence: Int) -> Nanoseconds {
+        UInt64(occurrence - 1) * self.period
+    }
 
     /// The time from the first start to the last end; nil if only a heal ends the fault.
     public var span: Nanoseconds? {

@@ -14,7 +14,8 @@ public struct FaultTargetResolver: Sendable {
     public init(_ topology: Topology, dax: [DaxClusterLayout]? = nil) {
         self.topology = topology
         let ports = dax == nil ? ClusterPorts(topology, offset: 0) : nil
-        self.dax = dax ?? ports.map { DaxClusterLayout.declaredClusters(in: topology, ports: $0) } ?? []
+        self.dax =
+            dax ?? ports.map { DaxClusterLayout.declaredClusters(in: topology, ports: $0) } ?? []
     }
 
     /// Validates a fault's definition of `leader`.
@@ -39,7 +40,7 @@ public struct FaultTargetResolver: Sendable {
     }
 
     private func isLeaderTarget(_ word: String) -> Bool {
-        word == FaultSpec.Leader.target && self.topology.nodes(matching: word) == nil
+        word == FaultSpec.LeaderTarget.target && self.topology.nodes(matching: word) == nil
     }
 
     /// A target as a title shows it: `leader` also names its node.
@@ -67,7 +68,10 @@ public struct FaultTargetResolver: Sendable {
             return [leader]
         }
         guard let nodes = self.topology.nodes(matching: word) else {
-            throw self.unknownTargetError(word, among: self.topology.selectorNames + [FaultSpec.Leader.target])
+            throw self.unknownTargetError(
+                word,
+                among: self.topology.selectorNames + [FaultSpec.LeaderTarget.target]
+            )
         }
         return nodes.map { Int($0.index) }
     }
@@ -92,12 +96,16 @@ public struct FaultTargetResolver: Sendable {
     }
 
     /// Two disjoint groups of nodes; `rest` selects all nodes that are not on the other side.
-    public func resolvePartitionSides(_ one: String, _ other: String) throws(FaultError) -> (a: [Int], b: [Int]) {
+    public func resolvePartitionSides(_ one: String, _ other: String) throws(FaultError) -> (
+        a: [Int], b: [Int]
+    ) {
         let all = Set(self.topology.presentNodes.map { Int($0.id.index) })
         guard one != "rest" || other != "rest" else {
             throw FaultError("at least one side must be a region, a zone or a node")
         }
-        let a = one == "rest" ? all.subtracting(try self.resolveNodes(other)) : Set(try self.resolveNodes(one))
+        let a =
+            one == "rest"
+            ? all.subtracting(try self.resolveNodes(other)) : Set(try self.resolveNodes(one))
         let b = other == "rest" ? all.subtracting(a) : Set(try self.resolveNodes(other))
         guard a.isDisjoint(with: b) else {
             throw FaultError(

@@ -40,7 +40,7 @@ public final class BlockingConnection {
     ) throws(LoopError) -> ReceivedResponse? {
         while let timeout = timeoutMilliseconds() {
             let bytes = try self.socket.receive(timeoutMilliseconds: timeout)
-            if bytes.isEmpty { return readsUntilClose ? self.reader.readAtClose() : nil }
+            if bytes.isEmpty { return readsUntilClose ? self.reader.finishAtEndOfStream() : nil }
             do {
                 let response = try bytes.withUnsafeBytes { try self.reader.read($0) }
                 if let response { return response }

@@ -59,7 +59,9 @@ final class ConnectionPool {
         call.done = done
         call.timer = self.loop.startTimer(afterNanoseconds: timeout) {
             // The host may have moved, and each of its connections would cost another timeout.
-            for connection in self.idle[port] ?? [] { self.discardConnection(connection, port: port) }
+            for connection in self.idle[port] ?? [] {
+                self.discardConnection(connection, port: port)
+            }
             self.completeRequest(call, with: .failure(.timedOut))
         }
         guard let connection = self.idle[port]?.popLast() else { return self.connect(call) }
@@ -94,8 +96,14 @@ final class ConnectionPool {
         connection.tcp.write(call.request)
     }
 
-    private func handleResponseBytes(_ bytes: UnsafeRawBufferPointer, from connection: Connection, port: UInt16) {
-        guard let call = connection.call else { return self.discardConnection(connection, port: port) }
+    private func handleResponseBytes(
+        _ bytes: UnsafeRawBufferPointer,
+        from connection: Connection,
+        port: UInt16
+    ) {
+        guard let call = connection.call else {
+            return self.discardConnection(connection, port: port)
+        }
         do throws(HTTPError) {
             guard var response = try call.reader.read(bytes) else { return }
             response.arrivedAt = self.loop.now
@@ -115,7 +123,9 @@ final class ConnectionPool {
     }
 
     private func handleClose(_ connection: Connection, port: UInt16) {
-        guard let call = connection.call.take() else { return self.discardConnection(connection, port: port) }
+        guard let call = connection.call.take() else {
+            return self.discardConnection(connection, port: port)
+        }
         guard call.isReused else { return self.completeRequest(call, with: .failure(.closed)) }
         (call.connection, call.reader) = (nil, ResponseReader())
         self.connect(call)

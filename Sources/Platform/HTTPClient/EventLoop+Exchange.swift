@@ -20,12 +20,18 @@ extension EventLoop {
     ) -> OneShotRequest {
         var reader = ResponseReader(limits: limits)
         var response: ReceivedResponse?
-        return self.sendRequest(port: port, at: address, ofAnyUser: ofAnyUser, request, timeout: timeout) {
+        return self.sendRequest(
+            port: port,
+            at: address,
+            ofAnyUser: ofAnyUser,
+            request,
+            timeout: timeout
+        ) {
             do throws(HTTPError) { response = try reader.read($0) } catch { return true }
             response?.arrivedAt = self.now
             return response != nil
         } done: { failure in
-            if readsUntilClose, case .closed = failure { response = reader.readAtClose() }
+            if readsUntilClose, case .closed = failure { response = reader.finishAtEndOfStream() }
             if let response { return done(.success(response)) }
             done(.failure(failure.map { HTTPFailure($0) } ?? .malformed))
         }

@@ -46,7 +46,7 @@ public enum HTTPFailure: Error, Equatable, Sendable {
     /// Connecting failed for another reason.
     case failed(String)
 
-    public init(_ failure: OneShotFailure) {
+    public init(_ failure: OneShotRequestError) {
         switch failure {
         case .timedOut: self = .timedOut
         case .closed, .broken: self = .closed
@@ -150,7 +150,11 @@ public final class HTTPClient {
             requests.map { request in
                 (
                     request,
-                    .controlRequest(request.method, request.target, host: "127.0.0.1:\(request.port)")
+                    .controlRequest(
+                        request.method,
+                        request.target,
+                        host: "127.0.0.1:\(request.port)"
+                    )
                 )
             },
             until: isAbandoned
@@ -179,7 +183,14 @@ public final class HTTPClient {
                 if let pool = self.pool, request.mayReuseConnection, isAbandoned == nil {
                     pool.send(bytes, port: request.port, timeout: timeout, done: done)
                 } else {
-                    open.append(self.startRequest(bytes, port: request.port, timeout: timeout, completion: done))
+                    open.append(
+                        self.startRequest(
+                            bytes,
+                            port: request.port,
+                            timeout: timeout,
+                            completion: done
+                        )
+                    )
                 }
             }
             if let isAbandoned { self.cancelRequests(open, when: isAbandoned) }
@@ -267,7 +278,11 @@ public final class HTTPClient {
         let start = self.loop.now
         weak var handle: OneShotRequest?
         let open = self.loop.sendHTTPRequest(request, port: port, timeout: timeout) { result in
-            done(result.map { HTTPClientResponse($0, startedAt: start, sentAt: handle?.sentAt ?? start) })
+            done(
+                result.map {
+                    HTTPClientResponse($0, startedAt: start, sentAt: handle?.sentAt ?? start)
+                }
+            )
         }
         handle = open
         return open

@@ -33,7 +33,7 @@ struct ResponseReader {
     }
 
     /// Returns the response without a declared length that the end of the stream completes.
-    mutating func readAtClose() -> ReceivedResponse? {
+    mutating func finishAtEndOfStream() -> ReceivedResponse? {
         self.parser.finishAtEOF().map { ReceivedResponse(message: $0, parser: self.parser) }
     }
 

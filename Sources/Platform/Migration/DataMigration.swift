@@ -19,7 +19,10 @@ public struct DataMigration {
     /// - Throws: if the format is unsupported or the migration fails. The original stays intact.
     public static func run(in directory: ClusterDirectory, requested: Topology) throws(ClusterError)
     {
-        let migration = Self(directory: directory, folders: AtomicDirectorySwap(directory: directory))
+        let migration = Self(
+            directory: directory,
+            folders: AtomicDirectorySwap(directory: directory)
+        )
         try directory.checkAccess()
         do {
             try migration.folders.recover()

@@ -15,14 +15,16 @@ struct NodeIdentity {
     init?(of node: String, in directory: ClusterDirectory) {
         let path = directory.dataDirectory(node) + "/identity"
         guard Files.size(path) > 0 else { return nil }
-        let lines = String(decoding: Files.readTail(path, limit: Self.bytesMax), as: UTF8.self).split(
-            separator: "\n"
-        )
+        let lines = String(decoding: Files.readTail(path, limit: Self.bytesMax), as: UTF8.self)
+            .split(
+                separator: "\n"
+            )
         func fieldValue(_ name: String) -> String? {
             lines.first { $0.hasPrefix(name + " ") }.map { String($0.dropFirst(name.count + 1)) }
         }
         let checksum = CRC32.checksum(lines.dropLast().flatMap { Array($0.utf8) + [0x0A] })
-        guard fieldValue("checksum") == "\(checksum)", let format = fieldValue("format").flatMap({ Int($0) })
+        guard fieldValue("checksum") == "\(checksum)",
+            let format = fieldValue("format").flatMap({ Int($0) })
         else { return nil }
         self.node = node
         self.format = format

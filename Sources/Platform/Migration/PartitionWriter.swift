@@ -35,7 +35,11 @@ final class PartitionWriter {
     }
 
     /// Merges versions by last writer wins, keeping their timestamps and recording conflicts.
-    func mergeVersions(_ versions: [LegacyPartition.KeyedItemRecord], from source: RegionID, clocks: inout NodeClocks)
+    func mergeVersions(
+        _ versions: [LegacyPartition.KeyedItemRecord],
+        from source: RegionID,
+        clocks: inout NodeClocks
+    )
         throws
     {
         let changes = versions.map { key, record in
@@ -49,7 +53,11 @@ final class PartitionWriter {
         }
         var batch = ChangeBatch(source: source, epoch: 0, extent: .backfill, changes: changes)
         while !batch.changes.isEmpty {
-            let outcome = try self.state.evaluateRemoteBatch(batch, clocks: &clocks, store: self.store)
+            let outcome = try self.state.evaluateRemoteBatch(
+                batch,
+                clocks: &clocks,
+                store: self.store
+            )
             guard case .proposal(let proposal, let counts) = outcome else { throw self.invalidItem }
             try self.applyToReplicas(proposal.payload)
             batch.changes.removeFirst(counts.decided ?? batch.changes.count)
@@ -64,7 +72,12 @@ final class PartitionWriter {
             extent: .backfill,
             changes: entries
         )
-        guard case .proposal(let proposal) = try self.state.evaluateIndexBatch(batch, store: self.store) else {
+        guard
+            case .proposal(let proposal) = try self.state.evaluateIndexBatch(
+                batch,
+                store: self.store
+            )
+        else {
             throw self.invalidItem
         }
         try self.applyToReplicas(proposal.payload)
@@ -90,20 +103,30 @@ final class PartitionWriter {
         }
         for index in indexes {
             try self.applyToReplicas(
-                self.state.makeStartIndexProposal(index.id, definition: index.definition, isAdded: false).payload
+                self.state.makeStartIndexProposal(
+                    index.id,
+                    definition: index.definition,
+                    isAdded: false
+                ).payload
             )
         }
         // Each cursor takes one more command, and must point at the last: no log precedes it.
         let end = self.state.appliedIndex + UInt64(indexes.count + regions.count)
         for index in indexes {
-            try self.applyToReplicas(self.state.makeIndexCursorProposal(for: index.id, upTo: end).payload)
+            try self.applyToReplicas(
+                self.state.makeIndexCursorProposal(for: index.id, upTo: end).payload
+            )
         }
         for other in regions {
             let cursor = OutboundCursor(to: other.region, since: other.joined, .init(index: end))
-            try self.applyToReplicas(self.state.makeCursorProposal(cursor).payload)
+            try self.applyToReplicas(self.state.makeReplicationCursorProposal(cursor).payload)
         }
         for (state, storage) in self.replicas {
-            storage.createRaftGroup(state.id, members: Configuration(voters: self.members), applied: end)
+            storage.createRaftGroup(
+                state.id,
+                members: Configuration(voters: self.members),
+                applied: end
+            )
         }
     }
 
@@ -116,7 +139,7 @@ final class PartitionWriter {
         for slot in self.replicas.indices {
             let storage = self.replicas[slot].storage
             try self.replicas[slot].state.applyLogEntry(command, at: index, storage.items)
-            self.replicas[slot].state.persistMeta(into: storage.items)
+            self.replicas[slot].state.persistMetadata(into: storage.items)
             try storage.commitReplayedWrites()
             self.replicas[slot].state.storeDidCommit()
         }

@@ -67,7 +67,10 @@ struct TableLoader {
         return self.partitions.reduce(0) { $0 + $1.state.itemCount }
     }
 
-    private mutating func mergeVersions(_ versions: [LegacyPartition.KeyedItemRecord], from source: RegionID) throws {
+    private mutating func mergeVersions(
+        _ versions: [LegacyPartition.KeyedItemRecord],
+        from source: RegionID
+    ) throws {
         for partition in self.partitions {
             let range = partition.state.range
             var own = versions.filter { range.contains($0.key.bytes) }
@@ -80,14 +83,18 @@ struct TableLoader {
     }
 
     /// Several regions can hold the same losing version, which must count as one conflict.
-    private mutating func isUnseenVersion(_ version: LegacyPartition.KeyedItemRecord, to partition: PartitionWriter)
+    private mutating func isUnseenVersion(
+        _ version: LegacyPartition.KeyedItemRecord,
+        to partition: PartitionWriter
+    )
         throws -> Bool
     {
         let (key, timestamp) = (version.key, version.record.timestamp)
         guard let stored = try partition.state.readStoredRecord(key, from: partition.store) else {
             return true
         }
-        guard stored.timestamp != timestamp, self.contenders[key]?.contains(timestamp) != true else {
+        guard stored.timestamp != timestamp, self.contenders[key]?.contains(timestamp) != true
+        else {
             return false
         }
         self.contenders[key, default: []] += [stored.timestamp, timestamp]

@@ -18,7 +18,8 @@ struct TableMigrationPlan {
     /// The other regions' copies, which may hold writes that had not replicated.
     let remote: [LegacyTable]
 
-    static func makePlans(for tables: [LegacyTable], in regions: [RegionID]) -> [TableMigrationPlan] {
+    static func makePlans(for tables: [LegacyTable], in regions: [RegionID]) -> [TableMigrationPlan]
+    {
         let byName = Dictionary(
             grouping: tables.filter { $0.record.status != .deleting },
             by: \.record.name
@@ -31,7 +32,9 @@ struct TableMigrationPlan {
     /// Tables of one name may be unrelated.
     ///
     /// Replicas of one global table share a creation time.
-    private static func makePlans(forSameName tables: [LegacyTable], in regions: [RegionID]) -> [Self] {
+    private static func makePlans(forSameName tables: [LegacyTable], in regions: [RegionID])
+        -> [Self]
+    {
         var vacant = Set(regions).subtracting(tables.map(\.region))
         var waiting = tables.sorted {
             ($0.membership?.version ?? (0, 0)) < ($1.membership?.version ?? (0, 0))
@@ -58,7 +61,12 @@ struct TableMigrationPlan {
     }
 
     /// Takes shared settings from the `newest` copy, and regional settings from the local one.
-    private init(_ region: RegionID, _ newest: LegacyTable, copies: [LegacyTable], members: [RegionID]) {
+    private init(
+        _ region: RegionID,
+        _ newest: LegacyTable,
+        copies: [LegacyTable],
+        members: [RegionID]
+    ) {
         self.region = region
         self.local = copies.first { $0.region == region }
         self.remote = copies.filter { $0.region != region }

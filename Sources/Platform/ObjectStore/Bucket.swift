@@ -77,6 +77,10 @@ public struct BucketLocation: Sendable {
         guard let endpoint = LocalhostURL(address) else {
             throw BucketError("Unavailable", "\(address) is not of the form \(LocalhostURL.form)")
         }
-        return S3Bucket(name: name, endpoint: endpoint, signer: S3RequestSigner(region: self.region))
+        return S3Bucket(
+            name: name,
+            endpoint: endpoint,
+            signer: S3RequestSigner(region: self.region)
+        )
     }
 }

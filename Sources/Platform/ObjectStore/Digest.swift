@@ -34,7 +34,9 @@ public final class Digest {
     /// HMAC with SHA-256.
     static func hmac(_ text: String, key: [UInt8]) -> [UInt8] {
         let bytes = Array(text.utf8)
-        return self.collectDigest { HMAC(EVP_sha256(), key, Int32(key.count), bytes, bytes.count, $0, $1) }
+        return self.collectDigest {
+            HMAC(EVP_sha256(), key, Int32(key.count), bytes, bytes.count, $0, $1)
+        }
     }
 
     private static func collectDigest<Ignored>(

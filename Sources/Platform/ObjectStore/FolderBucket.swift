@@ -9,7 +9,8 @@ struct FolderBucket: Bucket {
     let folder: String
 
     func create() throws(BucketError) {
-        try Self.mappingFileErrors { () throws(FileError) in try Files.createDirectory(self.folder) }
+        try Self.mappingFileErrors { () throws(FileError) in try Files.createDirectory(self.folder)
+        }
     }
 
     func list(prefix: String) throws(BucketError) -> [StoredObject] {
@@ -66,7 +67,8 @@ struct FolderBucket: Bucket {
             count = max(0, pread(file, buffer.baseAddress, size, off_t(offset)))
         }
         var status = stat()
-        guard !bytes.isEmpty, fstat(file, &status) == 0, Self.makeObject(key: object.key, status: status) == object
+        guard !bytes.isEmpty, fstat(file, &status) == 0,
+            Self.makeObject(key: object.key, status: status) == object
         else { throw .overwritten }
         return bytes
     }
@@ -105,7 +107,10 @@ struct FolderBucket: Bucket {
     /// Returns a key's path, rejecting keys that would escape the folder.
     private func filePath(forKey key: String) throws(BucketError) -> String {
         guard Files.isDirectory(self.folder) else {
-            throw .noSuchBucket(advice: "Here a bucket is a folder: mkdir -p \(Escape.shell(self.folder))")
+            throw .noSuchBucket(
+                advice:
+                    "Here a bucket is a folder: mkdir -p \(TextEscaper.quoteForShell(self.folder))"
+            )
         }
         let parts = key.utf8.split(separator: UInt8(ascii: "/"))
             .map { String(decoding: $0, as: UTF8.self) }
@@ -118,7 +123,8 @@ struct FolderBucket: Bucket {
         return ([self.folder] + parts).joined(separator: "/")
     }
 
-    private static func mappingFileErrors(_ work: () throws(FileError) -> Void) throws(BucketError) {
+    private static func mappingFileErrors(_ work: () throws(FileError) -> Void) throws(BucketError)
+    {
         do {
             try work()
         } catch {

@@ -31,7 +31,9 @@ struct S3Bucket: Bucket {
 
     func list(prefix: String) throws(BucketError) -> [StoredObject] {
         var listing = S3Listing(prefix: prefix, endpoint: self.endpoint.text)
-        while let query = listing.nextQuery { try listing.addPage(try self.sendRequest("GET", target: "?" + query)) }
+        while let query = listing.nextQuery {
+            try listing.addPage(try self.sendRequest("GET", target: "?" + query))
+        }
         return listing.objects
     }
 
@@ -42,7 +44,11 @@ struct S3Bucket: Bucket {
         ]
         let bytes: [UInt8]
         do {
-            bytes = try self.sendRequest("GET", target: Self.urlPath(forKey: object.key), headers: headers)
+            bytes = try self.sendRequest(
+                "GET",
+                target: Self.urlPath(forKey: object.key),
+                headers: headers
+            )
         } catch {
             let isChanged = ["S3PreconditionFailed", "S3NoSuchKey"].contains(error.code)
             throw isChanged ? .overwritten : error
@@ -58,11 +64,18 @@ struct S3Bucket: Bucket {
         let headers = [
             "content-md5": Digest.base64MD5(of: bytes), "content-type": "application/octet-stream",
         ]
-        _ = try self.sendRequest("PUT", target: Self.urlPath(forKey: key), headers: headers, body: bytes)
+        _ = try self.sendRequest(
+            "PUT",
+            target: Self.urlPath(forKey: key),
+            headers: headers,
+            body: bytes
+        )
         return Digest.md5().update(bytes).finish().hexadecimal
     }
 
-    func remove(_ key: String) throws(BucketError) { _ = try self.sendRequest("DELETE", target: Self.urlPath(forKey: key)) }
+    func remove(_ key: String) throws(BucketError) {
+        _ = try self.sendRequest("DELETE", target: Self.urlPath(forKey: key))
+    }
 
     private static func urlPath(forKey key: String) -> String {
         "/" + PercentCoding.encoded(key).replacing("%2F", with: "/")
@@ -97,9 +110,12 @@ struct S3Bucket: Bucket {
         if response.status / 100 == 2 { return Array(response.body) }
         let error = XMLFragment(Array(response.body))
         let code = String(error.elementText(named: "Code")?.prefix(100) ?? "Unavailable")
-        if code == "NoSuchBucket" { throw .noSuchBucket(advice: "\(self.endpoint.text) has no \(self.name)") }
+        if code == "NoSuchBucket" {
+            throw .noSuchBucket(advice: "\(self.endpoint.text) has no \(self.name)")
+        }
         let message =
-            error.elementText(named: "Message") ?? "The server at \(self.endpoint.text) is not an S3 endpoint"
+            error.elementText(named: "Message")
+            ?? "The server at \(self.endpoint.text) is not an S3 endpoint"
         throw BucketError(
             code,
             "\(message.prefix(500)) (Service: Amazon S3; Status Code: \(response.status); "

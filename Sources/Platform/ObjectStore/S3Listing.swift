@@ -48,26 +48,34 @@ struct S3Listing {
         guard self.byKey.count <= StoredObject.listedMax else { throw .tooManyObjects }
         if self.byKey.count == known { self.emptyPages += 1 }
         guard self.emptyPages <= Self.emptyPagesMax else {
-            throw self.invalidListingError("more than \(Self.emptyPagesMax) pages have no new object")
+            throw self.invalidListingError(
+                "more than \(Self.emptyPagesMax) pages have no new object"
+            )
         }
         self.nextQuery = try self.continuationToken(after: page).map {
             "continuation-token=\(PercentCoding.encoded($0))&" + self.query
         }
     }
 
-    private func parseObject(_ entry: XMLFragment, isEncoded: Bool) throws(BucketError) -> StoredObject {
+    private func parseObject(_ entry: XMLFragment, isEncoded: Bool) throws(BucketError)
+        -> StoredObject
+    {
         guard var key = entry.elementText(named: "Key"), !key.isEmpty,
-            let size = entry.normalizedText("Size").flatMap({ Int($0) }), 0...Self.objectBytesMax ~= size
+            let size = entry.normalizedText("Size").flatMap({ Int($0) }),
+            0...Self.objectBytesMax ~= size
         else { throw self.invalidListingError("an object has no Key or no valid Size") }
         if isEncoded { key = PercentCoding.decoded(Array(key.utf8)[...]) }
         guard key.utf8.starts(with: self.prefix.utf8) else {
             throw self.invalidListingError("a key does not start with the requested prefix")
         }
-        let etag = entry.elementText(named: "ETag")?.unicodeScalars.filter { ("#"..."~").contains($0) }
+        let etag = entry.elementText(named: "ETag")?.unicodeScalars.filter {
+            ("#"..."~").contains($0)
+        }
         return StoredObject(key: key, size: size, version: etag.map { String($0) } ?? "")
     }
 
-    private mutating func continuationToken(after page: XMLFragment) throws(BucketError) -> String? {
+    private mutating func continuationToken(after page: XMLFragment) throws(BucketError) -> String?
+    {
         let isTruncated = page.normalizedText("IsTruncated")
         guard isTruncated != "false" else { return nil }
         guard let token = page.elementText(named: "NextContinuationToken"), !token.isEmpty else {

@@ -24,7 +24,9 @@ struct S3RequestSigner {
     /// Adds the headers of a signature to a request whose query is sorted and encoded.
     func sign(_ request: inout HTTPRequestBuilder, headers: [String: String], body: [UInt8]) {
         let now = WallTime(seconds: UInt64(time(nil)))
-        let dateTime = TimestampFormat.formatStreamLabel(now).dropLast(4).filter { $0 != "-" && $0 != ":" } + "Z"
+        let dateTime =
+            TimestampFormat.formatStreamLabel(now).dropLast(4).filter { $0 != "-" && $0 != ":" }
+            + "Z"
         let scope = [String(dateTime.prefix(8)), self.region, "s3", "aws4_request"]
         let content = Self.sha256Hex(body)
         var headers = headers

@@ -23,8 +23,16 @@ final class BackgroundFileDeleter: Sendable {
         guard isFirst else { return }
         var thread = pthread_t()
         let context = Unmanaged.passRetained(self)
-        let status = atoll_start_thread(&thread, { BackgroundFileDeleter.threadMain($0) }, context.toOpaque())
-        if status == 0 { pthread_detach(thread) } else { BackgroundFileDeleter.threadMain(context.toOpaque()) }
+        let status = atoll_start_thread(
+            &thread,
+            { BackgroundFileDeleter.threadMain($0) },
+            context.toOpaque()
+        )
+        if status == 0 {
+            pthread_detach(thread)
+        } else {
+            BackgroundFileDeleter.threadMain(context.toOpaque())
+        }
     }
 
     private static func threadMain(_ context: UnsafeMutableRawPointer?) {

@@ -14,7 +14,8 @@ final class BackgroundRocksCall: Sendable {
         self.call = call
         var thread = pthread_t()
         let context = Unmanaged.passUnretained(self).toOpaque()
-        guard atoll_start_thread(&thread, { BackgroundRocksCall.threadMain($0) }, context) == 0 else {
+        guard atoll_start_thread(&thread, { BackgroundRocksCall.threadMain($0) }, context) == 0
+        else {
             self.result.withLock { $0 = .failure(.io("cannot create a thread")) }
             return
         }

@@ -52,7 +52,9 @@ public final class Format1Database {
     }
 
     /// The process that has the database in a data directory open for writing, if there is one.
-    public static func lockHolderPID(of path: String) -> Int32? { DataDirectory.lockHolder(path + "/db") }
+    public static func lockHolderPID(of path: String) -> Int32? {
+        DataDirectory.lockHolder(path + "/db")
+    }
 
     private func takeLock() throws(StoreError) {
         self.lock = open(self.path + "/db/LOCK", O_RDONLY | O_CLOEXEC)

@@ -42,7 +42,11 @@ public final class RocksCheckpoint: ReadableStore {
     ///
     /// The checkpoint would otherwise pin other tables' data on disk. Level-0 files and partly
     /// overlapping files remain.
-    public static func pruneFiles(at path: String, keeping partitions: [PartitionID], keys: Keychain? = nil)
+    public static func pruneFiles(
+        at path: String,
+        keeping partitions: [PartitionID],
+        keys: Keychain? = nil
+    )
         throws(StoreError)
     {
         let options = try RocksOptions(RocksSettings(keys: keys), create: false)
@@ -82,7 +86,10 @@ public final class RocksCheckpoint: ReadableStore {
         var bytes = 0
         for space in [StoreKeyspace.meta, .item] {
             for partition in partitions.sorted() where bytes <= bytesMax {
-                let (start, end) = (PartitionStoreKeys.prefix(partition), PartitionStoreKeys.upperBound(of: partition))
+                let (start, end) = (
+                    PartitionStoreKeys.prefix(partition),
+                    PartitionStoreKeys.upperBound(of: partition)
+                )
                 try self.scan(space, from: start, to: end, reverse: false) { key, value in
                     records.append((StoredKey(space, Array(key)), Array(value)))
                     bytes += key.count + value.count
@@ -119,6 +126,14 @@ public final class RocksCheckpoint: ReadableStore {
         defer { rocksdb_readoptions_destroy(options) }
         let upper = to.map { StoredKey(space, $0).bytes } ?? [space.rawValue + 1]
         let keys = (lower: StoredKey(space, from).bytes, upper: upper)
-        try scanKeyRange(self.database, options: options, keys: keys, overlay: nil, encryptor: self.values, reverse: reverse, visit)
+        try scanKeyRange(
+            self.database,
+            options: options,
+            keys: keys,
+            overlay: nil,
+            encryptor: self.values,
+            reverse: reverse,
+            visit
+        )
     }
 }

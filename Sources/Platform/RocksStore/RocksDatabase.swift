@@ -71,7 +71,9 @@ final class RocksDatabase {
     func beginCompaction() -> Bool {
         guard self.compaction == nil || self.compaction?.outcome != nil else { return false }
         self.compaction?.wait()
-        self.compaction = BackgroundRocksCall { [pointer] in rocksdb_compact_range(pointer, nil, 0, nil, 0) }
+        self.compaction = BackgroundRocksCall { [pointer] in
+            rocksdb_compact_range(pointer, nil, 0, nil, 0)
+        }
         return true
     }
 

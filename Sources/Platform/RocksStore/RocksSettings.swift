@@ -31,7 +31,9 @@ public struct RocksSettings: Sendable {
     /// Returns settings whose memtable size varies by up to a quarter with the node's name.
     ///
     /// Nodes on one machine then do not flush simultaneously and compete for CPUs.
-    public static func withJitteredMemtable(for node: String, keys: Keychain? = nil) -> RocksSettings {
+    public static func withJitteredMemtable(for node: String, keys: Keychain? = nil)
+        -> RocksSettings
+    {
         var settings = RocksSettings(keys: keys)
         let bits = XXHash64.hash(Array(node.utf8)) & 0xFFFF
         let spread = 0.75 + 0.5 * Double(bits) / 65_536

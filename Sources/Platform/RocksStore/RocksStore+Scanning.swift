@@ -80,9 +80,17 @@ extension RocksStore {
             // A full scan must not evict the blocks that clients are reading.
             rocksdb_readoptions_set_fill_cache(options, 0)
         }
-        let overlay = dirtyRows.isEmpty ? nil : DirtyRowOverlay(dirtyRows, over: database, lower, upper)
+        let overlay =
+            dirtyRows.isEmpty ? nil : DirtyRowOverlay(dirtyRows, over: database, lower, upper)
         let keys = (lower: lower, upper: upper)
-        try scanKeyRange(database.pointer, options: options, keys: keys, overlay: overlay, encryptor: database.values, reverse: reverse) {
+        try scanKeyRange(
+            database.pointer,
+            options: options,
+            keys: keys,
+            overlay: overlay,
+            encryptor: database.values,
+            reverse: reverse
+        ) {
             self.bytesRead &+= UInt64($1.count)
             return visit($0, $1)
         }
@@ -102,7 +110,12 @@ final class DirtyRowOverlay {
 
     /// Keeps only the rows within the bounds, because the iterator does not apply its bounds to
     /// them.
-    init(_ dirtyRows: [RowCache.DirtyRow], over database: RocksDatabase, _ lower: [UInt8], _ upper: [UInt8]) {
+    init(
+        _ dirtyRows: [RowCache.DirtyRow],
+        over database: RocksDatabase,
+        _ lower: [UInt8],
+        _ upper: [UInt8]
+    ) {
         for (key, value) in dirtyRows
         where !key.bytes.lexicographicallyPrecedes(lower)
             && key.bytes.lexicographicallyPrecedes(upper)

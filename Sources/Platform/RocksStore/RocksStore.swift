@@ -17,7 +17,7 @@ public final class RocksStore: ItemStore {
     let settings: RocksSettings
     /// The database, or nil after ``close()``.
     @exclusivity(unchecked) private(set) var database: RocksDatabase?
-    @exclusivity(unchecked) private var pending = PendingChanges()
+    @exclusivity(unchecked) private var pending = UncommittedWrites()
     @exclusivity(unchecked) private(set) var cache = RowCache()
     /// The last turn that was committed.
     @exclusivity(unchecked) private var turn: UInt64 = 0
@@ -101,15 +101,18 @@ public final class RocksStore: ItemStore {
         return value
     }
 
-    private func readThroughCache(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    private func readThroughCache(_ space: StoreKeyspace, _ key: [UInt8]) throws(StoreError)
+        -> [UInt8]?
+    {
         if let value = self.cache.cachedValue(space, key: key) { return value }
         let database = try self.requireDatabase()
         let stored = StoredKey(space, key)
-        guard var value = try stored.readRawValue(in: database.pointer, options: self.pointReads) else {
+        guard var value = try stored.readRawValue(in: database.pointer, options: self.pointReads)
+        else {
             return nil
         }
         if let values = database.values { value = try values.decrypt(value, at: stored) }
-        self.cache.insertClean(space, key, as: stored, value)
+        self.cache.insertCleanRow(space, key, as: stored, value)
         return value
     }
 
@@ -193,13 +196,18 @@ public final class RocksStore: ItemStore {
     private func writeBatch(turn: UInt64) throws(StoreError) {
         let database = try self.requireDatabase()
         self.batch.putCommitNumber(turn)
-        try callRocksDB { rocksdb_write(database.pointer, self.writeOptions, self.batch.pointer, $0) }
+        try callRocksDB {
+            rocksdb_write(database.pointer, self.writeOptions, self.batch.pointer, $0)
+        }
     }
 
     // MARK: On disk
 
     public func lastFlushedCommit() throws(StoreError) -> UInt64 {
-        let bytes = try StoredKey.turn.readRawValue(in: self.requireDatabase().pointer, options: self.flushedReads)
+        let bytes = try StoredKey.turn.readRawValue(
+            in: self.requireDatabase().pointer,
+            options: self.flushedReads
+        )
         guard let bytes, bytes.count == 8 else { return 0 }
         return bytes.withUnsafeBytes {
             UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: 0, as: UInt64.self))
@@ -223,9 +231,9 @@ public final class RocksStore: ItemStore {
     public func resumeAfterError() { self.database?.resumeAfterError() }
 
     /// RocksDB's memory usage.
-    public var memoryUsage: StoreMemory {
-        guard let database = self.database else { return StoreMemory() }
-        return StoreMemory(
+    public var memoryUsage: RocksMemoryUsage {
+        guard let database = self.database else { return RocksMemoryUsage() }
+        return RocksMemoryUsage(
             memtables: database.intProperty("rocksdb.cur-size-all-mem-tables"),
             blockCache: rocksdb_cache_get_usage(database.options.cache),
             tableReaders: database.intProperty("rocksdb.estimate-table-readers-mem")
@@ -273,7 +281,7 @@ public final class RocksStore: ItemStore {
 }
 
 /// A store's memory usage in bytes.
-public struct StoreMemory: Equatable, Sendable {
+public struct RocksMemoryUsage: Equatable, Sendable {
     public var memtables = 0
     public var blockCache = 0
     /// Indexes and filters outside the block cache.

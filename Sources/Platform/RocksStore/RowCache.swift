@@ -52,15 +52,24 @@ struct RowCache {
 
     /// Returns nil for a key that is not cached, and `.some(nil)` for one that was deleted.
     func cachedValue(_ space: StoreKeyspace, key: [UInt8]) -> [UInt8]?? {
-        guard let row = self.findRow(space, key: key, hash: self.hashKey(space, key)) else { return nil }
+        guard let row = self.findRow(space, key: key, hash: self.hashKey(space, key)) else {
+            return nil
+        }
         return .some(self.rows[row].value)
     }
 
     /// Caches the value that RocksDB returned for a key that is not cached.
-    mutating func insertClean(_ space: StoreKeyspace, _ key: [UInt8], as stored: StoredKey, _ value: [UInt8]) {
+    mutating func insertCleanRow(
+        _ space: StoreKeyspace,
+        _ key: [UInt8],
+        as stored: StoredKey,
+        _ value: [UInt8]
+    ) {
         guard value.count <= Self.readBytesMax else { return }
         let bytes = Self.rowBytes + key.count + value.count
-        self.addRow(Row(key: stored, hash: self.hashKey(space, key), value: value, byteCount: bytes))
+        self.addRow(
+            Row(key: stored, hash: self.hashKey(space, key), value: value, byteCount: bytes)
+        )
         self.cleanBytes += bytes
         if self.cleanBytes > Self.bytesMax { self.evictClean() }
     }

@@ -36,7 +36,9 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
     /// Raises a directory's recorded format; call this before writing data in that format.
     ///
     /// - Returns: the recorded format, which may already be newer.
-    public static func raiseFormatVersion(of path: String, to format: UInt16) throws(StoreError) -> UInt16 {
+    public static func raiseFormatVersion(of path: String, to format: UInt16) throws(StoreError)
+        -> UInt16
+    {
         guard var record = try StoreIdentityFile.read(path) else {
             throw .io("\(path) has no file \(StoreIdentityFile.fileName)")
         }
@@ -48,7 +50,9 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
 
     /// Replaces the membership recorded in an open data directory with its successor.
     public static func updateMembership(_ membership: String, in path: String) throws(StoreError) {
-        guard var record = try StoreIdentityFile.read(path), record.identity.membership != membership else {
+        guard var record = try StoreIdentityFile.read(path),
+            record.identity.membership != membership
+        else {
             return
         }
         record.identity.membership = membership
@@ -99,7 +103,8 @@ struct StoreIdentityFile: Equatable {
         return Array((text + "checksum \(CRC32.checksum(Array(text.utf8)))\n").utf8)
     }
 
-    private static func parse(_ bytes: [UInt8], _ file: String) throws(StoreError) -> StoreIdentityFile
+    private static func parse(_ bytes: [UInt8], _ file: String) throws(StoreError)
+        -> StoreIdentityFile
     {
         let text = String(decoding: bytes, as: UTF8.self)
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
@@ -128,11 +133,15 @@ struct StoreIdentityFile: Equatable {
             let cluster = parseField("cluster", in: lines[2]),
             let node = parseField("node", in: lines[3]),
             let incarnation = parseField("incarnation", in: lines[4]).flatMap({ UInt32($0) }),
-            let stage = parseField("stage", in: lines[5]).flatMap({ CreationStage(rawValue: String($0)) }),
+            let stage = parseField("stage", in: lines[5]).flatMap({
+                CreationStage(rawValue: String($0))
+            }),
             checksum != nil
         else { throw .corrupt("\(file) is damaged; \(rebuildAdvice)") }
         let membership = summed.dropFirst(6).map { parseField("charter", in: $0) }
-        guard !membership.contains(nil) else { throw .corrupt("\(file) is damaged; \(rebuildAdvice)") }
+        guard !membership.contains(nil) else {
+            throw .corrupt("\(file) is damaged; \(rebuildAdvice)")
+        }
         return StoreIdentityFile(
             identity: StoreIdentity(
                 cluster: String(cluster),
@@ -184,7 +193,9 @@ extension StoreIdentityFile {
             )
         }
         if found.stage == .ready && !DataDirectory.exists("\(path)/db/CURRENT") {
-            throw .corrupt("\(path) has lost its database (db/CURRENT is missing); \(rebuildAdvice)")
+            throw .corrupt(
+                "\(path) has lost its database (db/CURRENT is missing); \(rebuildAdvice)"
+            )
         }
         // The host has checked that the new membership succeeds the recorded one.
         var record = StoreIdentityFile(identity: identity, stage: found.stage)

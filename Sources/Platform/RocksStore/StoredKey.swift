@@ -27,10 +27,13 @@ struct StoredKey: Comparable {
     static let salt = StoredKey(bytes: [0, 1])
 
     /// Reads this key's raw value, without decrypting it.
-    func readRawValue(in database: OpaquePointer, options: OpaquePointer?) throws(StoreError) -> [UInt8]?
+    func readRawValue(in database: OpaquePointer, options: OpaquePointer?) throws(StoreError)
+        -> [UInt8]?
     {
         let slice = try self.bytes.withUnsafeChars { (key) throws(StoreError) in
-            try callRocksDB { rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0) }
+            try callRocksDB {
+                rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0)
+            }
         }
         guard let slice else { return nil }
         defer { rocksdb_pinnableslice_destroy(slice) }

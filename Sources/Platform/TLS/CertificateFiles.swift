@@ -39,7 +39,11 @@ public struct CertificateFiles: Sendable {
     }
 
     private var isFarFromExpiry: Bool {
-        guard let certificate = Self.readFile(at: self.chain, using: { PEM_read_bio_X509($0, nil, nil, nil) })
+        guard
+            let certificate = Self.readFile(
+                at: self.chain,
+                using: { PEM_read_bio_X509($0, nil, nil, nil) }
+            )
         else { return false }
         defer { X509_free(certificate) }
         var soon = time(nil) + Self.daysLeftMin * 86_400
@@ -65,9 +69,21 @@ public struct CertificateFiles: Sendable {
                 "authorityKeyIdentifier": "keyid",
             ] as KeyValuePairs
         guard signer != nil, key != nil, authority != nil, server != nil,
-            Self.populateCertificate(authority, name: name, key: signer, issuer: authority, extensions: ofAuthority),
+            Self.populateCertificate(
+                authority,
+                name: name,
+                key: signer,
+                issuer: authority,
+                extensions: ofAuthority
+            ),
             X509_sign(authority, signer, EVP_sha256()) > 0,
-            Self.populateCertificate(server, name: "Atoll gateway", key: key, issuer: authority, extensions: ofServer),
+            Self.populateCertificate(
+                server,
+                name: "Atoll gateway",
+                key: key,
+                issuer: authority,
+                extensions: ofServer
+            ),
             X509_sign(server, signer, EVP_sha256()) > 0
         else { throw TLSError("create a certificate for \(names)") }
         try Self.writeFile(at: self.key, mode: 0o600) {
@@ -107,16 +123,22 @@ public struct CertificateFiles: Sendable {
 
     // MARK: Files
 
-    private static func readFile<Value>(at path: String, using take: (OpaquePointer) -> Value?) -> Value? {
+    private static func readFile<Value>(at path: String, using take: (OpaquePointer) -> Value?)
+        -> Value?
+    {
         defer { ERR_clear_error() }
         guard let file = BIO_new_file(path, "r") else { return nil }
         defer { BIO_free(file) }
         return take(file)
     }
 
-    /// Writes a file atomically, creating it with `mode`; `populateCertificate` returns a positive value on
+    /// Writes a file atomically, creating it with `mode`; `fill` returns a positive value on
     /// success.
-    private static func writeFile(at path: String, mode: mode_t, using fill: (OpaquePointer?) -> Int32)
+    private static func writeFile(
+        at path: String,
+        mode: mode_t,
+        using fill: (OpaquePointer?) -> Int32
+    )
         throws(TLSError)
     {
         let temporary = path + ".new"

@@ -7,10 +7,13 @@ public enum HostsPreSharedKey {
     public static let variable = "ATOLL_HOSTS_KEY"
 
     /// Creates a host directory that uses this process's key.
-    public static func makeHostDirectory(of hosts: [UInt16: String], listensAt address: ListenAddress = .wildcard)
-        throws(TLSError) -> HostDirectory
+    public static func makeHostDirectory(
+        of hosts: [UInt16: String],
+        listensAt address: ListenAddress = .wildcard
+    )
+        throws(TLSError) -> HostPortMap
     {
-        try HostDirectory(hosts: hosts, listensAt: address, key: try self.loadFromEnvironment())
+        try HostPortMap(hosts: hosts, listensAt: address, key: try self.loadFromEnvironment())
     }
 
     private static func loadFromEnvironment() throws(TLSError) -> [UInt8] {
@@ -30,7 +33,7 @@ public enum HostsPreSharedKey {
     }
 }
 
-extension HostDirectory {
+extension HostPortMap {
     /// Creates a directory whose connections use TLS 1.3 with a 32-byte pre-shared key.
     public convenience init(hosts: [UInt16: String], listensAt address: ListenAddress, key: [UInt8])
         throws(TLSError)

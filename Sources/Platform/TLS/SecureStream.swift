@@ -19,7 +19,10 @@ public struct SecureStream {
     public var hasPartialInput: Bool { self.session?.hasPartialInput ?? false }
 
     /// Passes on the plaintext of received bytes; returns false if the stream has ended or failed.
-    public func read(_ bytes: UnsafeRawBufferPointer, onPlaintext take: (UnsafeRawBufferPointer) -> Void)
+    public func read(
+        _ bytes: UnsafeRawBufferPointer,
+        onPlaintext take: (UnsafeRawBufferPointer) -> Void
+    )
         -> Bool
     {
         guard let session = self.session else {

@@ -1,4 +1,4 @@
-/// Membership changes, which ``TopologyPlan`` validates.
+/// Membership changes, which ``TopologyChangePlan`` validates.
 extension ClusterMembership {
     /// Creates the membership of a new cluster, with ids in the order of the file.
     public init(bootstrapping topology: Topology, cluster: String) {
@@ -27,10 +27,14 @@ extension ClusterMembership {
         guard !regions.isEmpty else { return }
         self.version += 1
         for region in regions {
-            precondition(self.rank(ofRegion: region.name) == nil, "a region has one rank")
-            let slot = Self.lowestFreePortSlot(excluding: self.regions.filter { !$0.isGone }.map(\.slot))
+            precondition(self.regionIndex(named: region.name) == nil, "a region has one rank")
+            let slot = Self.lowestFreePortSlot(
+                excluding: self.regions.filter { !$0.isGone }.map(\.slot)
+            )
             let requestedZones = topology.zonesOfNodes(in: region.name).sorted()
-            self.regions.append(Region(name: region.name, slot: slot, requestedZones: requestedZones))
+            self.regions.append(
+                Region(name: region.name, slot: slot, requestedZones: requestedZones)
+            )
             for name in region.nodes.map({ topology.node($0).name }) {
                 self.appendNode(name, ringName: name, to: self.regions.count - 1, as: .member)
             }
@@ -39,25 +43,27 @@ extension ClusterMembership {
 
     /// Records that every node of a new region has served.
     public mutating func markRegionBootstrapped(_ region: String) {
-        guard let rank = self.rank(ofRegion: region), self.regions[rank].state == .new else { return }
+        guard let rank = self.regionIndex(named: region), self.regions[rank].state == .new else {
+            return
+        }
         self.regions[rank].state = .established
     }
 
     /// Whether a topology specifies different nodes for a region than the previous one did.
-    public func hasEditedNodes(region: String, in topology: Topology) -> Bool {
-        self.rank(ofRegion: region).map { self.regions[$0].requestedZones }
+    public func hasNodeListChanged(region: String, in topology: Topology) -> Bool {
+        self.regionIndex(named: region).map { self.regions[$0].requestedZones }
             != topology.zonesOfNodes(in: region).sorted()
     }
 
     /// Records that a region has, or no longer needs, its replica of a table.
     public mutating func stopAwaitingReplica(of table: String, in region: String) {
-        guard let rank = self.rank(ofRegion: region) else { return }
+        guard let rank = self.regionIndex(named: region) else { return }
         self.regions[rank].awaitedTables.removeAll { $0 == table }
     }
 
     /// Removes a region and its nodes, whose ids are never reused.
     public mutating func retireRegion(_ region: String) {
-        guard let rank = self.rank(ofRegion: region) else { return }
+        guard let rank = self.regionIndex(named: region) else { return }
         self.version += 1
         self.regions[rank].state = .gone
         self.regions[rank].awaitedTables = []
@@ -72,9 +78,11 @@ extension ClusterMembership {
     ///
     /// Given a leaving node's ring name, it takes over that node's replicas and nothing else moves.
     mutating func addNode(_ region: String, zone: String, ringName: String? = nil) {
-        guard let rank = self.rank(ofRegion: region) else { preconditionFailure("no region \(region)") }
+        guard let rank = self.regionIndex(named: region) else {
+            preconditionFailure("no region \(region)")
+        }
         let names = (1...).lazy.map { "\(region)-\(zone)" + ($0 == 1 ? "" : "\($0)") }
-        let name = names.first { self.id(ofNode: $0) == nil && self.rank(ofRegion: $0) == nil }!
+        let name = names.first { self.id(ofNode: $0) == nil && self.regionIndex(named: $0) == nil }!
         let taken = self.nodes(of: region).map(\.ringName)
         let free = taken.contains(name) ? names.first { !taken.contains($0) }! : name
         self.version += 1
@@ -104,7 +112,9 @@ extension ClusterMembership {
             let zones = self.zonesOfNodes(in: region)
             let lacksZone =
                 Set(zones).count < self.replicationFactor && !zones.contains(self.zone(of: other))
-            if zones.count < self.replicationFactor || lacksZone { self.setState(of: other.name, to: .member) }
+            if zones.count < self.replicationFactor || lacksZone {
+                self.setState(of: other.name, to: .member)
+            }
         }
     }
 

@@ -25,7 +25,7 @@ extension ClusterMembership {
 
     /// Returns the ring members of a region that are in one of the given states.
     public func ringMembers(of region: String, in states: [MemberState]) -> [RingMember] {
-        let rank = self.rank(ofRegion: region)
+        let rank = self.regionIndex(named: region)
         return self.nodes.enumerated().filter { $1.rank == rank && states.contains($1.state) }
             .map {
                 RingMember(node: NodeID(UInt16($0)), name: $1.ringName, zone: self.zone(of: $1))

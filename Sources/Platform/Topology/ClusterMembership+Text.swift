@@ -49,7 +49,8 @@ extension ClusterMembership {
 
     public static func load(path: String) throws(TopologyError) -> ClusterMembership {
         let bytes = try TopologyFiles.readFile(at: path)
-        guard let membership = ClusterMembership(text: String(decoding: bytes, as: UTF8.self)) else {
+        guard let membership = ClusterMembership(text: String(decoding: bytes, as: UTF8.self))
+        else {
             throw TopologyError(path: path, "is not a valid cluster membership file")
         }
         return membership
@@ -57,7 +58,7 @@ extension ClusterMembership {
 
     private mutating func parse(region fields: [String]) -> Bool {
         guard fields[0] == "region", let state = RegionState(rawValue: fields[1]),
-            state == .gone || self.rank(ofRegion: fields[2]) == nil, let slot = UInt8(fields[3])
+            state == .gone || self.regionIndex(named: fields[2]) == nil, let slot = UInt8(fields[3])
         else { return false }
         self.regions.append(
             Region(

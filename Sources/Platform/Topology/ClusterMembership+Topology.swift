@@ -46,7 +46,8 @@ extension ClusterMembership {
                 MembershipMismatch(
                     key: "\(isCount ? "nodes" : "zones") of \(region.name)",
                     stored: isCount ? "\(zones.count)" : zones.distinct.joined(separator: " "),
-                    requested: isCount ? "\(requested.nodes.count)" : requested.zones.joined(separator: " "),
+                    requested: isCount
+                        ? "\(requested.nodes.count)" : requested.zones.joined(separator: " "),
                     region: region.name
                 )
             )
@@ -57,7 +58,10 @@ extension ClusterMembership {
     /// Returns this membership with the topology's new regions; nil if ids have run out.
     public func addingRegions(of topology: Topology) -> ClusterMembership? {
         var membership = self
-        membership.addRegions(topology.regions.filter { self.rank(ofRegion: $0.name) == nil }, of: topology)
+        membership.addRegions(
+            topology.regions.filter { self.regionIndex(named: $0.name) == nil },
+            of: topology
+        )
         return membership.isWithinLimits ? membership : nil
     }
 

@@ -86,7 +86,7 @@ public struct ClusterMembership: Equatable, Sendable {
     // MARK: Lookup
 
     /// The rank of the region that has this name now.
-    public func rank(ofRegion region: String) -> Int? {
+    public func regionIndex(named region: String) -> Int? {
         self.regions.firstIndex { $0.name == region && !$0.isGone }
     }
 
@@ -97,7 +97,7 @@ public struct ClusterMembership: Equatable, Sendable {
 
     /// The nodes that the region of this name has now.
     public func nodes(of region: String) -> [Node] {
-        let rank = self.rank(ofRegion: region)
+        let rank = self.regionIndex(named: region)
         return self.nodes.filter { $0.rank == rank && !$0.isGone }
     }
 
@@ -123,11 +123,11 @@ public struct ClusterMembership: Equatable, Sendable {
 
     /// Whether a node of the region that has no data must have lost them.
     public func isRegionBootstrapped(_ region: String) -> Bool {
-        self.rank(ofRegion: region).map { self.regions[$0].state != .new } ?? false
+        self.regionIndex(named: region).map { self.regions[$0].state != .new } ?? false
     }
 
     /// Whether this is `other` or a later version of it, so that all ids mean the same.
-    public func descends(from other: ClusterMembership) -> Bool {
+    public func isSameOrLaterVersion(of other: ClusterMembership) -> Bool {
         self.cluster == other.cluster && self.replicationFactor == other.replicationFactor
             && self.version >= other.version && self.origin == other.origin
             && self.regions.count >= other.regions.count && self.nodes.count >= other.nodes.count

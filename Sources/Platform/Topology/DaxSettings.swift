@@ -57,28 +57,37 @@ extension Topology {
 }
 
 extension YAMLConfigReader {
-    /// Reads the key `readDaxSettings`: `on`, `off`, or a mapping that overrides `base`.
-    public mutating func readDaxSettings(_ node: YAMLNode?, overriding base: DaxSettings?) -> DaxSettings? {
+    /// Reads the key `dax`: `on`, `off`, or a mapping that overrides `base`.
+    public mutating func readDaxSettings(_ node: YAMLNode?, overriding base: DaxSettings?)
+        -> DaxSettings?
+    {
         guard let node else { return base }
         var settings = base ?? DaxSettings()
         guard case .mapping = node.content else {
             if node.content == .scalar("on") { return settings }
             if node.content != .scalar("off") {
                 let allowed = "on, off, or a mapping such as {nodes: 3}"
-                self.reportError(line: node.line, "dax is \(Self.describeNode(node)); expected \(allowed)")
+                self.reportError(
+                    line: node.line,
+                    "dax is \(Self.describeNode(node)); expected \(allowed)"
+                )
             }
             return nil
         }
-        guard let fields = self.readFields(node, of: "dax", known: DaxSettings.keys) else { return nil }
+        guard let fields = self.readFields(node, of: "dax", known: DaxSettings.keys) else {
+            return nil
+        }
         let counts = 1...TopologyLimits.daxNodesMax
         if let count = self.readInteger(fields["nodes"], of: "nodes of dax", in: counts) {
             settings.nodeCount = count
         }
         let (times, text) = (0...TopologyLimits.daxLifetimeMax, "0s to 8760h")
         settings.itemLifetime =
-            self.readDuration(fields, key: "item-ttl", in: times, rangeText: text) ?? settings.itemLifetime
+            self.readDuration(fields, key: "item-ttl", in: times, rangeText: text)
+            ?? settings.itemLifetime
         settings.pageLifetime =
-            self.readDuration(fields, key: "query-ttl", in: times, rangeText: text) ?? settings.pageLifetime
+            self.readDuration(fields, key: "query-ttl", in: times, rangeText: text)
+            ?? settings.pageLifetime
         let bytes = self.readQuantity(
             fields["memory"],
             of: "memory",

@@ -127,7 +127,11 @@ public enum Quantity {
         var rest = text.drop(while: \.isWhitespace)
         var (sum, scales) = (0 as UInt64, Set<UInt64>())
         repeat {
-            let (value, scale) = try self.parseNumberAndUnit(&rest, units: units, isDuration: isDuration)
+            let (value, scale) = try self.parseNumberAndUnit(
+                &rest,
+                units: units,
+                isDuration: isDuration
+            )
             // A repeated unit, as in 1m30m, is a typo.
             guard scales.insert(scale).inserted else { throw .malformed }
             guard value <= .max - sum else { throw .tooLarge }
@@ -178,7 +182,10 @@ public enum Quantity {
         let whole = parts[0].isEmpty ? 0 : try self.parseDigits(ArraySlice(parts[0]))
         let (product, overflow) = whole.multipliedReportingOverflow(by: unit.scale)
         guard !overflow else { throw .tooLarge }
-        let fraction = try self.parseFraction(ArraySlice(parts.dropFirst().joined()), of: unit.scale)
+        let fraction = try self.parseFraction(
+            ArraySlice(parts.dropFirst().joined()),
+            of: unit.scale
+        )
         guard fraction <= .max - product else { throw .tooLarge }
         return (product + fraction, unit.scale)
     }

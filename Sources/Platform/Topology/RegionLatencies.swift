@@ -20,16 +20,18 @@ public enum RegionLatencies {
         return (Self.table.medians[source][target] + Self.table.medians[target][source]) / 2
     }
 
-    private struct Table {
+    private struct RoundTripMatrix {
         var regions: [String]
         var medians: [[Nanoseconds]]
     }
 
-    private static let table: Table = Self.parseCSV(EmbeddedFiles.bytes(of: "aws-rtt.csv"))
+    private static let table: RoundTripMatrix = Self.parseCSV(
+        EmbeddedFiles.bytes(of: "aws-rtt.csv")
+    )
 
     /// Lines of `from,to,p50,p90` in milliseconds, sorted by both names, after a heading.
-    private static func parseCSV(_ bytes: [UInt8]) -> Table {
-        var table = Table(regions: [], medians: [])
+    private static func parseCSV(_ bytes: [UInt8]) -> RoundTripMatrix {
+        var table = RoundTripMatrix(regions: [], medians: [])
         for line in bytes.split(separator: UInt8(ascii: "\n")).dropFirst() {
             let fields = line.split(separator: UInt8(ascii: ","))
             precondition(fields.count == 4, "aws-rtt.csv: four columns")

@@ -50,7 +50,9 @@ public struct SecuritySettings: Equatable, Sendable {
     /// How far the date of a signature may be from the gateway's clock.
     public internal(set) var clockDifference: Nanoseconds = .seconds(900)
 
-    public var isOff: Bool { !self.inspectsRequests && self.inside == .open && self.atRest == .plain }
+    public var isOff: Bool {
+        !self.inspectsRequests && self.inside == .open && self.atRest == .plain
+    }
 
     /// Whether each request to an endpoint needs a signature check, an audit or TLS handling.
     public var inspectsRequests: Bool {
@@ -77,11 +79,13 @@ extension TopologyReader {
     mutating func readSecuritySettings(_ node: YAMLNode?) -> SecuritySettings {
         typealias Settings = SecuritySettings
         var settings = Settings()
-        guard let node, let fields = self.readFields(node, of: "security", known: Settings.keys) else {
+        guard let node, let fields = self.readFields(node, of: "security", known: Settings.keys)
+        else {
             return settings
         }
         settings.policies =
-            self.readEnum(fields["policies"], of: "policies", as: Settings.PolicyMode.self) ?? .ignored
+            self.readEnum(fields["policies"], of: "policies", as: Settings.PolicyMode.self)
+            ?? .ignored
         let isEnforced = settings.policies == .enforced
         settings.signatures =
             self.readEnum(fields["signatures"], of: "signatures", as: Settings.SignatureMode.self)
@@ -93,13 +97,20 @@ extension TopologyReader {
                     + "identifies the caller; set 'signatures: checked'"
             )
         }
-        settings.audit = self.readEnum(fields["audit"], of: "audit", as: Settings.AuditLevel.self) ?? .off
+        settings.audit =
+            self.readEnum(fields["audit"], of: "audit", as: Settings.AuditLevel.self) ?? .off
         settings.tls = self.readEnum(fields["tls"], of: "tls", as: Settings.TLS.self) ?? .off
-        settings.inside = self.readEnum(fields["inside"], of: "inside", as: Settings.InternalAccess.self) ?? .open
+        settings.inside =
+            self.readEnum(fields["inside"], of: "inside", as: Settings.InternalAccess.self) ?? .open
         settings.atRest =
-            self.readEnum(fields["at-rest"], of: "at-rest", as: Settings.EncryptionAtRest.self) ?? .plain
+            self.readEnum(fields["at-rest"], of: "at-rest", as: Settings.EncryptionAtRest.self)
+            ?? .plain
         settings.clockDifference =
-            self.readDuration(fields["clock-difference"], of: "clock-difference", max: .seconds(86_400))
+            self.readDuration(
+                fields["clock-difference"],
+                of: "clock-difference",
+                max: .seconds(86_400)
+            )
             ?? settings.clockDifference
         return settings
     }

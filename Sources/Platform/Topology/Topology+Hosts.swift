@@ -67,7 +67,9 @@ extension TopologyReader {
 
     private mutating func readHost(_ entry: YAMLEntry) -> String? {
         let (what, allowed) = ("the host of \(entry.key)", "a host name or an IPv4 address")
-        guard let text = self.readString(entry.value, of: what, allowed: allowed) else { return nil }
+        guard let text = self.readString(entry.value, of: what, allowed: allowed) else {
+            return nil
+        }
         if TopologyNameValidator.isValidHost(text) { return text }
         self.reportError(line: entry.line, "\(what) is \(Self.quoted(text)); expected \(allowed)")
         return nil

@@ -12,7 +12,7 @@ extension Topology {
         return topology
     }
 
-    /// The lines that describe `enablingImmediateMode` and `any-region` to the user, if these are on.
+    /// The lines that describe `immediate` and `any-region` to the user, if these are on.
     public var modeLines: [String] {
         let immediate = [
             "immediate mode: table changes respond when complete; reads see their region's writes;",
@@ -24,8 +24,8 @@ extension Topology {
 }
 
 extension TopologyReader {
-    /// Applies the keys `enablingImmediateMode` and `any-region`, after the table settings have been read.
-    mutating func readModes(_ fields: YAMLFields, into topology: inout Topology) {
+    /// Applies the keys `immediate` and `any-region`, after the table settings have been read.
+    mutating func readImmediateAndAnyRegion(_ fields: YAMLFields, into topology: inout Topology) {
         topology.needsImmediateSupport = fields["immediate"] != nil || fields["any-region"] != nil
         topology.servesAnyRegion = self.readBoolean(fields, key: "any-region")
         topology = topology.enablingImmediateMode(if: self.readBoolean(fields, key: "immediate"))

@@ -109,7 +109,11 @@ extension TopologyReader {
         self.readNetwork(fields["network"])
         let clocks = self.readClocks(fields["clocks"])
         let names = self.hasAllRegions ? self.regions.map(\.name) : nil
-        let routing = self.readRoutingSettings(fields["global-endpoint"], overriding: nil, regions: names)
+        let routing = self.readRoutingSettings(
+            fields["global-endpoint"],
+            overriding: nil,
+            regions: names
+        )
         let hosts = self.readHosts(fields["hosts"])
         let ports = self.readPorts(
             fields["ports"],
@@ -142,7 +146,7 @@ extension TopologyReader {
         topology.security = self.readSecuritySettings(fields["security"])
         self.checkHosts(fields["hosts"], with: topology.security)
         topology.tables = self.readTableSettings(fields)
-        self.readModes(fields, into: &topology)
+        self.readImmediateAndAnyRegion(fields, into: &topology)
         topology.replication = self.readReplicationDelay(fields["replication"])
         guard self.errors.isEmpty else { return nil }
         topology.assignIDsAndPorts(self.regions, ports: ports, clocks: clocks, hosts: hosts)
@@ -179,7 +183,8 @@ extension TopologyReader {
 
     private mutating func readDefaultRegion(_ node: YAMLNode?) -> RegionID {
         let allowed = "a region of this file"
-        guard let node, let text = self.readString(node, of: "default-region", allowed: allowed) else {
+        guard let node, let text = self.readString(node, of: "default-region", allowed: allowed)
+        else {
             return RegionID(0)
         }
         let index = self.regions.firstIndex { $0.name == text }
@@ -249,13 +254,22 @@ extension TopologyReader {
             max: TopologyLimits.controlPlaneDelayMax
         )
         let periods = TopologyLimits.expiryPeriods
-        tables.timeoutOverrides[.expiry] = self.readDuration(fields, key: "ttl-sweep", in: periods, rangeText: "100ms to 86400s")
+        tables.timeoutOverrides[.expiry] = self.readDuration(
+            fields,
+            key: "ttl-sweep",
+            in: periods,
+            rangeText: "100ms to 86400s"
+        )
         let bytes = self.readSize(
             fields,
             key: "item-collection-limit",
             in: TopologyLimits.collectionBytes
         )
-        let reads = self.readEnum(fields["eventual-reads"], of: "eventual-reads", as: EventualReadPolicy.self)
+        let reads = self.readEnum(
+            fields["eventual-reads"],
+            of: "eventual-reads",
+            as: EventualReadPolicy.self
+        )
         if let delay { tables.controlPlaneDelay = delay }
         tables.time = self.readTimeScale(fields["time"]) ?? .real
         if let bytes { tables.collectionBytesMax = bytes }
@@ -279,13 +293,33 @@ extension TopologyReader {
         -> UInt64?
     {
         let text = "\(range.lowerBound) to \(range.upperBound) bytes"
-        return self.readQuantity(fields[key], of: key, kind: .size, in: range, rangeText: text, parse: Quantity.parseSize)
+        return self.readQuantity(
+            fields[key],
+            of: key,
+            kind: .size,
+            in: range,
+            rangeText: text,
+            parse: Quantity.parseSize
+        )
     }
 
-    private mutating func readStreamSettings(_ fields: YAMLFields, into tables: inout ClusterTableSettings) {
+    private mutating func readStreamSettings(
+        _ fields: YAMLFields,
+        into tables: inout ClusterTableSettings
+    ) {
         let (times, text) = (TopologyLimits.streamTimes, "100ms to 604800s")
-        tables.timeoutOverrides[.shardAge] = self.readDuration(fields, key: "shard-age", in: times, rangeText: text)
-        tables.timeoutOverrides[.streamRetention] = self.readDuration(fields, key: "stream-retention", in: times, rangeText: text)
+        tables.timeoutOverrides[.shardAge] = self.readDuration(
+            fields,
+            key: "shard-age",
+            in: times,
+            rangeText: text
+        )
+        tables.timeoutOverrides[.streamRetention] = self.readDuration(
+            fields,
+            key: "stream-retention",
+            in: times,
+            rangeText: text
+        )
         let bytes = self.readSize(fields, key: "stream-limit", in: TopologyLimits.streamBytes)
         if let bytes { tables.streamBytesMax = bytes }
         tables.kinesisPort = self.readLocalPort(fields["kinesis"], of: "kinesis")
@@ -294,10 +328,10 @@ extension TopologyReader {
         tables.reservedConcurrency = self.readReservedConcurrency(fields["reserved-concurrency"])
     }
 
-    private mutating func readCapacityScale(_ node: YAMLNode?) -> CapacityScale? {
+    private mutating func readCapacityScale(_ node: YAMLNode?) -> CapacityScaleFactor? {
         let allowed = "off, real, or a fraction of DynamoDB's limits from x0.0001 to x1"
         guard node?.content != .scalar("off") else { return nil }
-        return self.parseScalar(node, of: "capacity", allowed: allowed) { CapacityScale($0) }
+        return self.parseScalar(node, of: "capacity", allowed: allowed) { CapacityScaleFactor($0) }
     }
 
     private mutating func readLocalPort(_ node: YAMLNode?, of key: String) -> UInt16? {

@@ -203,7 +203,7 @@ public struct Topology: Equatable, Sendable {
     }
 
     /// The nodes of a region, each with its part of the ring in millionths.
-    public func ringShares(in region: Region) -> [(node: Node, share: UInt32)] {
+    public func hashRingShares(in region: Region) -> [(node: Node, share: UInt32)] {
         self.hashRing(of: region.id).ownershipShares().map { (self.node($0), $1) }
     }
 }
@@ -217,7 +217,7 @@ public struct ClusterTableSettings: Equatable, Sendable {
     /// The factor by which long timeouts are accelerated.
     public internal(set) var time = TimeScale.real
     /// The long timeouts that the file sets explicitly, which are not scaled.
-    var timeoutOverrides: [ScalableTimeout: Nanoseconds] = [:]
+    var timeoutOverrides: [TimeScaledTimeout: Nanoseconds] = [:]
     /// The size limit of an item collection in tables with local indexes.
     public internal(set) var collectionBytesMax: UInt64 = 10 << 30
     public internal(set) var eventualReads: EventualReadPolicy = .any
@@ -239,7 +239,7 @@ public struct ClusterTableSettings: Equatable, Sendable {
     public internal(set) var exportPeriod: Nanoseconds = .seconds(900)
     public internal(set) var splits = PartitionSplitLimits()
     /// The fraction of DynamoDB's limits at which requests are throttled; nil disables throttling.
-    public internal(set) var capacity: CapacityScale?
+    public internal(set) var capacity: CapacityScaleFactor?
 
     /// The interval between a partition's TTL sweeps, by default at most a minute.
     public var expiryPeriod: Nanoseconds {
@@ -247,7 +247,9 @@ public struct ClusterTableSettings: Equatable, Sendable {
     }
 
     /// The age at which a stream's shard rolls over.
-    public var shardAge: Nanoseconds { self.timeoutOverrides[.shardAge] ?? self.time.scaledDuration(of: .shardAge) }
+    public var shardAge: Nanoseconds {
+        self.timeoutOverrides[.shardAge] ?? self.time.scaledDuration(of: .shardAge)
+    }
 
     /// How long a shard is retained after it rolls over.
     public var streamRetention: Nanoseconds {

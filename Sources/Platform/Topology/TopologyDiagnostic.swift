@@ -18,7 +18,7 @@ public struct TopologyDiagnostic: Equatable, Sendable {
 
     /// `path:line: message`, the form that editors jump to.
     public var description: String {
-        var location = Escape.terminal(self.path, max: .max)
+        var location = TextEscaper.escapeForTerminal(self.path, max: .max)
         if let line = self.line { location += ":\(line)" }
         if let column = self.column { location += ":\(column)" }
         return "\(location): \(self.message)"

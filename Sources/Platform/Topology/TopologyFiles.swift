@@ -74,7 +74,10 @@ public struct TopologyFiles: Sendable {
 
     /// Reads a topology file as UTF-8 with LF line endings.
     public static func readFile(at path: String) throws(TopologyError) -> [UInt8] {
-        let limit = InputLimit("a topology", mebibytes: YAMLRules.topology.bytesMax >> 20)
+        let limit = FileSizeLimit(
+            "a topology",
+            mebibytes: YAMLParserOptions.topology.bytesMax >> 20
+        )
         do { return try TextFile(path, limit: limit).bytes } catch { throw TopologyError(error) }
     }
 
@@ -118,6 +121,10 @@ public struct TopologySource: Sendable {
         files: TopologyFiles = .standard
     ) throws(TopologyError) {
         let path = try files.resolvePath(of: nameOrPath)
-        try self.init(yaml: try TopologyFiles.readFile(at: path), path: path, defaultName: defaultName)
+        try self.init(
+            yaml: try TopologyFiles.readFile(at: path),
+            path: path,
+            defaultName: defaultName
+        )
     }
 }

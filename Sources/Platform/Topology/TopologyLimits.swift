@@ -2,7 +2,7 @@ import Placement
 public import Primitives
 import YAML
 
-/// Every bound of a topology, in one place; those of its text are in `YAMLRules`.
+/// Every bound of a topology, in one place; those of its text are in `YAMLParserOptions`.
 public enum TopologyLimits {
     // MARK: The file
 

@@ -174,7 +174,10 @@ extension TopologyReader {
     private mutating func checkNodeCount(_ regions: [ParsedRegion], line: Int) {
         let nodes = regions.reduce(0) { $0 + $1.nodeCount }
         if nodes > TopologyLimits.nodesMax {
-            self.reportError(line: line, "\(nodes) nodes; expected at most \(TopologyLimits.nodesMax)")
+            self.reportError(
+                line: line,
+                "\(nodes) nodes; expected at most \(TopologyLimits.nodesMax)"
+            )
         }
     }
 
@@ -235,12 +238,17 @@ extension TopologyReader {
                 self.reportUnknownTarget(entry, under: "clocks")
                 continue
             }
-            clocks[entry.key] = self.readClockSettings(entry, overriding: clocks[entry.key] ?? .exact)
+            clocks[entry.key] = self.readClockSettings(
+                entry,
+                overriding: clocks[entry.key] ?? .exact
+            )
         }
         return clocks
     }
 
-    private mutating func readClockSettings(_ entry: YAMLEntry, overriding base: ClockSettings) -> ClockSettings {
+    private mutating func readClockSettings(_ entry: YAMLEntry, overriding base: ClockSettings)
+        -> ClockSettings
+    {
         var clock = base
         let name = "the clock of \(entry.key)"
         guard let fields = self.readFields(entry.value, of: name, known: Self.clockKeys) else {

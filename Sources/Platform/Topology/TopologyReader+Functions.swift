@@ -11,7 +11,10 @@ extension TopologyReader {
             return [:]
         }
         guard entries.count <= Self.reservedFunctionsMax else {
-            self.reportError(line: node.line, "\(key) names more than \(Self.reservedFunctionsMax) functions")
+            self.reportError(
+                line: node.line,
+                "\(key) names more than \(Self.reservedFunctionsMax) functions"
+            )
             return [:]
         }
         var limits: [String: Int] = [:]

@@ -40,7 +40,9 @@ extension TopologyReader {
     mutating func readNetwork(_ node: YAMLNode?) {
         self.network = ParsedNetwork(regionCount: self.regions.count)
         guard let node else { return self.applyMeasuredLatencies() }
-        guard let fields = self.readFields(node, of: "network", known: Self.networkKeys) else { return }
+        guard let fields = self.readFields(node, of: "network", known: Self.networkKeys) else {
+            return
+        }
         let matrix = fields["round-trip"]
         switch self.readLatencySource(fields["latency"], hasMatrix: matrix != nil) {
         case .aws: self.applyMeasuredLatencies(except: Self.regionPairs(in: matrix))
@@ -66,12 +68,17 @@ extension TopologyReader {
     private mutating func readLatencySource(_ node: YAMLNode?, hasMatrix: Bool) -> LatencySource {
         guard let node else { return hasMatrix ? .matrix : .aws }
         let allowed = "aws (measured round trips), none, or a one-way delay such as 35ms"
-        guard let text = self.readString(node, of: "latency", allowed: allowed) else { return .none }
+        guard let text = self.readString(node, of: "latency", allowed: allowed) else {
+            return .none
+        }
         if text == "aws" { return .aws }
         if text == "none" { return .none }
         guard text.utf8.first.map({ $0 >= 0x30 && $0 <= 0x39 }) == true else {
             let hint = self.suggestionSuffix(for: text, among: ["aws", "none"], otherwise: "")
-            self.reportError(line: node.line, "latency is \(Self.quoted(text)); expected \(allowed)\(hint)")
+            self.reportError(
+                line: node.line,
+                "latency is \(Self.quoted(text)); expected \(allowed)\(hint)"
+            )
             return .none
         }
         return self.readDuration(node, of: "latency").map { .uniform($0) } ?? .none
@@ -87,7 +94,11 @@ extension TopologyReader {
             let others = self.regions.filter { $0.name != region.name }
             guard let other = others.first(where: { !pairs.contains([region.name, $0.name]) })
             else { continue }
-            let hint = self.suggestionSuffix(for: region.name, among: RegionLatencies.regions, otherwise: "")
+            let hint = self.suggestionSuffix(
+                for: region.name,
+                among: RegionLatencies.regions,
+                otherwise: ""
+            )
             self.reportError(
                 line: region.line,
                 "no round trip from '\(region.name)' to '\(other.name)' is known (latency: aws); "
@@ -97,7 +108,8 @@ extension TopologyReader {
         }
         for (source, from) in self.regions.enumerated() {
             for (target, to) in self.regions.enumerated() where source != target {
-                guard let roundTrip = RegionLatencies.roundTripTime(from: from.name, to: to.name) else { continue }
+                guard let roundTrip = RegionLatencies.roundTripTime(from: from.name, to: to.name)
+                else { continue }
                 self.network.links[source][target].latency = roundTrip / 2
             }
         }
@@ -128,12 +140,21 @@ extension TopologyReader {
         var lines: [[Int]: Int] = [:]
         for row in rows {
             let source = self.regionIndex(row.key, line: row.line, context: context)
-            guard let cells = self.readEntries(row.value, of: "'\(row.key)'\(context)", under: context)
+            guard
+                let cells = self.readEntries(
+                    row.value,
+                    of: "'\(row.key)'\(context)",
+                    under: context
+                )
             else { continue }
             for cell in cells {
                 let target = self.regionIndex(cell.key, line: cell.line, context: context)
                 let name = "round-trip \(row.key) to \(cell.key)"
-                let value = self.readDuration(cell.value, of: name, max: TopologyLimits.roundTripMax)
+                let value = self.readDuration(
+                    cell.value,
+                    of: name,
+                    max: TopologyLimits.roundTripMax
+                )
                 guard let source, let target else { continue }
                 guard source != target else {
                     self.reportError(
@@ -182,7 +203,8 @@ extension TopologyReader {
         }
     }
 
-    private mutating func readLinkOverrides(_ fields: YAMLFields, of link: String) -> LinkOverrides {
+    private mutating func readLinkOverrides(_ fields: YAMLFields, of link: String) -> LinkOverrides
+    {
         var quality = LinkOverrides()
         quality.jitter = self.readDuration(fields["jitter"], of: "jitter" + link)
         let lossMax = TopologyLimits.lossPerMillionMax
@@ -254,9 +276,14 @@ extension TopologyReader {
         }
     }
 
-    private mutating func readLinkEndpoint(_ key: String, in fields: YAMLFields, of link: YAMLNode) -> Int? {
+    private mutating func readLinkEndpoint(_ key: String, in fields: YAMLFields, of link: YAMLNode)
+        -> Int?
+    {
         guard let node = fields[key] else {
-            self.reportError(line: link.line, "a link without '\(key)'; expected a region of this file")
+            self.reportError(
+                line: link.line,
+                "a link without '\(key)'; expected a region of this file"
+            )
             return nil
         }
         let name = self.readString(node, of: "'\(key)' of a link", allowed: "a region of this file")

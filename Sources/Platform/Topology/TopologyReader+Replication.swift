@@ -55,7 +55,8 @@ extension TopologyReader {
             )
             return .none
         }
-        guard let fields = self.readFields(node, of: "replication", known: Self.replicationKeys) else {
+        guard let fields = self.readFields(node, of: "replication", known: Self.replicationKeys)
+        else {
             return .none
         }
         var delay = ReplicationDelay.none

@@ -6,7 +6,9 @@ extension Topology {
     /// The current regions, in the form that the global endpoint uses.
     public var routedRegions: [RoutedRegion] {
         self.presentRegions.map { region in
-            let trips = self.presentRegions.map { ($0.name, self.roundTripTime(from: region.id, to: $0.id)) }
+            let trips = self.presentRegions.map {
+                ($0.name, self.roundTripTime(from: region.id, to: $0.id))
+            }
             return RoutedRegion(
                 name: region.name,
                 rank: Int(region.id.rank),
@@ -18,7 +20,8 @@ extension Topology {
     /// Returns this topology with an override for `global-endpoint`.
     ///
     /// Unless `checksRegions` is set, the value may name unknown or removed regions.
-    public func overridingRouting(with text: String, checksRegions: Bool = true) throws(TopologyError)
+    public func overridingRouting(with text: String, checksRegions: Bool = true)
+        throws(TopologyError)
         -> Topology
     {
         var reader = TopologyReader(path: "--global-endpoint", defaultName: self.name)
@@ -66,7 +69,11 @@ extension YAMLConfigReader {
     /// Reads `global-endpoint`: `on`, `off`, a policy, or a mapping that overrides `base`.
     ///
     /// Without `regions`, any region name is accepted.
-    public mutating func readRoutingSettings(_ node: YAMLNode?, overriding base: RoutingSettings?, regions: [String]?)
+    public mutating func readRoutingSettings(
+        _ node: YAMLNode?,
+        overriding base: RoutingSettings?,
+        regions: [String]?
+    )
         -> RoutingSettings?
     {
         guard let node else { return base }
@@ -81,7 +88,10 @@ extension YAMLConfigReader {
             if node.content != .scalar("off") {
                 let allowed = "on, off, latency, failover, weighted, or a mapping such as {ttl: 5s}"
                 let found = Self.describeNode(node)
-                self.reportError(line: node.line, "global-endpoint is \(found); expected \(allowed)")
+                self.reportError(
+                    line: node.line,
+                    "global-endpoint is \(found); expected \(allowed)"
+                )
             }
             return nil
         }
@@ -93,19 +103,34 @@ extension YAMLConfigReader {
         if let span = self.readTimeToLive(fields, key: "ttl") {
             (settings.timeToLive, settings.negativeTimeToLive) = (span, span)
         }
-        if let span = self.readTimeToLive(fields, key: "negative-ttl") { settings.negativeTimeToLive = span }
-        if let order = fields["order"] { settings.order = self.readFailoverOrder(order, among: regions) }
-        if let node = fields["weights"] { settings.weights = self.readRoutingWeights(node, among: regions) }
+        if let span = self.readTimeToLive(fields, key: "negative-ttl") {
+            settings.negativeTimeToLive = span
+        }
+        if let order = fields["order"] {
+            settings.order = self.readFailoverOrder(order, among: regions)
+        }
+        if let node = fields["weights"] {
+            settings.weights = self.readRoutingWeights(node, among: regions)
+        }
         return settings
     }
 
-    private mutating func readHealthChecks(_ fields: YAMLFields, into settings: inout RoutingSettings) {
+    private mutating func readHealthChecks(
+        _ fields: YAMLFields,
+        into settings: inout RoutingSettings
+    ) {
         let times = TopologyLimits.checkTimes
         settings.interval =
-            self.readDuration(fields, key: "interval", in: times, rangeText: "50ms to 3600s") ?? settings.interval
+            self.readDuration(fields, key: "interval", in: times, rangeText: "50ms to 3600s")
+            ?? settings.interval
         let timeouts = times.lowerBound...settings.interval
         settings.timeout =
-            self.readDuration(fields, key: "timeout", in: timeouts, rangeText: "50ms to the interval")
+            self.readDuration(
+                fields,
+                key: "timeout",
+                in: timeouts,
+                rangeText: "50ms to the interval"
+            )
             ?? min(settings.timeout, settings.interval)
         let counts = TopologyLimits.checkThresholds
         let threshold = self.readInteger(fields["threshold"], of: "threshold", in: counts)
@@ -121,24 +146,35 @@ extension YAMLConfigReader {
     private mutating func readTimeToLive(_ fields: YAMLFields, key: String) -> Nanoseconds? {
         let span = self.readDuration(fields[key], of: key, max: TopologyLimits.timeToLiveMax)
         if span?.isMultiple(of: .seconds(1)) == false {
-            self.reportError(line: fields[key]?.line, "\(key) must be whole seconds, as DNS requires")
+            self.reportError(
+                line: fields[key]?.line,
+                "\(key) must be whole seconds, as DNS requires"
+            )
         }
         return span
     }
 
-    private mutating func readFailoverOrder(_ node: YAMLNode, among regions: [String]?) -> [String] {
+    private mutating func readFailoverOrder(_ node: YAMLNode, among regions: [String]?) -> [String]
+    {
         guard case .sequence(let items) = node.content else {
-            self.reportError(line: node.line, "order is \(Self.describeNode(node)); expected a list of regions")
+            self.reportError(
+                line: node.line,
+                "order is \(Self.describeNode(node)); expected a list of regions"
+            )
             return []
         }
         return items.compactMap { item in
             let name = self.readString(item, of: "an entry of order", allowed: "a region")
-            if let name { self.checkRegionExists(name, among: regions, in: "order", line: item.line) }
+            if let name {
+                self.checkRegionExists(name, among: regions, in: "order", line: item.line)
+            }
             return name
         }
     }
 
-    private mutating func readRoutingWeights(_ node: YAMLNode, among regions: [String]?) -> [String: Int] {
+    private mutating func readRoutingWeights(_ node: YAMLNode, among regions: [String]?) -> [String:
+        Int]
+    {
         var weights: [String: Int] = [:]
         for entry in self.readEntries(node, of: "weights", under: " under weights") ?? [] {
             self.checkRegionExists(entry.key, among: regions, in: "weights", line: entry.line)
@@ -151,8 +187,12 @@ extension YAMLConfigReader {
         return weights
     }
 
-    private mutating func checkRegionExists(_ name: String, among regions: [String]?, in key: String, line: Int)
-    {
+    private mutating func checkRegionExists(
+        _ name: String,
+        among regions: [String]?,
+        in key: String,
+        line: Int
+    ) {
         guard let regions, !regions.contains(name) else { return }
         let list = "; regions are " + regions.joined(separator: ", ")
         let hint = self.suggestionSuffix(for: name, among: regions, otherwise: list)

@@ -2,7 +2,9 @@ import Primitives
 
 extension TopologyReader {
     /// Reads the thresholds for automatic splits and merges.
-    mutating func readSplitLimits(_ fields: YAMLFields, scale: CapacityScale) -> PartitionSplitLimits {
+    mutating func readSplitLimits(_ fields: YAMLFields, scale: CapacityScaleFactor)
+        -> PartitionSplitLimits
+    {
         var limits = PartitionSplitLimits()
         // A partition counts as hot at the load at which it is throttled.
         limits.readUnits = max(1, limits.readUnits * UInt64(scale.millionths) / 1_000_000)
@@ -11,7 +13,8 @@ extension TopologyReader {
             limits.bytes = bytes
         }
         for (key, path) in [
-            ("split-read-units", \PartitionSplitLimits.readUnits), ("split-write-units", \.writeUnits),
+            ("split-read-units", \PartitionSplitLimits.readUnits),
+            ("split-write-units", \.writeUnits),
         ] {
             let units = self.readInteger(fields[key], of: key, in: TopologyLimits.splitUnits)
             if let units { limits[keyPath: path] = UInt64(units) }

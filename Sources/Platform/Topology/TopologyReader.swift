@@ -28,6 +28,9 @@ struct TopologyReader: YAMLConfigReader {
         guard self.hasAllRegions else { return }
         let hint = self.regionSuggestion(for: entry.key, or: self.regions.flatMap(\.nodeNames))
         let found = Self.quoted(entry.key)
-        self.reportError(line: entry.line, "\(found) under \(key) is neither a region nor a node\(hint)")
+        self.reportError(
+            line: entry.line,
+            "\(found) under \(key) is neither a region nor a node\(hint)"
+        )
     }
 }

@@ -32,19 +32,29 @@ extension YAMLConfigReader {
     }
 
     /// Returns a "did you mean" suffix, skipping the search once errors are being dropped.
-    public func suggestionSuffix(for word: String, among candidates: [String], otherwise: String) -> String {
+    public func suggestionSuffix(for word: String, among candidates: [String], otherwise: String)
+        -> String
+    {
         guard self.errors.count < TopologyLimits.errorsMax else { return otherwise }
-        return SpellingSuggestion.didYouMeanSuffix(for: word, among: candidates, otherwise: otherwise)
+        return SpellingSuggestion.didYouMeanSuffix(
+            for: word,
+            among: candidates,
+            otherwise: otherwise
+        )
     }
 
     /// Quotes a file's text for a message, shortened and with control characters escaped.
-    public static func quoted(_ text: String) -> String { "'\(Escape.terminal(text, max: 40))'" }
+    public static func quoted(_ text: String) -> String {
+        "'\(TextEscaper.escapeForTerminal(text, max: 40))'"
+    }
 
     // MARK: Mappings
 
     /// The fields of a mapping whose keys must be among `known`; `name` says what it is: a key, or
     /// words such as "a region".
-    public mutating func readFields(_ node: YAMLNode, of name: String, known: [String]) -> YAMLFields? {
+    public mutating func readFields(_ node: YAMLNode, of name: String, known: [String])
+        -> YAMLFields?
+    {
         let context = (name.contains(" ") ? " in " : " under ") + name
         return self.readFields(node, of: name, at: context, known: known)
     }
@@ -62,7 +72,10 @@ extension YAMLConfigReader {
                 among: known,
                 otherwise: "; known keys are " + known.joined(separator: ", ")
             )
-            self.reportError(line: entry.line, "unknown key \(Self.quoted(entry.key))\(context)\(hint)")
+            self.reportError(
+                line: entry.line,
+                "unknown key \(Self.quoted(entry.key))\(context)\(hint)"
+            )
         }
         return YAMLFields(entries: entries)
     }
@@ -109,10 +122,14 @@ extension YAMLConfigReader {
     }
 
     /// Returns a scalar's text, or reports an error and returns nil.
-    public mutating func readString(_ node: YAMLNode?, of name: String, allowed: String) -> String? {
+    public mutating func readString(_ node: YAMLNode?, of name: String, allowed: String) -> String?
+    {
         guard let node else { return nil }
         guard case .scalar(let text) = node.content, !text.isEmpty else {
-            self.reportError(line: node.line, "\(name) is \(Self.describeNode(node)); expected \(allowed)")
+            self.reportError(
+                line: node.line,
+                "\(name) is \(Self.describeNode(node)); expected \(allowed)"
+            )
             return nil
         }
         return text
@@ -125,7 +142,9 @@ extension YAMLConfigReader {
         allowed: String,
         _ parse: (String) -> Value?
     ) -> Value? {
-        guard let node, let text = self.readString(node, of: name, allowed: allowed) else { return nil }
+        guard let node, let text = self.readString(node, of: name, allowed: allowed) else {
+            return nil
+        }
         if let value = parse(text) { return value }
         self.reportError(line: node.line, "\(name) is \(Self.quoted(text)); expected \(allowed)")
         return nil
@@ -150,10 +169,15 @@ extension YAMLConfigReader {
     ) -> Choice? where Choice.RawValue == String {
         let words = type.allCases.map(\.rawValue)
         let allowed = words.joined(separator: ", ")
-        guard let node, let text = self.readString(node, of: name, allowed: allowed) else { return nil }
+        guard let node, let text = self.readString(node, of: name, allowed: allowed) else {
+            return nil
+        }
         if let value = Choice(rawValue: text) { return value }
         let hint = self.suggestionSuffix(for: text, among: words, otherwise: "")
-        self.reportError(line: node.line, "\(name) is \(Self.quoted(text)); expected one of \(allowed)\(hint)")
+        self.reportError(
+            line: node.line,
+            "\(name) is \(Self.quoted(text)); expected one of \(allowed)\(hint)"
+        )
         return nil
     }
 
@@ -198,16 +222,30 @@ extension YAMLConfigReader {
         max: Nanoseconds = TopologyLimits.latencyMax
     ) -> Nanoseconds? {
         let text = "0ms to \(Quantity.format(nanoseconds: max))"
-        return self.readQuantity(node, of: name, kind: .duration, in: 0...max, rangeText: text, parse: Quantity.parseDuration)
+        return self.readQuantity(
+            node,
+            of: name,
+            kind: .duration,
+            in: 0...max,
+            rangeText: text,
+            parse: Quantity.parseDuration
+        )
     }
 
-    /// The duration under a key; `readString` says the range.
+    /// The duration under a key; `text` says the range.
     mutating func readDuration(
         _ fields: YAMLFields,
         key: String,
         in range: ClosedRange<Nanoseconds>,
         rangeText text: String
     ) -> Nanoseconds? {
-        self.readQuantity(fields[key], of: key, kind: .duration, in: range, rangeText: text, parse: Quantity.parseDuration)
+        self.readQuantity(
+            fields[key],
+            of: key,
+            kind: .duration,
+            in: range,
+            rangeText: text,
+            parse: Quantity.parseDuration
+        )
     }
 }

@@ -37,7 +37,9 @@ public enum OTLP {
     public static func encodeRequest(_ members: [UInt8], of resource: [Span.Attribute]) -> [UInt8] {
         var out = ByteWriter()
         out.writeMessageField(1) { out in
-            out.writeMessageField(1) { out in for attribute in resource { out.writeField(1, attribute: attribute) } }
+            out.writeMessageField(1) { out in
+                for attribute in resource { out.writeField(1, attribute: attribute) }
+            }
             out.writeMessageField(2) { out in
                 out.writeMessageField(1) { $0.writeField(1, text: "atoll") }
                 out.writeRawBytes(members)
@@ -49,7 +51,8 @@ public enum OTLP {
     /// How many spans an `ExportTraceServiceResponse` says were rejected.
     public static func rejectedCount(in response: [UInt8]) -> UInt64 {
         var reader = ByteReader(response)
-        guard (try? reader.readU8()) == 0x0A, (try? reader.readCount()) != nil, (try? reader.readU8()) == 0x08
+        guard (try? reader.readU8()) == 0x0A, (try? reader.readCount()) != nil,
+            (try? reader.readU8()) == 0x08
         else { return 0 }
         return (try? reader.readVarint()) ?? 0
     }
@@ -81,7 +84,10 @@ extension ByteWriter {
         self.writeString(text)
     }
 
-    fileprivate mutating func writeMessageField(_ field: UInt64, _ write: (inout ByteWriter) -> Void) {
+    fileprivate mutating func writeMessageField(
+        _ field: UInt64,
+        _ write: (inout ByteWriter) -> Void
+    ) {
         var inner = ByteWriter(reserving: 128)
         write(&inner)
         self.writeField(field, bytes: inner.bytes)
@@ -96,7 +102,9 @@ extension ByteWriter {
                 case .number(let number): out.writeField(3, number: number)
                 case .texts(let texts):
                     out.writeMessageField(5) { out in
-                        for text in texts { out.writeMessageField(1) { $0.writeField(1, text: text) } }
+                        for text in texts {
+                            out.writeMessageField(1) { $0.writeField(1, text: text) }
+                        }
                     }
                 }
             }

@@ -51,8 +51,12 @@ public struct Span: Equatable, Sendable {
         self.start = at
     }
 
-    public mutating func setAttribute(_ key: String, _ text: String) { self.setAttribute(key, .text(text)) }
-    public mutating func setAttribute(_ key: String, _ number: UInt64) { self.setAttribute(key, .number(number)) }
+    public mutating func setAttribute(_ key: String, _ text: String) {
+        self.setAttribute(key, .text(text))
+    }
+    public mutating func setAttribute(_ key: String, _ number: UInt64) {
+        self.setAttribute(key, .number(number))
+    }
 
     public mutating func setAttribute(_ key: String, _ value: Value) {
         self.attributes.removeAll { $0.key == key }

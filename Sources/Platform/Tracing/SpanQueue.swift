@@ -28,7 +28,7 @@ public struct SpanQueue: Sendable {
     public var isBehind: Bool { self.batches.count > 1 }
 
     public mutating func add(_ member: [UInt8]) {
-        guard self.bytes + member.count <= self.bytesMax else { return self.countDropped() }
+        guard self.bytes + member.count <= self.bytesMax else { return self.recordDroppedSpan() }
         let isClosed = self.isFirstClosed && self.batches.count == 1
         if isClosed || self.batches.last?.encodedSpans.count ?? .max >= self.batchBytes {
             self.batches.append(Batch())
@@ -40,7 +40,7 @@ public struct SpanQueue: Sendable {
     }
 
     /// Counts a span for which there was no room.
-    public mutating func countDropped() { self.dropped += 1 }
+    public mutating func recordDroppedSpan() { self.dropped += 1 }
 
     /// Returns the batch to send, which stays the same until it is completed.
     public mutating func nextBatch() -> Batch? {

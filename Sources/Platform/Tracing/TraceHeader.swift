@@ -9,7 +9,7 @@ public struct TraceHeader: Equatable, Sendable {
         self.isSampled = isSampled
     }
 
-    /// `parseTraceparent`, or else `X-Amzn-Trace-Id`, which AWS's SDKs are instrumented to send.
+    /// `traceparent`, or else `X-Amzn-Trace-Id`, which AWS's SDKs are instrumented to send.
     ///
     /// `lines` are header lines; what is malformed counts as absent.
     public init?(among lines: ArraySlice<UInt8>) {
@@ -20,7 +20,7 @@ public struct TraceHeader: Equatable, Sendable {
         self = found
     }
 
-    /// Parses the last `parseTraceparent` header, because a gateway appends its own after the client's.
+    /// Parses the last `traceparent` header, because a gateway appends its own after the client's.
     public static func parseTraceparent(among lines: ArraySlice<UInt8>) -> TraceHeader? {
         self.headerValue(of: "traceparent", in: lines).flatMap { Self(traceparent: $0) }
     }
@@ -43,14 +43,18 @@ public struct TraceHeader: Equatable, Sendable {
         func fieldValue(_ start: String) -> ArraySlice<UInt8>? {
             fields.first { $0.starts(with: start.utf8) }?.dropFirst(start.utf8.count)
         }
-        guard let root = fieldValue("Root=1-")?.split(separator: UInt8(ascii: "-")), root.count == 2,
-            let time = Self.parseHex(root[0], digits: 8), let rest = Self.parseHex(root[1], digits: 24),
+        guard let root = fieldValue("Root=1-")?.split(separator: UInt8(ascii: "-")),
+            root.count == 2,
+            let time = Self.parseHex(root[0], digits: 8),
+            let rest = Self.parseHex(root[1], digits: 24),
             time | rest != 0
         else { return nil }
         let span = fieldValue("Parent=").flatMap { Self.parseHex($0, digits: 16) } ?? 0
         self.init(
             parent: TraceContext(trace: time << 96 | rest, span: UInt64(span)),
-            isSampled: fieldValue("Sampled=").flatMap { Self.parseHex($0, digits: 1) }.map { $0 != 0 }
+            isSampled: fieldValue("Sampled=").flatMap { Self.parseHex($0, digits: 1) }.map {
+                $0 != 0
+            }
         )
     }
 
@@ -69,7 +73,9 @@ public struct TraceHeader: Equatable, Sendable {
     }
 
     /// Returns the value of the last header with a name, which must be given in lowercase.
-    private static func headerValue(of name: String, in lines: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+    private static func headerValue(of name: String, in lines: ArraySlice<UInt8>) -> ArraySlice<
+        UInt8
+    >? {
         let length = name.utf8.count
         let line = lines.split(separator: 0x0A).last { line in
             line.dropFirst(length).first == UInt8(ascii: ":")

@@ -37,7 +37,10 @@ public final class Tracer {
         self.loop = loop
         self.resource = resource + [Span.Attribute("process.pid", .number(UInt64(getpid())))]
         self.random = SplitMix64(seed: .random(in: 0...UInt64.max))
-        self.timer = loop.startTimer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
+        self.timer = loop.startTimer(
+            afterNanoseconds: Self.interval,
+            everyNanoseconds: Self.interval
+        ) {
             [weak self] in
             self?.clockOrigin = Self.measureClockOrigin()
             self?.sendNextBatch()
@@ -65,7 +68,7 @@ public final class Tracer {
     }
 
     /// Counts a span that was not begun, because too many are open.
-    public func countDropped() { self.queue.countDropped() }
+    public func recordDroppedSpan() { self.queue.recordDroppedSpan() }
 
     private func nextID() -> UInt64 { max(1, self.random.next()) }
 
@@ -124,7 +127,9 @@ public final class Tracer {
             let lost = Self.rejectedSpanCount(in: response)
             let text = lost == .max ? "it returned status \(response.status)" : "it rejects spans"
             self.failure = lost > 0 ? text : nil
-            if !Self.retryableStatuses.contains(response.status) { self.queue.completeBatch(lost: lost) }
+            if !Self.retryableStatuses.contains(response.status) {
+                self.queue.completeBatch(lost: lost)
+            }
         case .failure(let failure):
             self.failure = Self.describeFailure(failure)
             // A batch that the collector may have received is not sent twice.
@@ -163,15 +168,28 @@ public final class Tracer {
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 
-    private func sendBatchBlocking(_ batch: SpanQueue.Batch, until deadline: UInt64) throws(LoopError)
+    private func sendBatchBlocking(_ batch: SpanQueue.Batch, until deadline: UInt64)
+        throws(LoopError)
         -> ReceivedResponse?
     {
-        func remainingMilliseconds() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
+        func remainingMilliseconds() -> Int {
+            Int((deadline - min(deadline, self.loop.now)) / 1_000_000)
+        }
         guard remainingMilliseconds() > 0 else { return nil }
         let port = self.settings.port
         let connection =
-            try BlockingConnection(port: port, timeoutMilliseconds: remainingMilliseconds(), ofAnyUser: true)
-        try connection.send(self.makeExportRequest(batch), timeoutMilliseconds: remainingMilliseconds())
-        return try connection.receive(remainingMilliseconds() > 0 ? remainingMilliseconds() : nil, readsUntilClose: true)
+            try BlockingConnection(
+                port: port,
+                timeoutMilliseconds: remainingMilliseconds(),
+                ofAnyUser: true
+            )
+        try connection.send(
+            self.makeExportRequest(batch),
+            timeoutMilliseconds: remainingMilliseconds()
+        )
+        return try connection.receive(
+            remainingMilliseconds() > 0 ? remainingMilliseconds() : nil,
+            readsUntilClose: true
+        )
     }
 }

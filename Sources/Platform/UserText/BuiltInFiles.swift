@@ -26,5 +26,7 @@ public enum BuiltInFiles {
             .map { String($0.dropFirst(prefix.count)) }.filter { !$0.contains("/") }
     }
 
-    private static func embeddedName(forPath path: String) -> String { String(path.dropFirst(self.root.count)) }
+    private static func embeddedName(forPath path: String) -> String {
+        String(path.dropFirst(self.root.count))
+    }
 }

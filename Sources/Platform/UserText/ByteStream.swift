@@ -39,7 +39,7 @@ public final class ByteStream {
             throw InputError(
                 name,
                 "is compressed with \(format); Atoll reads gzip, zstd and zip",
-                hint: "Unpack it first: \(command) \(Escape.shell(name))"
+                hint: "Unpack it first: \(command) \(TextEscaper.quoteForShell(name))"
             )
         }
         self.start = start
@@ -48,9 +48,9 @@ public final class ByteStream {
         } else if start.starts(with: [0x28, 0xB5, 0x2F, 0xFD]) {
             self.decompressor = Decompressor(.zstd)
         } else if start.starts(with: [0x50, 0x4B, 3, 4]) {
-            let member = try ZipMember(onlyFileIn: self.file, name: name)
+            let member = try ZipArchiveEntry(onlyFileIn: self.file, name: name)
             lseek(self.file, off_t(member.range.lowerBound), SEEK_SET)
-            (self.start, self.trailer) = (ZipMember.gzipHeader, member.gzipTrailer)
+            (self.start, self.trailer) = (ZipArchiveEntry.gzipHeader, member.gzipTrailer)
             (self.memberName, self.remaining) = (member.name, member.range.count)
             self.isStored = member.isStored
             self.decompressor = Decompressor(.gzip)
@@ -87,8 +87,12 @@ public final class ByteStream {
         var piece: [UInt8] = []
         swap(&piece, &self.start)
         if piece.isEmpty {
-            piece = try self.read(max: self.isStored ? ZipMember.storedBlockBytes : Self.pieceBytes)
-            if self.isStored, !piece.isEmpty { piece = ZipMember.storedBlock(piece) }
+            piece = try self.read(
+                max: self.isStored ? ZipArchiveEntry.storedBlockBytes : Self.pieceBytes
+            )
+            if self.isStored, !piece.isEmpty {
+                piece = ZipArchiveEntry.makeStoredDeflateBlock(piece)
+            }
         }
         if piece.isEmpty { swap(&piece, &self.trailer) }
         return piece.isEmpty ? nil : piece

@@ -7,9 +7,12 @@ extension InputError {
         let isSpace = { (byte: UInt8) in " \t\r\n".utf8.contains(byte) }
         let rest = text[offset...].drop(while: isSpace)
         let previous = text[..<offset].lastIndex { !isSpace($0) }
-        if error.reason == .duplicateName, let member = Self.findDuplicateMember(in: text, at: offset) {
+        if error.reason == .duplicateName,
+            let member = Self.findDuplicateMember(in: text, at: offset)
+        {
             offset = member.offset
-            cause = "the member \"\(Escape.terminal(member.name, max: 60))\" appears twice"
+            cause =
+                "the member \"\(TextEscaper.escapeForTerminal(member.name, max: 60))\" appears twice"
         } else if error.reason == .unexpectedByte || error.reason == .trailingBytes {
             if let previous, text[previous] == UInt8(ascii: ","),
                 rest.first.map("]}".utf8.contains) == true
@@ -19,7 +22,7 @@ extension InputError {
                 cause = "JSON has no comments"
             } else if !rest.isEmpty {
                 let found = String(decoding: rest.prefix { $0 != 0x0A }.prefix(80), as: UTF8.self)
-                cause += " at " + Escape.terminal(found, max: 20)
+                cause += " at " + TextEscaper.escapeForTerminal(found, max: 20)
             }
         }
         let position = TextPosition(offset: offset, in: text, firstLine: firstLine)

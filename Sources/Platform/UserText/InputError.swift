@@ -43,7 +43,7 @@ public struct InputError: Error, Equatable, Sendable, CustomStringConvertible {
         let numbers = [self.position?.line, self.position?.column].compactMap {
             $0.map(String.init)
         }
-        let name = Escape.terminal(self.name, max: .max)
+        let name = TextEscaper.escapeForTerminal(self.name, max: .max)
         return ([name] + numbers).joined(separator: ":") + ": " + self.message
     }
 }

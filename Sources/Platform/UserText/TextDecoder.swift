@@ -24,7 +24,7 @@ struct TextDecoder {
                 var scalar = byte < 0x80 ? Unicode.Scalar(byte) : upperHalf[Int(byte - 0x80)]
                 if scalar == "\u{FFFD}" {
                     guard self.keepsUndefinedBytes else {
-                        let hex = Escape.hexadecimal(byte)
+                        let hex = TextEscaper.hexadecimal(byte)
                         throw MalformedTextError(message: "\(name) has no byte 0x\(hex)")
                     }
                     scalar = Unicode.Scalar(byte)
@@ -60,7 +60,9 @@ struct TextDecoder {
 
     /// Checks that the text does not end inside a character.
     func finish() throws(MalformedTextError) {
-        guard self.pending.isEmpty else { throw MalformedTextError(message: "ends inside a character") }
+        guard self.pending.isEmpty else {
+            throw MalformedTextError(message: "ends inside a character")
+        }
     }
 }
 

@@ -9,7 +9,8 @@ public enum TextEncoding: Equatable, Sendable {
     case codePage(name: String, upperHalf: [Unicode.Scalar])
 
     /// The names that `--encoding` accepts, without their aliases.
-    public static let names = ["utf-8", "utf-16le", "utf-16be"] + CodePages.tables.map(\.key)
+    public static let names =
+        ["utf-8", "utf-16le", "utf-16be"] + SingleByteCharsets.tables.map(\.key)
 
     private static let aliases = [
         "latin1": "iso88591", "latin2": "iso88592", "latin9": "iso885915", "macroman": "macintosh",
@@ -27,7 +28,9 @@ public enum TextEncoding: Equatable, Sendable {
         case "utf16le", "utf16be": self = .unicode(unitBytes: 2, isBigEndian: key == "utf16be")
         default:
             let windows = key.hasPrefix("cp") ? "windows" + key.dropFirst(2) : key
-            let page = CodePages.tables.first { [key, windows].contains(normalizeName($0.key)) }
+            let page = SingleByteCharsets.tables.first {
+                [key, windows].contains(normalizeName($0.key))
+            }
             guard let page else { return nil }
             let digits = Array(page.value)
             let scalars = stride(from: 0, to: digits.count, by: 4).compactMap { start in
@@ -67,7 +70,7 @@ public enum TextEncoding: Equatable, Sendable {
 
     /// Returns the fix for a file that is not UTF-8; `hasOption` is true if `--encoding` exists.
     public static func conversionHint(for name: String, hasOption: Bool) -> String {
-        let convert = "iconv -f windows-1252 -t UTF-8 \(Escape.shell(name))"
+        let convert = "iconv -f windows-1252 -t UTF-8 \(TextEscaper.quoteForShell(name))"
         return hasOption
             ? "Name its encoding, such as --encoding windows-1252, or convert it: \(convert)"
             : "Save it as UTF-8, or convert it from its encoding, such as: \(convert)"

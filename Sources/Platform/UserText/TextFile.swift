@@ -2,7 +2,7 @@ import Glibc
 public import JSON
 
 /// The largest size of one kind of file, after decompression.
-public struct InputLimit: Equatable, Sendable {
+public struct FileSizeLimit: Equatable, Sendable {
     /// The kind of file, with its article: "a template".
     public var subject: String
     public var mebibytes: Int
@@ -26,7 +26,7 @@ public struct TextFile: Equatable, Sendable {
     /// `encoding` is nil for a command without `--encoding`, so that no hint recommends it.
     public init(
         _ path: String,
-        limit: InputLimit,
+        limit: FileSizeLimit,
         encoding: TextEncoding? = nil
     ) throws(InputError) {
         if let bytes = BuiltInFiles.bytes(at: path) {
@@ -54,11 +54,12 @@ public struct TextFile: Equatable, Sendable {
     public init(name: String, utf8: [UInt8], hasEncodingOption: Bool = false) throws(InputError) {
         var afterCR = false
         self.name = name
-        self.bytes = utf8.contains(0x0D) ? TextStream.normalizeLineEndings(utf8, afterCR: &afterCR) : utf8
+        self.bytes =
+            utf8.contains(0x0D) ? TextStream.normalizeLineEndings(utf8, afterCR: &afterCR) : utf8
         if let offset = Self.firstInvalidUTF8(in: self.bytes) {
             throw self.makeError(
                 at: offset,
-                "not valid UTF-8 (byte 0x\(Escape.hexadecimal(self.bytes[offset])))",
+                "not valid UTF-8 (byte 0x\(TextEscaper.hexadecimal(self.bytes[offset])))",
                 hint: TextEncoding.conversionHint(for: name, hasOption: hasEncodingOption)
             )
         }

@@ -3,12 +3,12 @@ import CYAML
 /// Reads one YAML document into a tree, through libyaml's event interface.
 ///
 /// It supports a subset of YAML 1.1: one document of mappings with plain keys, lists and text.
-/// ``YAMLRules`` sets the limits and decides whether tags and aliases are allowed. The limits apply
-/// after aliases are expanded. Duplicate keys are kept for the reader to report.
+/// ``YAMLParserOptions`` sets the limits and decides whether tags and aliases are allowed. The
+/// limits apply after aliases are expanded. Duplicate keys are kept for the reader to report.
 public struct YAMLParser: ~Copyable {
     /// libyaml keeps pointers into its own parser, which therefore must not move.
     private let parser: UnsafeMutablePointer<yaml_parser_t>
-    private let rules: YAMLRules
+    private let rules: YAMLParserOptions
     private let bytes: UnsafeBufferPointer<UInt8>
     private var depth = 0
     private var nodes = 0
@@ -29,7 +29,7 @@ public struct YAMLParser: ~Copyable {
     /// The document in `bytes`, or nil when they hold none (only blanks and comments).
     public static func parseDocument(
         in bytes: [UInt8],
-        rules: YAMLRules = .topology
+        rules: YAMLParserOptions = .topology
     ) throws(YAMLError) -> YAMLNode? {
         guard bytes.count <= rules.bytesMax else {
             let size = "the file is larger than \(rules.bytesMax / 1024) KiB"
@@ -42,7 +42,8 @@ public struct YAMLParser: ~Copyable {
         }
     }
 
-    private init(_ bytes: UnsafeBufferPointer<UInt8>, _ rules: YAMLRules) throws(YAMLError) {
+    private init(_ bytes: UnsafeBufferPointer<UInt8>, _ rules: YAMLParserOptions) throws(YAMLError)
+    {
         let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
         guard yaml_parser_initialize(parser) == 1 else {
             parser.deallocate()
@@ -94,7 +95,8 @@ public struct YAMLParser: ~Copyable {
         return node
     }
 
-    private mutating func expandAlias(_ name: String, at event: Event) throws(YAMLError) -> YAMLNode {
+    private mutating func expandAlias(_ name: String, at event: Event) throws(YAMLError) -> YAMLNode
+    {
         // libyaml allows only letters, digits, hyphens and underscores in the name.
         guard let anchor = self.anchors[name] else {
             throw event.makeError("the alias *\(name.prefix(60)) follows no complete anchor")
@@ -135,7 +137,10 @@ public struct YAMLParser: ~Copyable {
         }
         let (line, column) = (event.line, event.column)
         let node = YAMLNode(line: line, column: column, content: content, isNull: isNull)
-        guard let function = event.tag.flatMap({ YAMLRules.intrinsicFunctionName(forTag: $0) }) else {
+        guard
+            let function = event.tag.flatMap({ YAMLParserOptions.intrinsicFunctionName(forTag: $0) }
+            )
+        else {
             return node
         }
         let call = YAMLEntry(key: function, line: line, column: column, value: node)
@@ -194,7 +199,9 @@ public struct YAMLParser: ~Copyable {
     }
 
     /// Returns the entries that a merge key adds (yaml.org/type/merge.html).
-    private static func mergeKeyEntries(_ value: YAMLNode, at key: Event) throws(YAMLError) -> [YAMLEntry] {
+    private static func mergeKeyEntries(_ value: YAMLNode, at key: Event) throws(YAMLError)
+        -> [YAMLEntry]
+    {
         var entries: [YAMLEntry] = []
         for source in value.elements.isEmpty ? [value] : value.elements {
             guard case .mapping(let more) = source.content else {
@@ -240,7 +247,7 @@ public struct YAMLParser: ~Copyable {
         mutating func setProperties(
             anchor: UnsafeMutablePointer<UInt8>?,
             tag: UnsafeMutablePointer<UInt8>?,
-            _ rules: YAMLRules
+            _ rules: YAMLParserOptions
         ) throws(YAMLError) {
             self.anchor = anchor.map { String(cString: $0) }
             if anchor != nil, !rules.hasAliases {

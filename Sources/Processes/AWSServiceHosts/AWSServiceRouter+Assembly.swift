@@ -16,17 +16,21 @@ extension AWSServiceRouter {
             loop: cluster.loop,
             store: cluster.store.makeServiceStore(),
             regions: { cluster.regionNames },
-            logEvent: { cluster.logEvent(Escape.terminal($0, max: .max)) },
+            logEvent: { cluster.logEvent(TextEscaper.escapeForTerminal($0, max: .max)) },
             allowsRemoteClients: !cluster.options.address.isLoopback
         )
-        let queryRegion: AutoScalingHost.RegionRequestSender = { await processes.regionClient.sendRequest($0, body: $1, in: $2) }
+        let queryRegion: AutoScalingHost.RegionRequestSender = {
+            await processes.regionClient.sendRequest($0, body: $1, in: $2)
+        }
         let dependencies = BackupHost.Dependencies(
             directory: cluster.directory,
             isAttached: cluster.declaredTopology.hasHosts,
             queryRegion: queryRegion,
             tables: { cluster.topology.tables },
             ports: { processes.portsForJobs },
-            program: { () throws(ClusterError) in try processes.binaries.prepareExecutable(for: .own) }
+            program: { () throws(ClusterError) in
+                try processes.binaries.prepareExecutable(for: .own)
+            }
         )
         let dax = DaxHost(context, processes.dax) {
             (cluster.topology, cluster.ports, cluster.options.portOffset)
@@ -51,7 +55,8 @@ extension ClusterProcessManager {
         }
         return [
             "nodes": .object(nodes), "gateway": .integer(self.cluster.ports.gateway),
-            "storageKeys": self.cluster.store.securitySetup.storageKeys.map { .string($0) } ?? .null,
+            "storageKeys": self.cluster.store.securitySetup.storageKeys.map { .string($0) }
+                ?? .null,
             "isClosedInside": .bool(self.cluster.store.securitySetup.isClosedInside),
         ]
     }

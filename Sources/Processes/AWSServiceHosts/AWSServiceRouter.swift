@@ -11,7 +11,7 @@ public import Primitives
     var signingName: String { get }
 
     /// Serves a call, whose region is guaranteed to be in the cluster.
-    func respond(to call: ServiceCall) async -> ServiceReply
+    func respond(to call: AWSServiceRequest) async -> ServiceReply
 
     /// Runs once a second while the cluster is ready.
     ///
@@ -61,7 +61,10 @@ public import Primitives
 
     /// Ticks the hosts, in the order in which they were added, until the cluster stops.
     public func startTicking(until isStopping: @escaping () -> Bool) {
-        self.context.loop.startTimer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
+        self.context.loop.startTimer(
+            afterNanoseconds: Self.interval,
+            everyNanoseconds: Self.interval
+        ) {
             guard !isStopping() else { return }
             let now = self.context.now
             for host in self.hosts { host.tick(now: now) }
@@ -70,11 +73,11 @@ public import Primitives
 
     public func respond(to request: ControlRequest) async -> ServiceReply {
         func queryValue(_ name: String) -> String { request.queryValue(name) ?? "" }
-        let call = ServiceCall(
+        let call = AWSServiceRequest(
             region: queryValue("region"),
             method: queryValue("method"),
             path: queryValue("path"),
-            query: ServiceCall.Parameter.parseList(ArraySlice(queryValue("query").utf8)),
+            query: AWSServiceRequest.Parameter.parseList(ArraySlice(queryValue("query").utf8)),
             target: queryValue("target"),
             body: request.body
         )

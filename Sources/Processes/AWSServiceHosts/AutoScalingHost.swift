@@ -16,7 +16,7 @@ import Telemetry
     typealias RegionRequestSender =
         @MainLoop (_ operation: String, _ body: JSONValue, _ region: String) async -> JSONValue?
 
-    private struct Table: Hashable {
+    private struct RegionalTable: Hashable {
         var region: String
         var name: String
     }
@@ -53,11 +53,15 @@ import Telemetry
     private var regions: [String: AutoScaling] = [:]
     /// The saved revision of each region.
     private var savedRevisions: [String: Int] = [:]
-    private var polls: [Table: PollState] = [:]
+    private var polls: [RegionalTable: PollState] = [:]
     /// The provisioned global tables and their indexes, as each region's catalog last listed them.
     private var provisionedGlobals: [String: Set<TableOrIndexID>] = [:]
 
-    init(_ context: ServiceContext, _ monitoring: CloudWatchHost, queryRegion: @escaping RegionRequestSender) {
+    init(
+        _ context: ServiceContext,
+        _ monitoring: CloudWatchHost,
+        queryRegion: @escaping RegionRequestSender
+    ) {
         self.context = context
         self.monitoring = monitoring
         self.queryRegion = queryRegion
@@ -70,7 +74,7 @@ import Telemetry
                 let listed = (usage.tablesAndIndexes(in: region) ?? [])
                     .filter { $0.isGlobal && !$0.isOnDemand }.map(\.subject)
                 for subject in Set(listed).subtracting(self.provisionedGlobals[region] ?? []) {
-                    let table = Table(region: region, name: subject.table)
+                    let table = RegionalTable(region: region, name: subject.table)
                     self.polls[table, default: PollState()].isDue = true
                 }
                 self.provisionedGlobals[region] = Set(listed)
@@ -78,7 +82,7 @@ import Telemetry
         }
     }
 
-    func respond(to call: ServiceCall) async -> ServiceReply {
+    func respond(to call: AWSServiceRequest) async -> ServiceReply {
         if call.target == "DynamoDB_20120810.UpdateTableReplicaAutoScaling",
             let input = try? JSONValue(parsing: call.body)
         {
@@ -93,7 +97,7 @@ import Telemetry
             return ServiceReply(failure, .json11)
         }
         let table = AutoScaling.table(changedBy: call.operation, input).map {
-            Table(region: call.region, name: $0)
+            RegionalTable(region: call.region, name: $0)
         }
         var isSeen = false
         if let table { isSeen = await self.refreshTable(table) }
@@ -126,14 +130,14 @@ import Telemetry
     func tick(now: WallTime) {
         let names = self.context.regions()
         self.regions = self.regions.filter { names.contains($0.key) }
-        var (scaled, busy): (Set<Table>, Set<Table>) = ([], [])
+        var (scaled, busy): (Set<RegionalTable>, Set<RegionalTable>) = ([], [])
         for region in names {
             let listed = self.provisionedGlobals[region] ?? []
-            scaled.formUnion(listed.map { Table(region: region, name: $0.table) })
+            scaled.formUnion(listed.map { RegionalTable(region: region, name: $0.table) })
             self.withScalingState(in: region) { scaling, cloudWatch, now in
-                scaling.advance(to: now, &cloudWatch)
-                scaled.formUnion(scaling.tables.map { Table(region: region, name: $0) })
-                busy.formUnion(scaling.busyTables.map { Table(region: region, name: $0) })
+                scaling.runDueScaling(at: now, &cloudWatch)
+                scaled.formUnion(scaling.tables.map { RegionalTable(region: region, name: $0) })
+                busy.formUnion(scaling.busyTables.map { RegionalTable(region: region, name: $0) })
             }
         }
         for table in scaled where self.polls[table] == nil { self.polls[table] = PollState() }
@@ -148,7 +152,9 @@ import Telemetry
                 // A request that waits for the last poll still needs its result.
                 guard poll.beganAt + Self.timeout < self.context.loop.now else { continue }
                 self.polls[table] = nil
-                self.withScalingState(in: table.region) { $0.observeTable(table.name, as: nil, &$1, at: $2) }
+                self.withScalingState(in: table.region) {
+                    $0.recordTableCapacity(table.name, as: nil, &$1, at: $2)
+                }
             } else if freeSlots > 0 {
                 freeSlots -= 1
                 self.startPoll(table)
@@ -174,7 +180,9 @@ import Telemetry
         }
         let activities = scaling.drainEndedActivities()
         self.regions[region] = scaling
-        for activity in activities { self.context.logEvent("auto scaling in \(region): \(activity.summary)") }
+        for activity in activities {
+            self.context.logEvent("auto scaling in \(region): \(activity.summary)")
+        }
         return output
     }
 
@@ -194,7 +202,7 @@ import Telemetry
     /// Polls a table again and waits for the result.
     ///
     /// Returns false if the table was not described in time.
-    private func refreshTable(_ table: Table) async -> Bool {
+    private func refreshTable(_ table: RegionalTable) async -> Bool {
         let deadline = self.context.loop.now + Self.timeout
         guard await self.waitForPoll(of: table, until: deadline) else { return false }
         self.startPoll(table)
@@ -202,7 +210,7 @@ import Telemetry
             && self.polls[table]?.unreachableSince == nil
     }
 
-    private func waitForPoll(of table: Table, until deadline: UInt64) async -> Bool {
+    private func waitForPoll(of table: RegionalTable, until deadline: UInt64) async -> Bool {
         let began = self.polls[table]?.beganAt
         while self.polls[table]?.isInFlight == true, self.polls[table]?.beganAt == began {
             guard self.context.loop.now < deadline else { return false }
@@ -212,7 +220,7 @@ import Telemetry
     }
 
     /// Starts a poll, unless another request has already started one.
-    private func startPoll(_ table: Table) {
+    private func startPoll(_ table: RegionalTable) {
         guard self.polls[table]?.isInFlight != true else { return }
         let now = max(self.context.loop.now, (self.polls[table]?.beganAt ?? 0) + 1)
         self.polls[table, default: PollState()].isInFlight = true
@@ -224,7 +232,7 @@ import Telemetry
         }
     }
 
-    private func pollTable(_ table: Table) async {
+    private func pollTable(_ table: RegionalTable) async {
         let response = await self.queryRegion(
             "DescribeTable",
             ["TableName": .string(table.name)],
@@ -237,22 +245,22 @@ import Telemetry
             let since = self.polls[table]?.unreachableSince ?? self.context.now
             self.polls[table]?.unreachableSince = since
             return self.withScalingState(in: table.region) { scaling, _, now in
-                scaling.handleUnreachable(table.name, since: since, at: now)
+                scaling.handleUnreachableTable(table.name, since: since, at: now)
             }
         }
         self.polls[table]?.unreachableSince = nil
         let observation = response["Table"].map { ObservedTableCapacity($0) }
         let update = self.withScalingState(in: table.region) { scaling, cloudWatch, now in
-            scaling.observeTable(table.name, as: observation, &cloudWatch, at: now)
-            return scaling.nextUpdate(of: table.name)
+            scaling.recordTableCapacity(table.name, as: observation, &cloudWatch, at: now)
+            return scaling.nextCapacityUpdate(of: table.name)
         }
-        self.setUpScaling(of: table, replicas: observation?.replicas)
+        self.registerDefaultTargets(of: table, replicas: observation?.replicas)
         guard let observation else {
             self.polls[table]?.catalogHasSettings = false
             return
         }
         await self.publishSettings(of: table, observed: observation)
-        if let update, self.mayUpdate(table, among: observation.replicas) {
+        if let update, self.canUpdateCapacity(table, among: observation.replicas) {
             await self.applyUpdate(update, to: table)
         }
     }
@@ -260,12 +268,13 @@ import Telemetry
     /// Sends `UpdateTable`.
     ///
     /// The next poll retries an update that gets no response or is not yet possible.
-    private func applyUpdate(_ update: TableCapacityUpdate, to table: Table) async {
+    private func applyUpdate(_ update: TableCapacityUpdate, to table: RegionalTable) async {
         let before = self.polls[table]?.propagatesUntil ?? 0
         self.polls[table]?.propagatesUntil = .max
         let response = await self.queryRegion("UpdateTable", update.request, table.region)
         self.polls[table]?.propagatesUntil =
-            response?["TableDescription"] == nil ? before : self.context.loop.now + Self.propagationDelay
+            response?["TableDescription"] == nil
+            ? before : self.context.loop.now + Self.propagationDelay
         guard let response else { return }
         let message = response.errorMessage ?? ""
         self.withScalingState(in: table.region) { scaling, _, now in
@@ -282,7 +291,8 @@ import Telemetry
     // MARK: Global tables
 
     /// Serves DynamoDB's `UpdateTableReplicaAutoScaling`, which the gateway forwards here.
-    private func updateReplicaScaling(_ input: JSONValue, in region: String) async throws(ServiceFailure)
+    private func updateReplicaScaling(_ input: JSONValue, in region: String)
+        async throws(ServiceFailure)
         -> ServiceReply
     {
         func unreachableError(_ region: String) -> ServiceFailure {
@@ -290,37 +300,46 @@ import Telemetry
             return ServiceFailure("InternalServerError", message, status: 500)
         }
         // A node checks the request against the model, and describes the table as it is so far.
-        guard let response = await self.queryRegion("UpdateTableReplicaAutoScaling", input, region) else {
+        guard let response = await self.queryRegion("UpdateTableReplicaAutoScaling", input, region)
+        else {
             throw unreachableError(region)
         }
         guard let name = response["TableAutoScalingDescription"]?["TableName"]?.string else {
             return ServiceReply(response, .json10, status: 400)
         }
-        guard await self.refreshTable(Table(region: region, name: name)),
+        guard await self.refreshTable(RegionalTable(region: region, name: name)),
             let plan = try self.regions[region]?.planReplicaScaling(input, of: name)
         else { throw unreachableError(region) }
         let others = Set(plan.map(\.region)).subtracting([region]).sorted()
         for other in others {
-            guard await self.refreshTable(Table(region: other, name: name)) else { throw unreachableError(other) }
+            guard await self.refreshTable(RegionalTable(region: other, name: name)) else {
+                throw unreachableError(other)
+            }
         }
-        try self.validatePlan(plan)
+        try self.validateScalingChanges(plan)
         for part in plan {
             let result = self.withScalingState(in: part.region) { scaling, cloudWatch, now in
-                Result { () throws(ServiceFailure) in try scaling.applyReplicaScaling(part, &cloudWatch, at: now) }
+                Result { () throws(ServiceFailure) in
+                    try scaling.applyReplicaScaling(part, &cloudWatch, at: now)
+                }
             }
             try result.get()
         }
         // Refresh, so that the next description has the new settings.
         for region in [region] + others {
-            _ = await self.refreshTable(Table(region: region, name: name))
+            _ = await self.refreshTable(RegionalTable(region: region, name: name))
         }
         return ServiceReply(response, .json10)
     }
 
     /// Applies a plan to copies of the state, so that a rejection in one region changes no other.
-    private func validatePlan(_ plan: [ReplicaScalingChange]) throws(ServiceFailure) {
+    private func validateScalingChanges(_ plan: [ReplicaScalingChange]) throws(ServiceFailure) {
         for region in Set(plan.map(\.region)).sorted() {
-            var (scaling, cloudWatch) = self.withScalingState(in: region) { scaling, cloudWatch, _ in (scaling, cloudWatch) }
+            var (scaling, cloudWatch) = self.withScalingState(in: region) {
+                scaling,
+                cloudWatch,
+                _ in (scaling, cloudWatch)
+            }
             for part in plan where part.region == region {
                 do throws(ServiceFailure) {
                     try scaling.applyReplicaScaling(part, &cloudWatch, at: self.context.now)
@@ -335,15 +354,15 @@ import Telemetry
     ///
     /// Of two concurrent capacity changes only the later survives, and the alarms and schedules of
     /// all regions fire in the same second.
-    private func mayUpdate(_ table: Table, among replicas: [String]) -> Bool {
+    private func canUpdateCapacity(_ table: RegionalTable, among replicas: [String]) -> Bool {
         let began = self.polls[table]?.beganAt ?? 0
         return replicas.filter { $0 != table.region }.allSatisfy {
-            (self.polls[Table(region: $0, name: table.name)]?.propagatesUntil ?? 0) <= began
+            (self.polls[RegionalTable(region: $0, name: table.name)]?.propagatesUntil ?? 0) <= began
         }
     }
 
     /// Creates the targets that DynamoDB registers by itself; `replicas` is nil without a table.
-    private func setUpScaling(of table: Table, replicas: [String]?) {
+    private func registerDefaultTargets(of table: RegionalTable, replicas: [String]?) {
         let others = (replicas ?? []).filter(self.context.regions().contains)
         let isUnknown =
             self.polls[table]?.replicas == nil
@@ -352,7 +371,7 @@ import Telemetry
             self.copyScaling(of: table, toNewReplica: region)
             // A new replica may be described before its source is.
             guard isUnknown else { continue }
-            let source = Table(region: region, name: table.name)
+            let source = RegionalTable(region: region, name: table.name)
             self.copyScaling(of: source, toNewReplica: table.region)
         }
         self.polls[table]?.replicas = replicas
@@ -364,12 +383,14 @@ import Telemetry
     }
 
     /// Copies a table's scaling to a region, unless the table was already seen with that replica.
-    private func copyScaling(of table: Table, toNewReplica region: String) {
+    private func copyScaling(of table: RegionalTable, toNewReplica region: String) {
         guard self.polls[table]?.replicas?.contains(region) == false,
             let source = self.regions[table.region]
         else { return }
         self.polls[table]?.replicas?.append(region)
-        let failures = self.withScalingState(in: region) { $0.copyTargets(table.name, from: source, &$1, at: $2) }
+        let failures = self.withScalingState(in: region) {
+            $0.copyTargets(table.name, from: source, &$1, at: $2)
+        }
         self.logFailures(failures, in: region)
     }
 
@@ -380,7 +401,10 @@ import Telemetry
     }
 
     /// Stores a table's scaling settings for all its regions in its catalog.
-    private func publishSettings(of table: Table, observed observation: ObservedTableCapacity) async {
+    private func publishSettings(
+        of table: RegionalTable,
+        observed observation: ObservedTableCapacity
+    ) async {
         let notes = (observation.replicas + [table.region]).sorted().flatMap {
             self.regions[$0]?.policySummaries(of: table.name) ?? []
         }
@@ -388,7 +412,7 @@ import Telemetry
         let published: JSONValue = [.string(observation.id), .array(indexes), .array(notes)]
         if self.polls[table]?.publishedSettings != published {
             for region in observation.replicas {
-                let replica = Table(region: region, name: table.name)
+                let replica = RegionalTable(region: region, name: table.name)
                 self.polls[replica, default: PollState()].isDue = true
                 if !notes.isEmpty { self.polls[replica]?.catalogHasSettings = true }
             }

@@ -28,7 +28,11 @@ import Topology
     /// highest first, so that regions that join later find their own slots free.
     private static let slots = (0..<14).reversed() + Array(14..<DaxQuotas.slots)
 
-    init(_ context: ServiceContext, _ manager: DaxProcessManager, layout: @escaping () -> PortLayout) {
+    init(
+        _ context: ServiceContext,
+        _ manager: DaxProcessManager,
+        layout: @escaping () -> PortLayout
+    ) {
         self.context = context
         self.manager = manager
         self.layout = layout
@@ -56,13 +60,13 @@ import Topology
                     + "aws dax delete-cluster"
             )
         }
-        if let taken = await PortCheck(on: self.context.loop).findConflicts(ports).first {
+        if let taken = await PortConflictChecker(on: self.context.loop).findConflicts(ports).first {
             throw ClusterError(taken.text, hint: "Stop that process; or choose a --port-offset.")
         }
         self.manager.setClusterPlans(self.plans, from: .api)
     }
 
-    public func respond(to call: ServiceCall) async -> ServiceReply {
+    public func respond(to call: AWSServiceRequest) async -> ServiceReply {
         guard let input = call.json else {
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json11)
@@ -70,15 +74,23 @@ import Topology
         let region = call.region
         await self.manager.pollNodes(of: self.manager.clusters.filter { $0.plan.region == region })
         var service = self.services[region] ?? DaxService(region: region)
-        let observation = self.makeHostState(of: region, withFreeSlot: call.operation == "CreateCluster")
+        let observation = self.makeClusterHostState(
+            of: region,
+            withFreeSlot: call.operation == "CreateCluster"
+        )
         let reply: ServiceReply
         do throws(ServiceFailure) {
-            let output = try service.handleRequest(call.operation, input, observation, at: self.context.now)
+            let output = try service.handleRequest(
+                call.operation,
+                input,
+                observation,
+                at: self.context.now
+            )
             reply = ServiceReply(output, .json11)
         } catch {
             reply = ServiceReply(error, .json11)
         }
-        for (cluster, index) in service.drainReboots() {
+        for (cluster, index) in service.drainPendingReboots() {
             let name = DaxSettings.nodeName(region: region, cluster: cluster, index: index)
             self.manager.nodes.first { $0.name == name }?.kill()
             self.context.logEvent("\(name) was rebooted")
@@ -138,16 +150,20 @@ import Topology
         }
     }
 
-    private func makeHostState(of name: String, withFreeSlot: Bool) -> DaxHostState {
+    private func makeClusterHostState(of name: String, withFreeSlot: Bool) -> DaxHostState {
         let (topology, _, offset) = self.layout()
         var observation = DaxHostState(firstPort: topology.daxPort(slot: 0) + offset)
         guard let region = topology.region(named: name) else { return observation }
         if !region.zones.isEmpty { observation.zones = region.zones }
         if withFreeSlot { observation.freeSlot = self.findFreePortSlot() }
-        observation.otherRegionClusters = self.services.filter { $0.key != name }.flatMap(\.value.desiredClusters)
+        observation.otherRegionClusters = self.services.filter { $0.key != name }.flatMap(
+            \.value.desiredClusters
+        )
         for cluster in self.manager.clusters where cluster.plan.region == name {
             let plan = cluster.plan
-            observation.serving[plan.name] = cluster.nodes.filter(cluster.isServing).map(\.node.index)
+            observation.serving[plan.name] = cluster.nodes.filter(cluster.isServing).map(
+                \.node.index
+            )
             guard plan.origin == .topology else { continue }
             observation.declared = DaxClusterSpec(
                 name: plan.name,

@@ -27,7 +27,7 @@ import Topology
     private let startCounts: StartCountExchange
     private var folder: AgentDirectory
     private var lease: SupervisorLease
-    private var desiredState = AgentOrder.Wish.running
+    private var desiredState = AgentDesiredState.DesiredProcessState.running
     /// Whether cluster discovery has finished, so that the node may start.
     private var hasDiscovered = false
     private var isDiscovering = false
@@ -89,7 +89,7 @@ import Topology
         self.folder.updateReadyFile(isReady: false)
         await self.nodeManager.stopNode(gracefully: true)
         if hasServed { await self.startCounts.announceStart(of: self.folder) }
-        try? self.folder.updateHasHadData()
+        try? self.folder.recordIfNodeHasData()
         server.close()
         if let failure = self.failure { throw ClusterError(failure, hint: "") }
         guard self.nodeManager.hasFailed else { return self.log("stopped") }
@@ -107,13 +107,15 @@ import Topology
             self.healAllFaults()
         }
         // An agent that was reset waits until all the others have been reset too.
-        if !self.hasDiscovered, !self.isDiscovering, self.desiredState != .dead || self.folder.identity.initialMembers != nil {
+        if !self.hasDiscovered, !self.isDiscovering,
+            self.desiredState != .dead || self.folder.identity.initialMembers != nil
+        {
             await self.discoverCluster()
         }
         await self.reconcileProcess()
         self.nodeManager.forwardLog()
         // The next step retries this, and the node's own writes report a full disk.
-        try? self.folder.updateHasHadData()
+        try? self.folder.recordIfNodeHasData()
         if self.isReady, Files.isMissing(self.folder.data) {
             self.failure = "\(self.folder.data) was deleted while its node was running"
         }
@@ -121,7 +123,9 @@ import Topology
         guard !self.isReady || self.loop.now >= self.nextPollAt else { return }
         self.nextPollAt = self.loop.now + Self.pollInterval
         await self.pollReadiness()
-        if self.isReady { MainLoop.startTask { await self.startCounts.announceStart(of: self.folder) } }
+        if self.isReady {
+            MainLoop.startTask { await self.startCounts.announceStart(of: self.folder) }
+        }
     }
 
     private func discoverCluster() async {
@@ -133,8 +137,13 @@ import Topology
         do throws(FileError) {
             switch decision {
             case nil, .waitForAgents, .noRegionQuorum, .foreign: return
-            case .bootstrap(let list): try self.folder.joinCluster(initialMembers: list, hasHadData: false)
-            case .resume(let list): try self.folder.joinCluster(initialMembers: list, hasHadData: self.folder.hasHadData)
+            case .bootstrap(let list):
+                try self.folder.joinCluster(initialMembers: list, hasHadData: false)
+            case .resume(let list):
+                try self.folder.joinCluster(
+                    initialMembers: list,
+                    hasHadData: self.folder.hasHadData
+                )
             case .rejoin(let list):
                 self.log(
                     "is rejoining with an empty disk: the node will be rebuilt from its region"
@@ -176,14 +185,19 @@ import Topology
     /// Moves the node's process toward the desired state, as far as is possible now.
     private func reconcileProcess() async {
         if self.desiredState == .dead { await self.nodeManager.stopNode(gracefully: false) }
-        let mayStart = self.hasDiscovered && !self.nodeManager.hasCorruptData && !self.nodeManager.hasFailed
+        let mayStart =
+            self.hasDiscovered && !self.nodeManager.hasCorruptData && !self.nodeManager.hasFailed
         if self.desiredState != .dead, self.nodeManager.process == nil, mayStart, !self.isStopping {
             do throws(LoopError) {
-                try? self.folder.updateHasHadData()
+                try? self.folder.recordIfNodeHasData()
                 let (origin, disk) = (self.discovery.clockOrigin, self.folder.identity.disk)
                 let last = self.discovery.startCount(ofDisk: disk)
                 try self.nodeManager.startNode(
-                    arguments: self.settings.nodeArguments(in: self.folder, origin: origin, lastStart: last)
+                    arguments: self.settings.nodeArguments(
+                        in: self.folder,
+                        origin: origin,
+                        lastStart: last
+                    )
                 )
                 self.resumedAt = self.folder.hasHadData ? self.loop.now + origin : nil
             } catch {
@@ -215,12 +229,16 @@ import Topology
         let port = self.settings.clientPort
         if self.pendingRequests.heal {
             self.pendingRequests.heal = false
-            if await self.http.call(NodeAPI.heal, port: port) == nil { self.pendingRequests.heal = true }
+            if await self.http.call(NodeAPI.heal, port: port) == nil {
+                self.pendingRequests.heal = true
+            }
             self.selfHealCount += 1
         }
         guard self.pendingRequests.keys else { return }
         self.pendingRequests.keys = false
-        if await self.http.call(NodeAPI.reloadKeys, port: port) == nil { self.pendingRequests.keys = true }
+        if await self.http.call(NodeAPI.reloadKeys, port: port) == nil {
+            self.pendingRequests.keys = true
+        }
     }
 
     private func healAllFaults() {
@@ -234,12 +252,19 @@ import Topology
     private var report: AgentReport {
         var report = AgentReport()
         (report.shape, report.file) = (self.settings.topologyDigest, self.settings.fileDigest)
-        (report.disk, report.founders) = (self.folder.identity.disk, self.folder.identity.initialMembers)
-        (report.nodeProcess, report.isDamaged) = (self.nodeManager.process, self.nodeManager.hasCorruptData)
-        let absence = self.hasDiscovered ? self.nodeManager.lastExit : "its agent " + self.discovery.blocker
+        (report.disk, report.founders) = (
+            self.folder.identity.disk, self.folder.identity.initialMembers
+        )
+        (report.nodeProcess, report.isDamaged) = (
+            self.nodeManager.process, self.nodeManager.hasCorruptData
+        )
+        let absence =
+            self.hasDiscovered ? self.nodeManager.lastExit : "its agent " + self.discovery.blocker
         report.absence = self.nodeManager.process == nil ? absence : nil
         report.healings = self.selfHealCount
-        (report.clockNs, report.wallNs) = (self.loop.now + self.discovery.clockOrigin, LocalTimeFormat.now)
+        (report.clockNs, report.wallNs) = (
+            self.loop.now + self.discovery.clockOrigin, LocalTimeFormat.now
+        )
         (report.isClockSet, report.keysAtNs) = (self.discovery.isClockSet, self.folder.keys.savedAt)
         (report.starts, report.resumedAtNs) = (self.startCounts.peerCounts.json, self.resumedAt)
         return report
@@ -249,16 +274,18 @@ import Topology
         var router = Router()
         router.add(AgentAPI.report) { _, _ in self.report }
         router.add(AgentAPI.keys) { _, _ in self.folder.keys }
-        router.add(AgentAPI.recordStart) { (start, _) throws(APIError) in try self.startCounts.recordPeerStart(start)
+        router.add(AgentAPI.recordStart) { (start, _) throws(APIError) in
+            try self.startCounts.recordPeerStartCount(start)
         }
         let invalid = APIError(400, "cannot parse the command; check that the Atoll versions match")
-        router.add(AgentAPI.order, invalid: { _ in invalid }) { (command, _) async throws(APIError) in
+        router.add(AgentAPI.order, invalid: { _ in invalid }) {
+            (command, _) async throws(APIError) in
             try await self.handleCommand(command)
         }
         return router
     }
 
-    private func handleCommand(_ command: AgentOrder) async throws(APIError) -> AgentReport {
+    private func handleCommand(_ command: AgentDesiredState) async throws(APIError) -> AgentReport {
         guard command.shape == self.settings.topologyDigest else {
             throw APIError(409, AgentReport.topologyMismatch)
         }
@@ -266,7 +293,8 @@ import Topology
         switch self.lease.admitCommand(command, now: self.loop.now) {
         case .reject(let other): throw APIError(409, AgentReport.otherSupervisor + other)
         // Ignore its outdated desired state, but still run its action, which is sent only once.
-        case .outdated: if command.wish == self.desiredState { problem = await self.executeCommand(command) }
+        case .outdated:
+            if command.wish == self.desiredState { problem = await self.executeCommand(command) }
         case .accept:
             if command.wish != self.desiredState {
                 self.log("received a new desired state for its node: \(command.wish.rawValue)")
@@ -285,7 +313,7 @@ import Topology
     }
 
     /// Executes a command, and returns any failure as a phrase to follow "its agent".
-    private func executeCommand(_ command: AgentOrder) async -> String? {
+    private func executeCommand(_ command: AgentDesiredState) async -> String? {
         if command.deed == .detach {
             self.log("was detached from its supervisor and is healing all faults")
             self.healAllFaults()

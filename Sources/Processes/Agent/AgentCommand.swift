@@ -8,18 +8,18 @@ import Topology
 public enum AgentCommand {
     public static let all = CommandSpec.parse(
         """
-            agent: run one node on this host, for a remote "atoll up --attach"
-            TOPOLOGY: a file with 'hosts', the same on every host; \(HostsPreSharedKey.variable) is the key
-            --node NAME: the node to run
-            --host NAME: select the node by its host instead
-            --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready
-            --listen ADDRESS: address that the agent and its node listen on (default 0.0.0.0)
-            --heal-after DURATION: heal all faults after this long with no supervisor (default 60s)
-            --port-offset N: add N to every port in the topology; use the same N on every host
-            $ atoll agent three-hosts --node us-east-1-a --data /var/lib/atoll/a # on its host
-            = the agent was stopped by a signal
-            = the node exited or could not be started
-            """
+        agent: run one node on this host, for a remote "atoll up --attach"
+        TOPOLOGY: a file with 'hosts', the same on every host; \(HostsPreSharedKey.variable) is the key
+        --node NAME: the node to run
+        --host NAME: select the node by its host instead
+        --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready
+        --listen ADDRESS: address that the agent and its node listen on (default 0.0.0.0)
+        --heal-after DURATION: heal all faults after this long with no supervisor (default 60s)
+        --port-offset N: add N to every port in the topology; use the same N on every host
+        $ atoll agent three-hosts --node us-east-1-a --data /var/lib/atoll/a # on its host
+        = the agent was stopped by a signal
+        = the node exited or could not be started
+        """
     )
 
     public static func run(_ command: ParsedCommand) throws -> Int32 {
@@ -42,7 +42,10 @@ public enum AgentCommand {
         on loop: EventLoop
     ) async -> ClusterError? {
         do throws(TLSError) {
-            loop.hostDirectory = try HostsPreSharedKey.makeHostDirectory(of: settings.hosts, listensAt: settings.address)
+            loop.hostDirectory = try HostsPreSharedKey.makeHostDirectory(
+                of: settings.hosts,
+                listensAt: settings.address
+            )
         } catch {
             return ClusterError(error.message, hint: "")
         }

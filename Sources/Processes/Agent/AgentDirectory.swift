@@ -24,7 +24,7 @@ struct AgentDirectory {
     /// Whether the node has ever had data, so that missing data means a lost disk.
     private(set) var hasHadData = false
     /// The KMS keys.
-    private(set) var keys = SavedKeys()
+    private(set) var keys = KMSKeyState()
 
     private var directory: ClusterDirectory { ClusterDirectory(path: self.path) }
     private var diskFile: String { self.path + "/disk.json" }
@@ -58,7 +58,7 @@ struct AgentDirectory {
         } catch {
             throw ClusterError(error.description, hint: Self.ownFolderHint)
         }
-        self.keys = SavedKeys((try? JSONValue(parsing: Files.read(self.keysFile))) ?? [:])
+        self.keys = KMSKeyState((try? JSONValue(parsing: Files.read(self.keysFile))) ?? [:])
         self.updateReadyFile(isReady: false)
     }
 
@@ -84,7 +84,9 @@ struct AgentDirectory {
             self.identity.disk = disk
         }
         // The folder is bound to a node and topology only once it records the initial members.
-        if let saved, let disk = saved["disk"]?.string, let initialMembers = saved["founders"]?.array {
+        if let saved, let disk = saved["disk"]?.string,
+            let initialMembers = saved["founders"]?.array
+        {
             guard saved["owner"]?.string == self.owner else {
                 let other = saved["owner"]?.string ?? "another node"
                 throw ClusterError("\(self.path) belongs to \(other)", hint: Self.ownFolderHint)
@@ -97,7 +99,10 @@ struct AgentDirectory {
                         + "directories of all agents, which erases all data."
                 )
             }
-            self.identity = BootstrapDecision.DiskIdentity(disk: disk, initialMembers: initialMembers.map { $0.string ?? "" })
+            self.identity = BootstrapDecision.DiskIdentity(
+                disk: disk,
+                initialMembers: initialMembers.map { $0.string ?? "" }
+            )
             self.hasHadData = saved["hasBegun"]?.bool ?? true
         }
         guard self.holdsData else { return }
@@ -124,18 +129,20 @@ struct AgentDirectory {
     }
 
     mutating func joinCluster(initialMembers: [String], hasHadData: Bool) throws(FileError) {
-        try self.updateAndSave { ($0.identity.initialMembers, $0.hasHadData) = (initialMembers, hasHadData) }
+        try self.updateAndSave {
+            ($0.identity.initialMembers, $0.hasHadData) = (initialMembers, hasHadData)
+        }
     }
 
     /// Records that the node has created its data, if it has.
-    mutating func updateHasHadData() throws(FileError) {
+    mutating func recordIfNodeHasData() throws(FileError) {
         if !self.hasHadData, self.holdsData { try self.updateAndSave { $0.hasHadData = true } }
     }
 
     /// Deletes the node's data atomically.
     mutating func eraseNodeData() throws(FileError) {
         // This may fail on a full disk, which has room only after the deletion.
-        try? self.updateHasHadData()
+        try? self.recordIfNodeHasData()
         self.hasHadData = self.hasHadData || self.holdsData
         try self.directory.removeAtomically(self.data)
         // An initial member that has never had data keeps its disk ID.
@@ -149,11 +156,15 @@ struct AgentDirectory {
 
     /// Resets an erased disk, as if it had never belonged to a cluster.
     mutating func resetIdentity() throws(FileError) {
-        try self.saveKeys(SavedKeys())
-        try self.updateAndSave { ($0.identity, $0.hasHadData) = (BootstrapDecision.DiskIdentity(disk: randomName()), false) }
+        try self.saveKeys(KMSKeyState())
+        try self.updateAndSave {
+            ($0.identity, $0.hasHadData) = (
+                BootstrapDecision.DiskIdentity(disk: randomName()), false
+            )
+        }
     }
 
-    mutating func saveKeys(_ keys: SavedKeys) throws(FileError) {
+    mutating func saveKeys(_ keys: KMSKeyState) throws(FileError) {
         try Files.createDirectory(self.directory.services)
         try Files.writeDurably(keys.json.serialized(), to: self.keysFile)
         self.keys = keys

@@ -61,19 +61,27 @@ import Topology
         var responses = await self.pollAgents(Array(self.settings.topology.nodes.indices))
         responses[self.ownIndex].report = report
         let reports = responses.map(\.report)
-        let identities = reports.map { $0.map { BootstrapDecision.DiskIdentity(disk: $0.disk, initialMembers: $0.founders) } }
-        let decision = BootstrapDecision(of: self.ownIndex, in: self.settings.regionNodes, among: identities)
+        let identities = reports.map {
+            $0.map { BootstrapDecision.DiskIdentity(disk: $0.disk, initialMembers: $0.founders) }
+        }
+        let decision = BootstrapDecision(
+            of: self.ownIndex,
+            in: self.settings.regionNodes,
+            among: identities
+        )
         self.isConfirmed = BootstrapDecision.isConfirmedByMajority(self.ownIndex, among: identities)
         switch decision {
         case .waitForAgents(let absent):
             self.blocker =
-                "cannot bootstrap the cluster yet: waiting for " + self.describeMissingAgents(absent, responses: responses)
+                "cannot bootstrap the cluster yet: waiting for "
+                + self.describeMissingAgents(absent, responses: responses)
             self.absentAgent = (absent[0], 0)
             // Every agent polls every other, so the pause grows with the cluster.
             return await self.waitBeforeRetry(milliseconds: 10 * UInt64(reports.count))
         case .noRegionQuorum(let apart):
             self.blocker =
-                "is waiting for a majority of its region, including " + self.describeMissingAgents(apart, responses: responses)
+                "is waiting for a majority of its region, including "
+                + self.describeMissingAgents(apart, responses: responses)
             return await self.waitBeforeRetry(milliseconds: 200 + 10 * UInt64(reports.count))
         case .foreign:
             self.blocker =
@@ -85,7 +93,8 @@ import Topology
             let (node, ledgers) = (self.settings.node.name, reports.compactMap { $0?.starts })
             self.knownStartCount = (
                 report.disk,
-                ledgers.map { PeerStartCounts($0).startCount(of: node, disk: report.disk) }.max() ?? 0
+                ledgers.map { PeerStartCounts($0).startCount(of: node, disk: report.disk) }.max()
+                    ?? 0
             )
             if !self.isClockSet { await self.synchronizeClock(among: reports) }
             return self.isClockSet ? decision : nil

@@ -18,7 +18,7 @@ import Glibc
     /// replaced.
     private let program = AtollBinary.ownPath
     private var child: ChildProcess?
-    private(set) var process: AgentReport.Process?
+    private(set) var process: AgentReport.NodeProcessInfo?
     /// A description of how the last process exited.
     private(set) var lastExit: String?
     /// Whether the node exited because its data is corrupt, so that a restart would fail too.
@@ -46,7 +46,7 @@ import Glibc
         let command = ChildProcess.Command(self.program, arguments, output: log)
         let child = try self.loop.spawn(command) { self.handleExit(status: $0, signal: $1) }
         self.child = child
-        self.process = AgentReport.Process(id: randomName(), pid: child.pid)
+        self.process = AgentReport.NodeProcessInfo(id: randomName(), pid: child.pid)
         self.isStopping = false
     }
 
@@ -78,7 +78,9 @@ import Glibc
         try? child.kill(gracefully ? SIGTERM : SIGKILL)
         // A frozen process would not see the request.
         self.setFrozen(false)
-        let killTimer = self.loop.startTimer(afterNanoseconds: Self.gracePeriod) { try? child.kill(SIGKILL) }
+        let killTimer = self.loop.startTimer(afterNanoseconds: Self.gracePeriod) {
+            try? child.kill(SIGKILL)
+        }
         await withCheckedContinuation { self.waiters.append($0) }
         killTimer.cancel()
     }

@@ -29,8 +29,14 @@ struct AgentSettings: Sendable {
         self.topologyDigest = AgentReport.topologyDigest(of: self.topology)
         self.fileDigest = source.digest
         self.node = try Self.selectNode(from: command, in: self.topology)
-        self.address = try Self.parseOption("--listen", of: command, default: "0.0.0.0", ListenAddress.init)
-        self.healTimeout = try Self.parseOption("--heal-after", of: command, default: "60s") { text in
+        self.address = try Self.parseOption(
+            "--listen",
+            of: command,
+            default: "0.0.0.0",
+            ListenAddress.init
+        )
+        self.healTimeout = try Self.parseOption("--heal-after", of: command, default: "60s") {
+            text in
             (try? Quantity.parseDuration(text)).flatMap { $0 >= .seconds(1) ? $0 : nil }
         }
         let ports = self.topology.hostsByPort(portOffset: 0).keys
@@ -57,7 +63,8 @@ struct AgentSettings: Sendable {
         return value
     }
 
-    private static func selectNode(from command: ParsedCommand, in topology: Topology) throws(ClusterError)
+    private static func selectNode(from command: ParsedCommand, in topology: Topology)
+        throws(ClusterError)
         -> Topology.Node
     {
         let (name, host) = (command.optionValue("--node"), command.optionValue("--host"))
@@ -78,7 +85,9 @@ struct AgentSettings: Sendable {
 
     /// Prints a line of the agent's log.
     func log(_ text: String) {
-        Console().print("\(LocalTimeFormat.localTime(LocalTimeFormat.now)) agent of \(self.node.name) \(text)\n")
+        Console().print(
+            "\(LocalTimeFormat.localTime(LocalTimeFormat.now)) agent of \(self.node.name) \(text)\n"
+        )
     }
 
     private func applyPortOffset(to port: UInt16) -> UInt16 { UInt16(Int(port) + self.portOffset) }
@@ -103,7 +112,8 @@ struct AgentSettings: Sendable {
             "node", "--topology", folder.topologyFile, "--node", self.node.name, "--data",
             folder.data, "--cluster", self.topology.name, "--charter", folder.membershipFile,
             "--port-offset", "\(self.portOffset)", "--listen", self.address.text, "--clock-origin",
-            "\(origin)", "--founding", folder.identity.initialMembers?.first ?? "lost", "--last-start",
+            "\(origin)", "--founding", folder.identity.initialMembers?.first ?? "lost",
+            "--last-start",
             "\(lastStart)", "--die-with-parent",
         ] + (folder.hasHadData ? [] : ["--bootstrap"])
     }

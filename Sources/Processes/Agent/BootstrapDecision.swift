@@ -53,7 +53,9 @@ public enum BootstrapDecision: Equatable, Sendable {
         }
         if lists.isEmpty {
             let absent = identities.indices.filter { identities[$0] == nil }
-            self = absent.isEmpty ? .bootstrap(identities.compactMap { $0?.disk }) : .waitForAgents(for: absent)
+            self =
+                absent.isEmpty
+                ? .bootstrap(identities.compactMap { $0?.disk }) : .waitForAgents(for: absent)
         } else if ownName != name, 2 * common.count > identities.count {
             self = .foreign
         } else if 2 * apart.count >= region.count {
@@ -70,7 +72,8 @@ public enum BootstrapDecision: Equatable, Sendable {
 
     /// Whether a majority of all nodes shares this node's list, so that it can never turn out to be
     /// foreign.
-    public static func isConfirmedByMajority(_ node: Int, among identities: [DiskIdentity?]) -> Bool {
+    public static func isConfirmedByMajority(_ node: Int, among identities: [DiskIdentity?]) -> Bool
+    {
         guard let name = identities[node]?.initialMembers?.first else { return false }
         return 2 * identities.count { $0?.initialMembers?.first == name } > identities.count
     }

@@ -14,7 +14,7 @@ import Topology
     private let http: HTTPClient
     private let file: String
     private(set) var peerCounts: PeerStartCounts
-    private var announcement: AgentAPI.Start?
+    private var announcement: AgentAPI.NodeStartRecord?
     /// The ports of the agents that have not confirmed the announcement.
     private var unconfirmedPorts: [UInt16] = []
     private var isSending = false
@@ -27,12 +27,18 @@ import Topology
     }
 
     /// Saves the start count that another agent reports.
-    func recordPeerStart(_ announcement: AgentAPI.Start) throws(APIError) -> Acknowledgment {
+    func recordPeerStartCount(_ announcement: AgentAPI.NodeStartRecord) throws(APIError)
+        -> Acknowledgment
+    {
         guard self.settings.topology.node(named: announcement.node) != nil else {
             throw APIError(400, "has no such node")
         }
         var known = self.peerCounts
-        known.recordStartCount(UInt32(clamping: announcement.start), of: announcement.node, disk: announcement.disk)
+        known.recordStartCount(
+            UInt32(clamping: announcement.start),
+            of: announcement.node,
+            disk: announcement.disk
+        )
         do throws(FileError) {
             try Files.writeDurably(known.json.serialized(), to: self.file)
         } catch {
@@ -48,7 +54,7 @@ import Topology
     func announceStart(of folder: AgentDirectory) async {
         guard let start = folder.startCount else { return }
         let own = self.settings.node
-        let announcement = AgentAPI.Start {
+        let announcement = AgentAPI.NodeStartRecord {
             ($0.node, $0.disk, $0.start) = (own.name, folder.identity.disk, UInt64(start))
         }
         if announcement != self.announcement {

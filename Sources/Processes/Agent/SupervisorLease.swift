@@ -25,7 +25,8 @@ public struct SupervisorLease: Sendable {
     /// `timeout` is how long commands stay in effect without contact.
     public init(timeout: Nanoseconds) { self.timeout = timeout }
 
-    public mutating func admitCommand(_ command: AgentOrder, now: UInt64) -> CommandDecision {
+    public mutating func admitCommand(_ command: AgentDesiredState, now: UInt64) -> CommandDecision
+    {
         if let known = self.supervisor {
             if known.name == command.supervisor {
                 guard command.sequence > known.sequence else { return .outdated }

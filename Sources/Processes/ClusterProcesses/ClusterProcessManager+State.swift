@@ -44,7 +44,9 @@ extension ClusterProcessManager {
 
     /// Writes `cluster.json`, by which commands find the cluster.
     public func writeStateFile() throws(ClusterError) {
-        guard !self.cluster.store.hasLostDirectory else { throw self.cluster.store.directoryLostError }
+        guard !self.cluster.store.hasLostDirectory else {
+            throw self.cluster.store.directoryLostError
+        }
         let state = self.state
         let text = self.serializedState.flatMap { $0.state == state ? $0.text : nil } ?? state.text
         self.serializedState = (state, text)

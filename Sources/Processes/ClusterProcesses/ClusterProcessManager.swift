@@ -29,7 +29,8 @@ import UserText
     public private(set) lazy var gateway = self.makeGatewayManager()
     public private(set) lazy var dax = self.makeDaxManager()
     /// Nil unless the nodes run on other hosts.
-    public private(set) lazy var hosts = self.cluster.declaredTopology.hasHosts ? RemoteHostController(of: self) : nil
+    public private(set) lazy var hosts =
+        self.cluster.declaredTopology.hasHosts ? RemoteHostController(of: self) : nil
     public private(set) lazy var reloader = MembershipReloader(of: self)
     /// Lazy, because it reads the cluster's directory, which the start must prepare first.
     public private(set) lazy var routes = RoutingController(of: self)
@@ -69,7 +70,10 @@ import UserText
 
     /// Runs the DAX clusters that the topology declares.
     public func runDeclaredDaxClusters() {
-        self.dax.setClusterPlans(DaxClusterLayout.declaredClusters(in: self.cluster.topology, ports: self.cluster.ports), from: .topology)
+        self.dax.setClusterPlans(
+            DaxClusterLayout.declaredClusters(in: self.cluster.topology, ports: self.cluster.ports),
+            from: .topology
+        )
     }
 
     private func makeDaxManager() -> DaxProcessManager {
@@ -80,9 +84,11 @@ import UserText
                 try self.cluster.store.restoreConfigFiles()
                 return try self.binaries.prepareExecutable(for: .own)
             },
-            faultEffect: { [unowned self] in self.plan.dax.effect(on: $0) },
+            faultEffect: { [unowned self] in self.plan.dax.processEffect(on: $0) },
             onRemoved: { [unowned self] in self.faultProvider?.daxNodeDidLeave($0.name) },
-            logEvent: { [unowned self] in self.cluster.logEvent(Escape.terminal($0, max: .max), .node) },
+            logEvent: { [unowned self] in
+                self.cluster.logEvent(TextEscaper.escapeForTerminal($0, max: .max), .node)
+            },
             onChange: { [unowned self] in self.saveStateOrWarn() }
         )
         return DaxProcessManager(dependencies, on: self.cluster.loop)
@@ -94,7 +100,9 @@ import UserText
     /// and acknowledge writes that no restart can find.
     public func reconcile() {
         let (cluster, store) = (self.cluster, self.cluster.store)
-        guard !store.hasLostDirectory else { return cluster.runState.stopWithError(store.directoryLostError) }
+        guard !store.hasLostDirectory else {
+            return cluster.runState.stopWithError(store.directoryLostError)
+        }
         for node in self.nodes
         where node.condition == .ready && node.agent == nil
             && Files.isMissing(cluster.directory.dataDirectory(node.name))

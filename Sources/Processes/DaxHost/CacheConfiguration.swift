@@ -5,7 +5,7 @@ import Primitives
 import UserText
 
 /// An error that keeps a DAX node from serving.
-public struct CacheHostError: Error {
+public struct DaxHostError: Error {
     public let message: String
 }
 
@@ -32,21 +32,22 @@ struct CacheConfiguration {
     /// Whether the node talks only to processes of its own user.
     let isClosedInside: Bool
 
-    init(path: String, index: Int) throws(CacheHostError) {
+    init(path: String, index: Int) throws(DaxHostError) {
         let json: JSONValue
         do throws(InputError) {
-            json = try TextFile(path, limit: InputLimit("a configuration", mebibytes: 16)).parseJSON()
+            json = try TextFile(path, limit: FileSizeLimit("a configuration", mebibytes: 16))
+                .parseJSON()
         } catch {
-            throw CacheHostError(message: error.description)
+            throw DaxHostError(message: error.description)
         }
-        func requireField<Value>(_ value: Value?, _ name: String) throws(CacheHostError) -> Value {
-            guard let value else { throw CacheHostError(message: "\(path) has no valid \(name)") }
+        func requireField<Value>(_ value: Value?, _ name: String) throws(DaxHostError) -> Value {
+            guard let value else { throw DaxHostError(message: "\(path) has no valid \(name)") }
             return value
         }
-        func parsePort(_ json: JSONValue, _ name: String) throws(CacheHostError) -> UInt16 {
+        func parsePort(_ json: JSONValue, _ name: String) throws(DaxHostError) -> UInt16 {
             try requireField(json[name]?.int.flatMap { UInt16(exactly: $0) }, name)
         }
-        func parseUnsignedField(_ name: String) throws(CacheHostError) -> UInt64 {
+        func parseUnsignedField(_ name: String) throws(DaxHostError) -> UInt64 {
             min(try requireField(json[name]?.uint64, name), 1 << 60)
         }
         self.cluster = try requireField(json["cluster"]?.string, "cluster")
@@ -82,7 +83,7 @@ struct CacheConfiguration {
 }
 
 /// The resource limits and timeouts of a DAX node.
-enum CacheHostLimits {
+enum DaxHostLimits {
     static let clientsMax = 4_096
     /// The total buffered request bytes above which the largest senders are disconnected.
     static let requestBytesMax = 512 << 20

@@ -45,19 +45,25 @@ final class CacheConnectionTable {
     var count: Int { self.clients.count }
 
     func accept(_ tcp: TCPConnection) {
-        guard self.clients.count < CacheHostLimits.clientsMax || self.evictIdleClient() else {
+        guard self.clients.count < DaxHostLimits.clientsMax || self.evictIdleClient() else {
             return tcp.abort()
         }
         let client = Client(tcp, now: self.sweptAt)
         self.clients[ObjectIdentifier(client)] = client
         tcp.onRead = { bytes in
             client.seenAt = self.sweptAt
-            if client.handler == nil { client.handler = self.makeHandler(firstByte: bytes[0], connection: tcp) }
+            if client.handler == nil {
+                client.handler = self.makeHandler(firstByte: bytes[0], connection: tcp)
+            }
             client.handler?.handleRead(bytes)
         }
         tcp.onDrain = { client.handler?.handleDrain() }
         tcp.onEnd = {
-            if client.handler?.handleEndOfInput() == true { tcp.keepHalfOpen() } else { tcp.close() }
+            if client.handler?.handleEndOfInput() == true {
+                tcp.keepHalfOpen()
+            } else {
+                tcp.close()
+            }
         }
         tcp.onClose = { _ in
             self.clients[ObjectIdentifier(client)] = nil
@@ -73,19 +79,21 @@ final class CacheConnectionTable {
         let all = self.clients.values.map { (tcp: $0.tcp, bytes: $0.handler?.bufferedBytes ?? 0) }
         TCPConnection.abortSlowReaders(
             all.map(\.tcp),
-            beyond: CacheHostLimits.unreadBytesMax,
+            beyond: DaxHostLimits.unreadBytesMax,
             timeout: HTTPClientTimeouts().idle
         )
         var held = all.reduce(0) { $0 + $1.bytes }
-        guard held > CacheHostLimits.requestBytesMax else { return }
+        guard held > DaxHostLimits.requestBytesMax else { return }
         for client in all.sorted(by: { $0.bytes > $1.bytes })
-        where held > CacheHostLimits.requestBytesMax {
+        where held > DaxHostLimits.requestBytesMax {
             held -= client.bytes
             client.tcp.abort()
         }
     }
 
-    private func makeHandler(firstByte first: UInt8, connection tcp: TCPConnection) -> any CacheProtocolHandler {
+    private func makeHandler(firstByte first: UInt8, connection tcp: TCPConnection)
+        -> any CacheProtocolHandler
+    {
         switch first {
         case Self.daxByte: DaxConnection(self.server, tcp)
         case CachePeerNetwork.firstByte: PeerConnection(self.server, tcp)
@@ -96,7 +104,7 @@ final class CacheConnectionTable {
     /// Closes the connection that has been idle longest, if it cannot be waiting for a response.
     private func evictIdleClient() -> Bool {
         guard let quietest = self.clients.values.min(by: { $0.seenAt < $1.seenAt }),
-            self.sweptAt - quietest.seenAt > 2 * CacheHostLimits.requestTimeout
+            self.sweptAt - quietest.seenAt > 2 * DaxHostLimits.requestTimeout
         else { return false }
         self.clients[ObjectIdentifier(quietest)] = nil
         quietest.tcp.abort()

@@ -10,7 +10,7 @@ enum CacheHTTPCodec {
     ///
     /// It always requests item versions, because a later reader of the entry may record a history.
     static func encodeRequest(_ operation: Operation, isForwarded: Bool) -> [UInt8] {
-        let (name, body) = RequestWriter.encodeRequest(operation)
+        let (name, body) = UpstreamRequestEncoder.encodeRequest(operation)
         var builder = self.makeRequestBuilder(operation: name)
         builder.setHeader("x-atoll-history", "1")
         if isForwarded { builder.setHeader("x-atoll-control", "1") }
@@ -25,9 +25,16 @@ enum CacheHTTPCodec {
         -> CacheReply
     {
         let body = Array(bytes[response.body])
-        var outcome = UpstreamResponseReader.parseOutcome(of: operation, status: response.status, body: body)
+        var outcome = UpstreamResponseReader.parseOutcome(
+            of: operation,
+            status: response.status,
+            body: body
+        )
         if case .success(.transactGetItems(var read)) = outcome {
-            read.versions = VersionHeaders.parseEntries(in: bytes[response.versions])?.map(self.parseItemVersion) ?? []
+            read.versions =
+                VersionHeaders.parseEntries(in: bytes[response.versions])?.map(
+                    self.parseItemVersion
+                ) ?? []
             outcome = .success(.transactGetItems(read))
         }
         var reply = CacheReply(

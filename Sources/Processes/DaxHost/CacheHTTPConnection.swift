@@ -22,7 +22,7 @@ final class CacheHTTPConnection: CacheProtocolHandler {
     /// The request in flight.
     @exclusivity(unchecked) private var request: HTTPRequest?
     /// The table ARNs of the last request that was decoded.
-    private var arns = TableARNs()
+    private var arns = RequestTableARNs()
     private var isAdvancing = false
     private var isClosing = false
 
@@ -50,7 +50,9 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         while self.request == nil, !self.isClosing, self.hasRoom {
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
-                    if self.parser.takePending100Continue() { self.tcp.appendOutput(ResponseWriter.append100Continue) }
+                    if self.parser.takePending100Continue() {
+                        self.tcp.appendOutput(ResponseWriter.append100Continue)
+                    }
                     return self.tcp.resumeReadingOrClose()
                 }
                 self.request = request
@@ -61,14 +63,14 @@ final class CacheHTTPConnection: CacheProtocolHandler {
                 self.tcp.closeGracefully()
             }
         }
-        if !self.isClosing, self.parser.pendingBytes > CacheHostLimits.backlogBytesMax {
+        if !self.isClosing, self.parser.pendingBytes > DaxHostLimits.backlogBytesMax {
             self.tcp.pauseReading()
         }
     }
 
     private var hasRoom: Bool {
-        if self.tcp.pendingBytes > CacheHostLimits.backlogBytesMax { self.tcp.flush() }
-        return self.tcp.pendingBytes <= CacheHostLimits.backlogBytesMax
+        if self.tcp.pendingBytes > DaxHostLimits.backlogBytesMax { self.tcp.flush() }
+        return self.tcp.pendingBytes <= DaxHostLimits.backlogBytesMax
     }
 
     private func routeRequest(_ request: HTTPRequest) {
@@ -87,7 +89,9 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         }
         let operation: Operation
         do throws(ServiceError) {
-            guard let (bytes, body) = self.decompressedBody(of: request) else { return self.forwardToDatabase(request) }
+            guard let (bytes, body) = self.decompressedBody(of: request) else {
+                return self.forwardToDatabase(request)
+            }
             let endpoint = ServiceEndpoint(region: self.server.configuration.region)
             operation = try OperationDecoder.decode(
                 kind,
@@ -99,10 +103,12 @@ final class CacheHTTPConnection: CacheProtocolHandler {
         } catch {
             return self.respond(with: CacheReply(.failure(error)))
         }
-        self.server.schemas.fetchSchemas(CacheRequest.tablesWithPuts(of: operation) ?? []) { schemas in
+        self.server.schemas.fetchSchemas(CacheRequest.tablesWithPuts(of: operation) ?? []) {
+            schemas in
             switch schemas {
             // The database may find something else wrong first.
-            case .failure(let error) where error.kind == .resourceNotFound: self.forwardToDatabase(request)
+            case .failure(let error) where error.kind == .resourceNotFound:
+                self.forwardToDatabase(request)
             case .failure(let error): self.respond(with: CacheReply(.failure(error)))
             case .success(let schemas):
                 self.server.serveOperation(
@@ -129,7 +135,9 @@ final class CacheHTTPConnection: CacheProtocolHandler {
     /// Forwards the request to the database unchanged.
     private func forwardToDatabase(_ request: HTTPRequest, isDeletion: Bool = false) {
         // A HEAD response has a length but no body, and the pool would wait for that body.
-        guard request.method != .head else { return self.respond(status: 405, contentType: .none, body: []) }
+        guard request.method != .head else {
+            return self.respond(status: 405, contentType: .none, body: [])
+        }
         var relayed: [UInt8] = []
         self.parser.appendProxiedRequest(request, to: &relayed)
         self.server.database.send(relayed) { outcome in
@@ -140,7 +148,11 @@ final class CacheHTTPConnection: CacheProtocolHandler {
                 if isDeletion, response.status == 200 { self.invalidateTable(of: request) }
                 self.tcp.appendOutput {
                     response.parser
-                        .appendProxiedResponse(response.message, keepsAlive: request.keepsAlive, to: &$0)
+                        .appendProxiedResponse(
+                            response.message,
+                            keepsAlive: request.keepsAlive,
+                            to: &$0
+                        )
                 }
                 self.finishRequest()
             }
@@ -160,30 +172,47 @@ final class CacheHTTPConnection: CacheProtocolHandler {
     private func respond(with reply: CacheReply) {
         var lines = CacheHTTPCodec.encodeStatusHeaders(for: reply.source)
         if self.request?.requestsVersions == true {
-            lines += reply.verbatim?.versionLines ?? VersionHeaders.encodeHeaders(for: reply.version)
+            lines +=
+                reply.verbatim?.versionLines ?? VersionHeaders.encodeHeaders(for: reply.version)
         }
         // The database saw only names, so its response is encoded again if the client used ARNs.
         if let verbatim = reply.verbatim, self.arns.isEmpty || verbatim.status != 200 {
-            return self.respond(status: verbatim.status, contentType: .amazonJSON, body: verbatim.body, headers: lines)
+            return self.respond(
+                status: verbatim.status,
+                contentType: .amazonJSON,
+                body: verbatim.body,
+                headers: lines
+            )
         }
         switch reply.outcome {
         case .success(let response):
             let body = ResponseEncoder.encode(self.arns.restoringARNs(in: response))
             self.respond(status: 200, contentType: .amazonJSON, body: body, headers: lines)
         case .failure(let error):
-            self.respond(status: error.kind.status, contentType: .amazonJSON, body: ResponseEncoder.encode(error), headers: lines)
+            self.respond(
+                status: error.kind.status,
+                contentType: .amazonJSON,
+                body: ResponseEncoder.encode(error),
+                headers: lines
+            )
         }
     }
 
-    private func respond(status: Int, contentType type: ContentType, body: [UInt8], headers lines: [UInt8] = [])
-    {
+    private func respond(
+        status: Int,
+        contentType type: ContentType,
+        body: [UInt8],
+        headers lines: [UInt8] = []
+    ) {
         var head = ResponseHead(
             status: status,
             contentType: type,
             keepsAlive: self.request!.keepsAlive
         )
         head.isHead = self.request!.method == .head
-        self.tcp.appendOutput { self.server.writer.appendResponse(head, body: body, fields: lines, to: &$0) }
+        self.tcp.appendOutput {
+            self.server.writer.appendResponse(head, body: body, fields: lines, to: &$0)
+        }
         self.finishRequest()
     }
 

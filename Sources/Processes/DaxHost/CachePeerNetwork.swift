@@ -60,7 +60,7 @@ final class CachePeerNetwork {
                 guard case .success(let tcp) = result else { return }
                 guard self.peers[index] === peer else { return tcp.abort() }
                 peer.stream = tcp
-                tcp.outboundBytesMax = CacheHostLimits.peerBacklogBytesMax
+                tcp.outboundBytesMax = DaxHostLimits.peerBacklogBytesMax
                 tcp.onClose = { _ in peer.stream = nil }
                 tcp.write([Self.firstByte, UInt8(self.ownIndex)])
             }
@@ -88,7 +88,7 @@ final class PeerConnection: CacheProtocolHandler {
             (self.sender, start) = (Int(self.bytes[1]), 2)
         }
         while let sender = self.sender, let length = self.frameLength(at: start) {
-            guard length <= CacheHostLimits.frameBytesMax else { return self.tcp.abort() }
+            guard length <= DaxHostLimits.frameBytesMax else { return self.tcp.abort() }
             let frame = start + 4..<start + 4 + length
             guard frame.upperBound <= self.bytes.count else { break }
             guard let message = try? CacheMessage(decoding: self.bytes, in: frame) else {

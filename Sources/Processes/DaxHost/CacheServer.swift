@@ -8,14 +8,14 @@ import HTTPClient
 import Primitives
 
 /// Runs a DAX node as its own process until it is signalled to stop.
-public enum CacheProcess {
-    public static func run(file: String, index: Int, diesWithParent: Bool) throws(CacheHostError) {
+public enum DaxServerProcess {
+    public static func run(file: String, index: Int, diesWithParent: Bool) throws(DaxHostError) {
         let configuration = try CacheConfiguration(path: file, index: index)
         raiseFileDescriptorLimit()
         do throws(LoopError) {
             let loop = try EventLoop()
             loop.acceptsOwnUserOnly = configuration.isClosedInside
-            if configuration.isClosedInside { DialPolicy.restrictToOwnUser() }
+            if configuration.isClosedInside { OutboundConnectionPolicy.restrictToOwnUser() }
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }
@@ -23,7 +23,7 @@ public enum CacheProcess {
             try server.start()
             withExtendedLifetime(server) { loop.run() }
         } catch {
-            throw CacheHostError(message: error.description)
+            throw DaxHostError(message: error.description)
         }
     }
 }
@@ -36,13 +36,13 @@ final class CacheServer {
     private(set) var configuration: CacheConfiguration
     @exclusivity(unchecked) private(set) var node: CacheNode
     let database: UpstreamHTTPPool
-    let attributeListFile: AttributeListFile
+    let attributeListFile: AttributeNameListFile
     private(set) lazy var schemas = DaxSchemaCache(self)
     private(set) lazy var clients = CacheConnectionTable(self)
     private lazy var peers = CachePeerNetwork(self.loop)
     var writer: ResponseWriter
 
-    @exclusivity(unchecked) private var effects: [CacheEffect] = []
+    @exclusivity(unchecked) private var effects: [CacheHostAction] = []
     @exclusivity(unchecked) private var isPerforming = false
     @exclusivity(unchecked) private var pendingReplies: [UInt64: (CacheReply) -> Void] = [:]
     @exclusivity(unchecked) private var nextRequest: UInt64 = 0
@@ -59,7 +59,7 @@ final class CacheServer {
             now: self.startedAt
         )
         self.database = UpstreamHTTPPool(port: configuration.databasePort, loop)
-        self.attributeListFile = AttributeListFile(path: configuration.attributeListsPath)
+        self.attributeListFile = AttributeNameListFile(path: configuration.attributeListsPath)
         self.writer = ResponseWriter(seed: loop.now)
     }
 
@@ -79,11 +79,13 @@ final class CacheServer {
             self.clients.accept($0)
         }
         self.peers.reconfigure(self.configuration)
-        self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: CacheLimits.tick) { self.tick() }
+        self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: CacheLimits.tick) {
+            self.tick()
+        }
     }
 
     /// Reloads the members, TTLs and size limit from the configuration file.
-    func reloadConfiguration() throws(CacheHostError) {
+    func reloadConfiguration() throws(DaxHostError) {
         self.configuration = try CacheConfiguration(
             path: self.file,
             index: self.configuration.ownNode.index
@@ -103,7 +105,9 @@ final class CacheServer {
         let id = self.nextRequest
         self.nextRequest += 1
         self.pendingReplies[id] = done
-        self.handleEvent(.request(id, CacheRequest(operation, schemas: schemas, isForwarded: isForwarded)))
+        self.handleEvent(
+            .request(id, CacheRequest(operation, schemas: schemas, isForwarded: isForwarded))
+        )
     }
 
     func handleEvent(_ event: CacheEvent) {
@@ -122,17 +126,22 @@ final class CacheServer {
         self.isPerforming = false
     }
 
-    private func performEffect(_ effect: CacheEffect) {
+    private func performEffect(_ effect: CacheHostAction) {
         switch effect {
         case .respond(let id, let reply): self.pendingReplies.removeValue(forKey: id)!(reply)
         case .send(let message, let index): self.peers.send(message, to: index)
         case .sendRequest(let id, let operation, let index):
             let upstream = index.map { self.peers.httpPool(forPeer: $0) } ?? self.database
             guard let upstream else { return self.handleEvent(.undelivered(id)) }
-            upstream.send(CacheHTTPCodec.encodeRequest(operation, isForwarded: index != nil)) { outcome in
+            upstream.send(CacheHTTPCodec.encodeRequest(operation, isForwarded: index != nil)) {
+                outcome in
                 switch outcome {
                 case .responded(let response):
-                    let reply = CacheHTTPCodec.decodeReply(response.message, bytes: response.bytes, to: operation)
+                    let reply = CacheHTTPCodec.decodeReply(
+                        response.message,
+                        bytes: response.bytes,
+                        to: operation
+                    )
                     self.handleEvent(.response(id, reply))
                 case .unsent: self.handleEvent(.undelivered(id))
                 case .lost where operation.isRead: self.handleEvent(.undelivered(id))

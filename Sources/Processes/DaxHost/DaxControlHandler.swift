@@ -18,8 +18,11 @@ struct DaxControlHandler {
 
     init(_ server: CacheServer) { self.server = server }
 
-    func handleRequest(_ request: HTTPRequest, bytes: [UInt8], respond: @escaping (Int, [UInt8]) -> Void)
-    {
+    func handleRequest(
+        _ request: HTTPRequest,
+        bytes: [UInt8],
+        respond: @escaping (Int, [UInt8]) -> Void
+    ) {
         var routes = RouteDispatcher(
             request.method,
             String(decoding: bytes[request.path], as: UTF8.self),
@@ -42,7 +45,7 @@ struct DaxControlHandler {
     }
 
     private func reloadConfiguration(_: NoParameters) throws(APIError) -> NoParameters {
-        do throws(CacheHostError) { try self.server.reloadConfiguration() } catch {
+        do throws(DaxHostError) { try self.server.reloadConfiguration() } catch {
             throw APIError(400, error.message)
         }
         return NoParameters()
@@ -76,7 +79,9 @@ struct DaxControlHandler {
         }
     }
 
-    private static func makeTableStatus(_ table: DaxNodeMetrics.TableCounters) -> DaxNodeAPI.Status.Table {
+    private static func makeTableStatus(_ table: DaxNodeMetrics.TableCounters)
+        -> DaxNodeAPI.Status.TableCacheStats
+    {
         .init {
             ($0.name, $0.savedHalfUnits) = (table.name, UInt64(table.savedHalfUnits))
             ($0.itemHits, $0.itemMisses) = (UInt64(table.itemHits), UInt64(table.itemMisses))
@@ -85,15 +90,20 @@ struct DaxControlHandler {
         }
     }
 
-    private func listCacheEntries(_ request: DaxNodeAPI.EntriesRequest) -> DaxNodeAPI.Entries {
+    private func listCacheEntries(_ request: DaxNodeAPI.CacheEntriesRequest)
+        -> DaxNodeAPI.CacheEntryList
+    {
         let (store, now) = (self.server.node.store, self.server.now)
         let limit = min(max(request.limit ?? Self.entriesMax, 0), Self.entriesMax)
         let json = { (item: Item) in
             (try? JSONValue(parsing: ResponseEncoder.encode(item))) ?? .null
         }
-        let entries = store.mostRecentEntries(limit: limit, withPages: false, now: now).map { held in
-            let (entry, end) = (held.entry, store.expiry(of: held.key, createdAt: held.entry.createdAt))
-            return DaxNodeAPI.Entry {
+        let entries = store.mostRecentEntries(limit: limit, withPages: false, now: now).map {
+            held in
+            let (entry, end) = (
+                held.entry, store.expiry(of: held.key, createdAt: held.entry.createdAt)
+            )
+            return DaxNodeAPI.CacheEntrySummary {
                 ($0.table, $0.key) = (held.key.table, json(held.key.attributes))
                 $0.isNegative = entry.item == nil
                 $0.isWritten = self.server.node.hasWriteInFlight(held.key)

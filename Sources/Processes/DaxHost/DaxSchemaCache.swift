@@ -13,7 +13,7 @@ import Primitives
 /// down.
 final class DaxSchemaCache {
     private unowned let server: CacheServer
-    private var schemas: [String: (schema: KeySchema, askedAt: Instant)] = [:]
+    private var schemas: [String: (schema: KeySchema, requestedAt: Instant)] = [:]
     private var waiting: [String: [(Result<KeySchema, ServiceError>) -> Void]] = [:]
 
     private var prefetchedAt = Instant.zero
@@ -21,10 +21,10 @@ final class DaxSchemaCache {
     init(_ server: CacheServer) { self.server = server }
 
     func cachedSchema(of table: String) -> KeySchema? {
-        guard let (schema, askedAt) = self.schemas[table] else { return nil }
+        guard let (schema, requestedAt) = self.schemas[table] else { return nil }
         let now = self.server.now
-        if now.since(askedAt) > CacheHostLimits.schemaLifetime {
-            self.schemas[table]?.askedAt = now
+        if now.since(requestedAt) > DaxHostLimits.schemaLifetime {
+            self.schemas[table]?.requestedAt = now
             self.describeTable(table) { _ in }
         }
         return schema
@@ -35,7 +35,7 @@ final class DaxSchemaCache {
     /// A DAX client needs the schema for every hit, and the database may be down by then.
     func prefetch(_ tables: some Sequence<String>) {
         let now = self.server.now
-        guard now.since(self.prefetchedAt) >= CacheHostLimits.schemaTimeout else { return }
+        guard now.since(self.prefetchedAt) >= DaxHostLimits.schemaTimeout else { return }
         self.prefetchedAt = now
         for table in tables where self.lacksSchema(table) && self.waiting[table] == nil {
             self.describeTable(table) { _ in }
@@ -73,7 +73,7 @@ final class DaxSchemaCache {
                 }
             }
             if let known = self.schemas[table]?.schema {
-                self.server.loop.startTimer(afterNanoseconds: CacheHostLimits.schemaTimeout) {
+                self.server.loop.startTimer(afterNanoseconds: DaxHostLimits.schemaTimeout) {
                     resume(.success(known))
                 }
             }
@@ -89,7 +89,9 @@ final class DaxSchemaCache {
         self.waiting[table, default: []].append(done)
         guard self.waiting[table]?.count == 1 else { return }
         let body: JSONValue = ["TableName": .string(table)]
-        let request = CacheHTTPCodec.makeRequestBuilder(operation: "DescribeTable").serialize(body: body.serialized())
+        let request = CacheHTTPCodec.makeRequestBuilder(operation: "DescribeTable").serialize(
+            body: body.serialized()
+        )
         self.server.database.send(request) { outcome in
             var result = Result<KeySchema, ServiceError>.failure(.cacheUnreachable)
             if case .responded(let response) = outcome {
@@ -103,13 +105,14 @@ final class DaxSchemaCache {
     private func storeSchema(_ result: Result<KeySchema, ServiceError>, of table: String) {
         if case .failure(let error) = result, error.kind != .resourceNotFound { return }
         let (former, schema) = (self.schemas[table]?.schema, try? result.get())
-        if former == nil, self.schemas.count >= CacheHostLimits.schemasMax { self.schemas = [:] }
+        if former == nil, self.schemas.count >= DaxHostLimits.schemasMax { self.schemas = [:] }
         self.schemas[table] = schema.map { ($0, self.server.now) }
         let isGone = schema == nil && self.server.node.store.tables[table] != nil
         if isGone || former != nil && former != schema { self.server.handleEvent(.flush(table)) }
     }
 
-    private static func parseSchema(_ body: [UInt8], status: Int) -> Result<KeySchema, ServiceError> {
+    private static func parseSchema(_ body: [UInt8], status: Int) -> Result<KeySchema, ServiceError>
+    {
         guard status == 200 else {
             let error = UpstreamResponseReader.parseError(status: status, body: body)
             return .failure(error.kind == .resourceNotFound ? .requestedResourceNotFound : error)

@@ -47,11 +47,14 @@ final class UpstreamHTTPPool {
 
     func send(_ request: [UInt8], done: @escaping (Outcome) -> Void) {
         let bytes = request.count
-        guard self.waiting.count < CacheHostLimits.queuedRequestsMax, !self.isClosed,
-            self.outstandingBytes + bytes <= CacheHostLimits.outstandingBytesMax
+        guard self.waiting.count < DaxHostLimits.queuedRequestsMax, !self.isClosed,
+            self.outstandingBytes + bytes <= DaxHostLimits.outstandingBytesMax
         else { return done(.unsent) }
         self.outstandingBytes += bytes
-        let pending = Request(bytes: request, deadline: self.loop.now + CacheHostLimits.requestTimeout) { outcome in
+        let pending = Request(
+            bytes: request,
+            deadline: self.loop.now + DaxHostLimits.requestTimeout
+        ) { outcome in
             self.outstandingBytes -= bytes
             done(outcome)
         }
@@ -85,7 +88,7 @@ final class UpstreamHTTPPool {
         // A slice retains its removed elements, so release its storage.
         if self.waiting.isEmpty { self.waiting = [] }
         while self.dialling < self.waiting.count,
-            self.connections.count + self.dialling < CacheHostLimits.connectionsMax
+            self.connections.count + self.dialling < DaxHostLimits.connectionsMax
         {
             self.dialling += 1
             self.loop.connect(port: self.port) { result in
@@ -116,7 +119,7 @@ final class UpstreamHTTPPool {
     private func handleResponse(_ response: ReceivedResponse, on connection: Connection) {
         guard let pending = connection.request.take() else { return connection.tcp.abort() }
         pending.done(.responded(response))
-        let isWanted = self.idle.count < CacheHostLimits.idleConnectionsMax
+        let isWanted = self.idle.count < DaxHostLimits.idleConnectionsMax
         guard response.message.keepsAlive, isWanted else { return connection.tcp.abort() }
         self.idle.append(connection)
         self.dispatchQueued()

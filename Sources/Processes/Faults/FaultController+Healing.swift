@@ -121,20 +121,23 @@ extension FaultController {
                 left.append("\(node.name) cannot write: \(stall)")
             }
         }
-        left += await self.telemetry.replicas.findUnhealthyReplicas(resetCommands: self.cluster.regionResetCommandLine)
-        left += await self.processes.dax.findUnhealedProblems()
+        left += await self.telemetry.replicas.findUnhealthyReplicas(
+            resetCommands: self.cluster.regionResetCommandLine
+        )
+        left += await self.processes.dax.findMismatchedNodes()
         let alive = self.processes.nodes.indices.filter { self.processes.nodes[$0].shouldRespond }
         let clocks = await self.probes.readClocks(of: alive)
         let paused = await self.probes.fetchNodeStatuses(of: alive).map { $0?.pausedReplication }
         for (index, node) in alive.enumerated()
-        where self.cluster.membershipRecord.nodes[node].stays || clocks[index] != nil && paused[index] != nil
+        where self.cluster.membershipRecord.nodes[node].stays
+            || clocks[index] != nil && paused[index] != nil
         {
             let name = self.processes.nodes[node].name
             guard let clock = clocks[index], let halted = paused[index] else {
                 left.append("\(name) did not report its state")
                 continue
             }
-            if clock.settings != self.plan.baseClock(of: node) {
+            if clock.settings != self.plan.baseClockSettings(of: node) {
                 left.append("\(name) still has clock skew")
             }
             if !halted.isEmpty { left.append("\(name) still has replication paused") }
@@ -160,9 +163,10 @@ extension FaultController {
         let links = nodes.flatMap { source in
             nodes.filter { $0 != source }.map { DirectedLink(from: source, to: $0) }
         }
-        return await self.probes.verifyLinks(self.probes.sampleLinks(from: links)).filter { !$0.ok }.map {
-            "\($0.what): \($0.after), expected \($0.expected)" + Self.busyNote
-        }
+        return await self.probes.verifyLinks(self.probes.sampleLinks(from: links)).filter { !$0.ok }
+            .map {
+                "\($0.what): \($0.after), expected \($0.expected)" + Self.busyNote
+            }
     }
 
     /// Explains that a healthy link measures as slow when processes wait for a CPU.

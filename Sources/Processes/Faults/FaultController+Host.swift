@@ -16,7 +16,7 @@ extension FaultController: FaultExecutor {
         FaultTargetResolver(self.cluster.topology, dax: self.processes.dax.clusters.map(\.plan))
     }
 
-    func findLeaderNode(for leader: FaultSpec.Leader) async throws(FaultError) -> Int {
+    func findLeaderNode(for leader: FaultSpec.LeaderTarget) async throws(FaultError) -> Int {
         try await LeaderLookup(leader: leader, processes: self.processes).findLeaderNode()
     }
 
@@ -32,11 +32,11 @@ extension FaultController: FaultExecutor {
         self.observer(occurrence, fault)
     }
 
-    func collectCounters(before fault: Fault) async {
+    func collectProcessMetrics(before fault: Fault) async {
         guard fault.stopsProcesses else { return }
         await self.telemetry.replication.poll()
         await self.processes.dax.pollNodes(of: self.processes.dax.clusters)
-        if !fault.hasDuration { await self.telemetry.usage.collect() }
+        if !fault.hasDuration { await self.telemetry.usage.collectUsageNow() }
     }
 
     public func makeProbes(for fault: Fault, change: FaultPlanChange) -> [FaultEffectProbe] {

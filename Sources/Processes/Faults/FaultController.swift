@@ -42,7 +42,7 @@ public import Telemetry
         return self.scheduler.faults.map { $0.status(now: now) }
     }
 
-    /// Starts a fault, unless `isRequested` returns false by then, and returns when it is verified.
+    /// Starts a fault, unless `isWanted` returns false by then, and returns when it is verified.
     public func injectFault(_ request: FaultRequest, isWanted: @escaping @MainLoop () -> Bool)
         async throws(APIError) -> FaultStatus
     {
@@ -59,7 +59,7 @@ public import Telemetry
             if active.ending != nil, active.schedule.duration > 0 { status.remainingMs = 0 }
             return status
         } catch {
-            let details = FaultFailure { $0.measurements = error.measurements }
+            let details = FaultInjectionFailure { $0.measurements = error.measurements }
             throw APIError(409, error.message, hint: error.hint, details: details)
         }
     }
@@ -70,7 +70,7 @@ extension FaultController: FaultPlanProvider {
 
     public func nodeWillStart(_ node: NodeProcess) {
         // The node gets the clock settings of faults once it responds.
-        let clocks = [(node: node, effect: self.plan.baseClock(of: node.index))]
+        let clocks = [(node: node, effect: self.plan.baseClockSettings(of: node.index))]
         self.telemetry.clockSkews.willSetClocks(clocks)
         self.telemetry.clockSkews.didSetClocks(clocks)
     }

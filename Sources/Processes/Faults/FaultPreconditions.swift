@@ -46,7 +46,7 @@ import UserText
         }
         guard older.isEmpty else {
             throw FaultError(
-                "the binary on \(NameList.format(older, max: 4)) does not support deny-replication",
+                "the binary on \(NameListFormatter.format(older, max: 4)) does not support deny-replication",
                 hint: "Upgrade all nodes first: atoll cluster upgrade"
             )
         }
@@ -63,7 +63,7 @@ import UserText
                     || fault.diskNodes.contains($0.index))
         }
         guard older.isEmpty else {
-            let names = NameList.format(older.map(\.name), max: 4)
+            let names = NameListFormatter.format(older.map(\.name), max: 4)
             throw FaultError(
                 "the binary on \(names) does not support this fault",
                 hint: "Upgrade all nodes first: atoll cluster upgrade"
@@ -74,7 +74,7 @@ import UserText
     /// Rejects a rule beyond the gateway's limit of 256, or beyond 100 KB for all rules.
     ///
     /// A restarted gateway gets them in one argument, which Linux limits to 128 KB.
-    private func checkRuleLimit(for rule: RequestRule) throws(FaultError) {
+    private func checkRuleLimit(for rule: RequestFaultSpec) throws(FaultError) {
         let rules = self.processes.plan.gatewayRules + [rule]
         guard rules.count > 256 || JSONValue(encoding: rules).serialized().count > 100_000 else {
             return
@@ -88,11 +88,14 @@ import UserText
     /// A restart ends the kills of its nodes, and no other fault.
     private func checkRestartIsPossible() throws(FaultError) {
         for node in self.fault.nodes {
-            let holds = self.processes.plan.processFaults(on: node, effect: .stopped).map { "f\($0)" }
+            let holds = self.processes.plan.processFaults(on: node, effect: .stopped).map {
+                "f\($0)"
+            }
             guard let first = holds.first else { continue }
             // A dead node would be frozen as soon as it starts.
             let state =
-                self.processes.plan.processEffect(of: node) == .stopped ? "is" : "would immediately be"
+                self.processes.plan.processEffect(of: node) == .stopped
+                ? "is" : "would immediately be"
             throw FaultError(
                 "\(self.processes.nodes[node].name) \(state) frozen by "
                     + holds.joined(separator: ", "),
@@ -149,7 +152,7 @@ import UserText
         guard hasResponse, let unknown = names.first(where: { !known.contains($0) }) else { return }
         let scope = regions.count == 1 && !areGlobal ? "this region" : "these regions"
         throw FaultError(
-            "there is no \(areGlobal ? "global " : "")table \(Escape.terminal(unknown)) "
+            "there is no \(areGlobal ? "global " : "")table \(TextEscaper.escapeForTerminal(unknown)) "
                 + "in \(scope)",
             hint: SpellingSuggestion.nearest(to: unknown, among: known.sorted())
                 .map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all tables."
@@ -158,7 +161,7 @@ import UserText
 
     /// Rejects the pause of an index or a stream that no responding node knows.
     private func checkPauseTargetExists(_ pause: IndexOrStreamPause) async throws(FaultError) {
-        let request = NodeAPI.AccessRequest { $0.table = pause.table }
+        let request = NodeAPI.TableAccessInfoRequest { $0.table = pause.table }
         let requests = self.probes.listeningNodes(in: self.fault.regions).map {
             NodeAPI.access.makeRequest(request, port: self.processes.nodes[$0].port)
         }
@@ -178,18 +181,18 @@ import UserText
         case .index where indexes.isEmpty: throw FaultError("\(name) has no index")
         case .index(let index?, _) where !indexes.contains(index):
             throw FaultError(
-                "\(name) has no index \(Escape.terminal(index))",
-                hint: "Its indexes: \(NameList.format(indexes, max: 8))."
+                "\(name) has no index \(TextEscaper.escapeForTerminal(index))",
+                hint: "Its indexes: \(NameListFormatter.format(indexes, max: 8))."
             )
         default: break
         }
     }
 
     /// Rejects a wipe that would lose data without `--force`, and describes what it loses with it.
-    private func checkDataLoss() async throws(FaultError) -> [Measurement] {
+    private func checkDataLoss() async throws(FaultError) -> [FaultMeasurement] {
         let losses = await self.telemetry.replicas.impactOfErasing(disksOf: self.fault.nodes)
         guard losses.isEmpty || self.fault.isForced else {
-            let names = NameList.format(
+            let names = NameListFormatter.format(
                 self.fault.nodes.map { self.processes.nodes[$0].name },
                 max: 8
             )
@@ -208,12 +211,12 @@ import UserText
         }
         guard !losses.isEmpty else { return [] }
         return [
-            Measurement(
+            FaultMeasurement(
                 losses.countText,
                 before: "a majority",
                 // `atoll status` names them all.
                 after: "no majority of in-sync replicas: \(losses.formatGroupNames(max: 1))",
-                expected: Measurement.forcedLoss,
+                expected: FaultMeasurement.forcedLoss,
                 ok: true
             )
         ]

@@ -28,8 +28,13 @@ import Topology
     private var queues: [Destination: AsyncMutex] = [:]
     private var retrying: Set<Destination> = []
     /// Receives the response to each change of rules; nil if the process did not confirm it.
-    var onRules: (RuleHits?, _ sent: [RequestRule], RuleEnforcingProcess) -> Void = { _, _, _ in }
-    /// The IDs of the rules that each process last reported, by the name of its ``RuleEnforcingProcess``.
+    var onRules: (FaultRuleStatusList?, _ sent: [RequestFaultSpec], FaultRuleProcessID) -> Void = {
+        _,
+        _,
+        _ in
+    }
+    /// The IDs of the rules that each process last reported, by the name of its
+    /// ``FaultRuleProcessID``.
     private(set) var confirmedRules: [String: [String]] = [:]
     /// The test write of each node after the latest change of its disk.
     private(set) var diskStates: [Int: NodeAPI.DiskState] = [:]
@@ -87,11 +92,14 @@ import Topology
     }
 
     /// The current process of a node, or of the gateway if `node` is nil.
-    func currentProcess(of node: NodeProcess?) -> RuleEnforcingProcess {
+    func currentProcess(of node: NodeProcess?) -> FaultRuleProcessID {
         guard let node else {
-            return RuleEnforcingProcess("the gateway", incarnation: UInt64(self.processes.gateway.pid ?? 0))
+            return FaultRuleProcessID(
+                "the gateway",
+                incarnation: UInt64(self.processes.gateway.pid ?? 0)
+            )
         }
-        return RuleEnforcingProcess(node.name, incarnation: node.startedAt)
+        return FaultRuleProcessID(node.name, incarnation: node.startedAt)
     }
 
     private func sendGatewayRules() async -> [String] {
@@ -105,7 +113,11 @@ import Topology
         return Self.describeFailure(result, of: source.name).map { [$0] } ?? []
     }
 
-    private func recordRuleResponse(_ hits: RuleHits?, after rules: [RequestRule], from source: RuleEnforcingProcess) {
+    private func recordRuleResponse(
+        _ hits: FaultRuleStatusList?,
+        after rules: [RequestFaultSpec],
+        from source: FaultRuleProcessID
+    ) {
         if let hits { self.confirmedRules[source.name] = hits.rules.map(\.id) }
         self.onRules(hits, rules, source)
     }
@@ -135,11 +147,13 @@ import Topology
         }
         let setsClock = changes.contains { $0.target == NodeAPI.setClock.path }
         let clocks =
-            setsClock ? [(node: node, effect: self.processes.plan.clock(of: node.index))] : []
+            setsClock
+            ? [(node: node, effect: self.processes.plan.effectiveClockSettings(of: node.index))]
+            : []
         if setsClock { self.telemetry.clockSkews.willSetClocks(clocks) }
         for change in changes { node.confirmedSettings[change.target] = nil }
         let source = self.currentProcess(of: node)
-        let rules = self.processes.plan.triggerRules(in: Int(node.node.region.rank))
+        let rules = self.processes.plan.triggerFaultRules(in: Int(node.node.region.rank))
         let results = await self.cluster.http.sendAll(changes, until: isAbandoned)
         var problems = results.map { Self.describeFailure($0, of: node.name) }
         for (index, result) in results.enumerated() {
@@ -147,7 +161,11 @@ import Topology
             case NodeAPI.setDisk.path:
                 self.diskStates[node.index] = NodeAPI.setDisk.decodeResponse(result)
             case NodeAPI.setDeliveryRules.path:
-                self.recordRuleResponse(NodeAPI.setDeliveryRules.decodeResponse(result), after: rules, from: source)
+                self.recordRuleResponse(
+                    NodeAPI.setDeliveryRules.decodeResponse(result),
+                    after: rules,
+                    from: source
+                )
             default: continue
             }
             // An earlier binary lacks these two routes; preconditions keep such faults from it.
@@ -157,7 +175,9 @@ import Topology
         guard !isAbandoned() else { return [] }
         for (change, problem) in zip(changes, problems) where problem == nil {
             node.confirmedSettings[change.target] = change.body
-            if change.target == NodeAPI.setClock.path { self.telemetry.clockSkews.didSetClocks(clocks) }
+            if change.target == NodeAPI.setClock.path {
+                self.telemetry.clockSkews.didSetClocks(clocks)
+            }
         }
         if let problem = problems.compactMap({ $0 }).first { return [problem] }
         node.hasSettings = true
@@ -178,7 +198,7 @@ import Topology
     private func makeSettingsRequests(for node: NodeProcess) -> [HTTPClient.Request] {
         let (plan, topology) = (self.processes.plan, self.cluster.topology)
         let (index, region, port) = (node.index, Int(node.node.region.rank), node.port)
-        let rules = RequestRules { $0.rules = plan.triggerRules(in: region) }
+        let rules = RequestFaultSpecList { $0.rules = plan.triggerFaultRules(in: region) }
         // A test write waits for the commits before it, which a fault delays by up to 10 s each.
         let wasSlow = node.confirmedSettings[NodeAPI.setDisk.path]?["latencyUs"]?.uint64 != nil
         let timeout: UInt64 = wasSlow || plan.diskEffect(of: index) != .none ? 35_000 : 2_000

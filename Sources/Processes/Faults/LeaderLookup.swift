@@ -10,7 +10,7 @@ import UserText
 
 /// Finds the node that the target `leader` stands for.
 @MainLoop struct LeaderLookup {
-    let leader: FaultSpec.Leader
+    let leader: FaultSpec.LeaderTarget
     let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
 
@@ -40,7 +40,8 @@ import UserText
         }
     }
 
-    private func findTable() async throws(FaultError) -> (String, NodeAPI.Partitions.Table) {
+    private func findTable() async throws(FaultError) -> (String, NodeAPI.PartitionsResponse.Table)
+    {
         if let region = self.leader.region {
             _ = try FaultTargetResolver(self.cluster.topology, dax: []).resolveRegion(region)
         }
@@ -58,13 +59,15 @@ import UserText
             }
         }
         throw FaultError(
-            "there is no table \(Escape.terminal(self.leader.table))"
+            "there is no table \(TextEscaper.escapeForTerminal(self.leader.table))"
                 + (self.leader.region.map { " in \($0)" } ?? ""),
             hint: "\"atoll status\" lists all tables."
         )
     }
 
-    private func fetchPartitionSummary(of region: String, key: String?) async -> RegionPartitionSummary {
+    private func fetchPartitionSummary(of region: String, key: String?) async
+        -> RegionPartitionSummary
+    {
         let nodes = self.processes.members.filter { $0.region == region && $0.shouldRespond }
         let request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (self.leader.table, key) }
         let results = await self.cluster.http.sendAll(
@@ -86,9 +89,9 @@ import UserText
         guard first != nil, ordered.count == values.count else {
             let names = String(form.map { $0 == "|" ? "," : $0 })
             throw FaultError(
-                "--key \(Escape.terminal(text)) does not name the table's key",
+                "--key \(TextEscaper.escapeForTerminal(text)) does not name the table's key",
                 hint:
-                    "Write NAME=VALUE for \(Escape.terminal(names))."
+                    "Write NAME=VALUE for \(TextEscaper.escapeForTerminal(names))."
             )
         }
         let escapes: [Character: String] = ["%": "%25", "|": "%7C"]
@@ -113,7 +116,9 @@ import UserText
         return values
     }
 
-    private func findPartition(of table: NodeAPI.Partitions.Table) throws(FaultError) -> UInt64 {
+    private func findPartition(of table: NodeAPI.PartitionsResponse.Table) throws(FaultError)
+        -> UInt64
+    {
         guard let key = self.leader.key else {
             if table.partitions.count == 1 { return table.partitions[0].id }
             throw FaultError(
@@ -125,7 +130,7 @@ import UserText
             let found = table.partitions.last(where: { $0.from <= position })
         else {
             throw FaultError(
-                "--key \(Escape.terminal(key)) does not match the types of the table's key",
+                "--key \(TextEscaper.escapeForTerminal(key)) does not match the types of the table's key",
                 hint: "Write numbers in decimal, and binaries in hexadecimal."
             )
         }

@@ -76,7 +76,11 @@ import Topology
         while !watched.isEmpty {
             // A node must not send across a cut, so it gets its settings as soon as it listens.
             for node in watched where !node.hasSettings {
-                guard ClusterProcessManager.didRespond(await self.processes.probeLiveness(of: [node.index])[0]) else {
+                guard
+                    ClusterProcessManager.didRespond(
+                        await self.processes.probeLiveness(of: [node.index])[0]
+                    )
+                else {
                     continue
                 }
                 await self.settings.sendChanges(toNodes: [node.index])
@@ -139,7 +143,8 @@ import Topology
             $0.region == node.region && self.cluster.memberState(of: $0) != .joining
         }
         let running = members.filter {
-            $0.shouldRespond && !$0.hasEmptyDisk && self.processes.plan.processEffect(of: $0.index) == nil
+            $0.shouldRespond && !$0.hasEmptyDisk
+                && self.processes.plan.processEffect(of: $0.index) == nil
                 && !self.processes.plan.diskEffect(of: $0.index).rejectsWrites
         }
         return 2 * running.count > members.count
@@ -152,7 +157,8 @@ import Topology
     func exitedNodes(except tried: Set<Int>) -> [NodeProcess] {
         guard !self.cluster.isStopping else { return [] }
         return self.processes.members.filter {
-            $0.isDown && !$0.isDueToStart && self.processes.plan.processEffect(of: $0.index) != .killed
+            $0.isDown && !$0.isDueToStart
+                && self.processes.plan.processEffect(of: $0.index) != .killed
                 && !tried.contains($0.index) && $0.agent?.contactError == nil
         }
     }

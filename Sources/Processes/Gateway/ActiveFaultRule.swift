@@ -6,14 +6,14 @@ import RequestFaults
 final class ActiveFaultRule {
     private static let hitsMax = 100
 
-    let definition: RequestRule
+    let definition: RequestFaultSpec
     var rule: RequestFaultRule
     var isRemoved = false
-    private var hits: [RuleStatus.Hit] = []
+    private var hits: [FaultRuleStatus.AffectedRequest] = []
     private var skipped: UInt64 = 0
     private var skipReason: String?
 
-    init(_ definition: RequestRule) throws(GatewayError) {
+    init(_ definition: RequestFaultSpec) throws(GatewayError) {
         let selector = definition.selector
         self.definition = definition
         do throws(RequestFaultRule.ValidationError) {
@@ -39,20 +39,28 @@ final class ActiveFaultRule {
     /// Returns the fault that a client requests in its query string, or nil if there is none.
     static func parse(fromQuery query: ArraySlice<UInt8>) throws(GatewayError) -> ActiveFaultRule? {
         let parameters = PercentCoding.parseQueryParameters(in: query)
-        func queryParameter(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
-        guard let effect = queryParameter(RequestEffect.parameter) else { return nil }
+        func queryParameter(_ name: String) -> String? {
+            parameters.first { $0.name == name }?.value
+        }
+        guard let effect = queryParameter(RequestFaultEffect.parameter) else { return nil }
         // This rule is never removed, so only a timeout bounds the write's wait. Keep the default
         // short.
-        let isLate = effect == RequestEffect.lateWrite.rawValue
+        let isLate = effect == RequestFaultEffect.lateWrite.rawValue
         let latency = queryParameter("latencyUs") ?? (isLate ? "5000000" : nil)
         guard latency.map({ UInt64($0) != nil }) ?? true else {
             throw .malformed("latencyUs must be a whole number of microseconds")
         }
         return try ActiveFaultRule(
-            RequestRule {
-                ($0.id, $0.effect, $0.error) = (RequestEffect.parameter, effect, queryParameter("error"))
-                ($0.selector.table, $0.selector.index) = (queryParameter("table"), queryParameter("index"))
-                ($0.selector.key, $0.latencyUs) = (queryParameter("key"), latency.flatMap { UInt64($0) })
+            RequestFaultSpec {
+                ($0.id, $0.effect, $0.error) = (
+                    RequestFaultEffect.parameter, effect, queryParameter("error")
+                )
+                ($0.selector.table, $0.selector.index) = (
+                    queryParameter("table"), queryParameter("index")
+                )
+                ($0.selector.key, $0.latencyUs) = (
+                    queryParameter("key"), latency.flatMap { UInt64($0) }
+                )
             }
         )
     }
@@ -67,8 +75,8 @@ final class ActiveFaultRule {
         return try? ActiveFaultRule(definition)
     }
 
-    var status: RuleStatus {
-        RuleStatus {
+    var status: FaultRuleStatus {
+        FaultRuleStatus {
             ($0.id, $0.hits) = (self.definition.id, self.hits)
             ($0.matched, $0.hitCount) = (self.rule.counter.matched, self.rule.counter.hits)
             ($0.skipped, $0.skipReason) = (self.skipped, self.skipReason)
@@ -84,7 +92,7 @@ final class ActiveFaultRule {
     }
 
     /// Turns a reservation into a hit.
-    func recordHit(_ hit: RuleStatus.Hit) {
+    func recordHit(_ hit: FaultRuleStatus.AffectedRequest) {
         self.rule.counter.endReservation(isHit: true)
         self.hits.append(hit)
         if self.hits.count > Self.hitsMax { self.hits.removeFirst() }

@@ -9,11 +9,11 @@ import RequestFaults
 /// later resumes at the next one.
 ///
 /// 1. `routeRequest` picks the region, and waits at a request barrier.
-/// 2. `startTraceAndHistory` starts the trace span and the history record.
+/// 2. `traceAndRecord` starts the trace span and the history record.
 /// 3. `passToRegionEndpoint` counts the request, delays it and runs `applyEndpointFaults`.
 /// 4. `authenticate` checks the signature and the policies.
 /// 5. `selectDatabase` picks the main cluster or a database of `atoll local`.
-/// 6. `forwardThroughRequestFaults` applies the request faults that select the request.
+/// 6. `applyFaultsAndForward` applies the request faults that select the request.
 /// 7. `sendToBackend` sends it to a node, over a channel or a pooled connection.
 ///
 /// The response returns through `relayResponse`.
@@ -34,7 +34,9 @@ extension ClientConnection {
         }
         if self.gateway.cors != nil || self.gateway.emulation != nil, let request = self.request {
             if self.respondAsDynamoDBLocal(to: request) { return }
-            if let emulation = self.gateway.emulation, self.interceptRequest(for: emulation) { return }
+            if let emulation = self.gateway.emulation, self.interceptRequest(for: emulation) {
+                return
+            }
         }
         guard let region = self.targetRegion() else { return }
         if let request = self.request,
@@ -48,16 +50,22 @@ extension ClientConnection {
         if self.isRoutingHealthCheck { return self.passToRegionEndpoint(of: region) }
         let barriers = self.gateway.barriers
         if barriers.isCounting,
-            barriers.blockIfAtBarrier(self, for: region, resume: { self.traceAndRecord(in: region) })
+            barriers.blockIfAtBarrier(
+                self,
+                for: region,
+                resume: { self.startTraceAndHistory(in: region) }
+            )
         {
             return
         }
-        self.traceAndRecord(in: region)
+        self.startTraceAndHistory(in: region)
     }
 
     /// Counts the request, and applies the delay and then the other faults of the endpoint.
     func passToRegionEndpoint(of region: Region) {
-        if !self.isRoutingHealthCheck, !self.isFromDashboard { region.countRequest(at: self.receivedAt) }
+        if !self.isRoutingHealthCheck, !self.isFromDashboard {
+            region.countRequest(at: self.receivedAt)
+        }
         // The recorder has skipped this request, so it must not execute.
         guard !self.isClosed else { return self.dropRequest() }
         guard !self.isFromDashboard else { return self.authenticate(for: region) }
@@ -109,7 +117,9 @@ extension ClientConnection {
 
     /// Has the authenticator, if there is one, check the request before `selectDatabase`.
     func authenticate(for region: Region, service: String? = nil) {
-        guard let authenticator = self.gateway.authenticator else { return self.selectDatabase(in: region, service: service) }
+        guard let authenticator = self.gateway.authenticator else {
+            return self.selectDatabase(in: region, service: service)
+        }
         guard self.shouldExecute, let request = self.request else { return }
         authenticator.authenticate(
             PendingAuthRequest(
@@ -117,7 +127,7 @@ extension ClientConnection {
                 target: region,
                 request: request,
                 service: service,
-                regions: RegionDirectory(gateway: self.gateway)
+                regions: ServedRegions(gateway: self.gateway)
             )
         )
     }
@@ -128,16 +138,22 @@ extension ClientConnection {
         if let databases = self.gateway.databases, let request = self.request {
             if databases.forwardIfSeparateDatabase(request, of: self, service: service) { return }
         }
-        self.forwardThroughRequestFaults(to: region, relay: self.gateway.services, service: service)
+        self.applyFaultsAndForward(to: region, relay: self.gateway.services, service: service)
     }
 
     /// Applies request faults to a DynamoDB request and sends it on.
     ///
     /// A request for another service skips the faults and goes through `relay` to the supervisor.
-    func forwardThroughRequestFaults(to region: Region, relay: ServiceRelay?, service: String?) {
+    func applyFaultsAndForward(to region: Region, relay: ServiceRelay?, service: String?) {
         if let service, let request = self.request {
             self.markRequestSent()
-            relay?.forward(request, bytes: self.parser.bytes, to: service, in: region.name, for: self)
+            relay?.forward(
+                request,
+                bytes: self.parser.bytes,
+                to: service,
+                in: region.name,
+                for: self
+            )
         } else if self.gateway.rules.isActive || self.request?.query.isEmpty == false,
             !self.isFromDashboard
         {
@@ -185,9 +201,12 @@ extension ClientConnection {
     func appendForwardedRequest(_ request: HTTPRequest, to out: inout [UInt8]) {
         self.parser.appendProxiedRequest(request, to: &out)
         // Nodes of a secured cluster reject browsers' requests unless they came through a gateway.
-        let needsViaHeader = self.gateway.isClosedInside && request.mayBeFromBrowser(self.parser.bytes)
+        let needsViaHeader =
+            self.gateway.isClosedInside && request.mayBeFromBrowser(self.parser.bytes)
         let isEmulated = self.gateway.emulation != nil
-        guard self.record != nil || self.trace != nil || needsViaHeader || isEmulated else { return }
+        guard self.record != nil || self.trace != nil || needsViaHeader || isEmulated else {
+            return
+        }
         var lines = self.record == nil ? [] : Self.historyLines
         if isEmulated { lines += "Accept-Encoding: identity\r\n".utf8 }
         if needsViaHeader { lines += "Via: 1.1 atoll\r\n".utf8 }

@@ -36,7 +36,7 @@ final class ClientConnection: NodeRequestSender {
     /// Whether the current request is signed for another name of the default region.
     @exclusivity(unchecked) private(set) var isSignedForAlias = false
     @exclusivity(unchecked) private(set) var parser = RequestParser()
-    @exclusivity(unchecked) private(set) var activity: ConnectionActivity
+    @exclusivity(unchecked) private(set) var activity: ConnectionTimeoutTracker
     @exclusivity(unchecked) private var state = State.idle
     @exclusivity(unchecked) private(set) var request: HTTPRequest?
     /// The current request in its original form, if it arrived in signed chunks.
@@ -66,13 +66,13 @@ final class ClientConnection: NodeRequestSender {
     /// Ends the delay of a slow endpoint.
     private var delay: LoopTimer?
     /// The request effect that the response confirms in a header.
-    @exclusivity(unchecked) var appliedEffect: RequestEffect?
+    @exclusivity(unchecked) var appliedEffect: RequestFaultEffect?
     /// The last fault that hit the current request.
     @exclusivity(unchecked) var fault: FaultLabel?
     /// Whether the current request bypasses faults and counters; its ``region`` is then nil.
     @exclusivity(unchecked) private(set) var isFromDashboard = false
     /// The rejections of the current request that `--like` has repaired.
-    var repairs: [ToleratedRequests.Entry] = []
+    var repairs: [ToleratedInvalidRequests.Entry] = []
     /// The rule that withholds the response, and resets the connection when it is removed.
     var silencedBy: ActiveFaultRule?
     /// The client counts as disconnected, although it may only have half-closed its socket.
@@ -90,7 +90,7 @@ final class ClientConnection: NodeRequestSender {
         self.portRegion = portRegion
         self.isProxied = isProxied
         self.memoryShare = RequestMemoryTracker.ClientUsage(of: gateway.requestBytes)
-        self.activity = ConnectionActivity(now: gateway.loop.now)
+        self.activity = ConnectionTimeoutTracker(now: gateway.loop.now)
         tcp.onRead = { self.handleRead($0) }
         tcp.onDrain = { self.handleDrain() }
         tcp.onEnd = { self.handleEndOfInput() }
@@ -106,7 +106,7 @@ final class ClientConnection: NodeRequestSender {
 
     func markRequestSent() {
         self.isSent = true
-        self.untrackLateRequest()
+        self.removeFromDelayedRequests()
     }
 
     private var keepsAlive: Bool { self.request?.keepsAlive ?? false }
@@ -123,7 +123,7 @@ final class ClientConnection: NodeRequestSender {
     /// The headers that the gateway adds to the response, each preceded by CR LF.
     private var addedHeaders: [UInt8] {
         guard let effect = self.appliedEffect else { return self.corsHeaders }
-        return self.corsHeaders + "\r\n\(RequestEffect.header): \(effect.rawValue)".utf8
+        return self.corsHeaders + "\r\n\(RequestFaultEffect.header): \(effect.rawValue)".utf8
     }
 
     /// Relays a node's response and continues with the next request.
@@ -143,7 +143,11 @@ final class ClientConnection: NodeRequestSender {
         {
             return
         }
-        self.countAndLogRequest(status: response.status, body: body, isError: RegionTrafficCounts.isServiceError(status: response.status, body: body))
+        self.countAndLogRequest(
+            status: response.status,
+            body: body,
+            isError: RegionTrafficCounts.isServiceError(status: response.status, body: body)
+        )
         self.trace.take()?.endSpan(status: response.status, body: body, at: self.gateway.loop.now)
         let added = self.addedHeaders
         self.stream.write { out in
@@ -205,7 +209,7 @@ final class ClientConnection: NodeRequestSender {
         fields: [UInt8] = [],
         isError: Bool
     ) {
-        self.untrackLateRequest()
+        self.removeFromDelayedRequests()
         let onEnd = self.onEnd.take()
         guard self.state == .busy else {
             onEnd?(ObservedResponse(status: status, body: body[...], requestID: []))
@@ -260,7 +264,7 @@ final class ClientConnection: NodeRequestSender {
             outcome: outcome
         )
         guard status != 200 || self.fault != nil else { return }
-        gateway.requestLog.annotateLatest(errorBody: body, fault: self.fault)
+        gateway.requestLog.annotateLatestRequest(errorBody: body, fault: self.fault)
     }
 
     /// Whether the current request, even a blackholed one, has waited longer than `span`.
@@ -334,7 +338,10 @@ final class ClientConnection: NodeRequestSender {
             do throws(HTTPError) {
                 guard let request = try self.parser.next() else {
                     isIncomplete = true
-                    self.activity.recordPartialRequest(bytes: self.unfinishedBytes, now: self.gateway.loop.now)
+                    self.activity.recordPartialRequest(
+                        bytes: self.unfinishedBytes,
+                        now: self.gateway.loop.now
+                    )
                     if self.parser.takePending100Continue() {
                         self.stream.write { ResponseWriter.append100Continue(to: &$0) }
                     }
@@ -342,7 +349,7 @@ final class ClientConnection: NodeRequestSender {
                 }
                 self.request = request
                 mayBeFromDashboard = request.isControl
-                if !request.contentEncoding.isEmpty { try self.joinSignedChunks(of: request) }
+                if !request.contentEncoding.isEmpty { try self.decodeAWSChunkedBody(of: request) }
                 self.activity.requestCompleted()
             } catch {
                 self.state = .closed
@@ -355,7 +362,11 @@ final class ClientConnection: NodeRequestSender {
             self.receivedAt = self.gateway.loop.now
             let dashboardRegion = mayBeFromDashboard ? self.dashboardRequestRegion() : nil
             self.isFromDashboard = dashboardRegion != nil
-            if let dashboardRegion { self.traceAndRecord(in: dashboardRegion) } else { self.routeRequest() }
+            if let dashboardRegion {
+                self.startTraceAndHistory(in: dashboardRegion)
+            } else {
+                self.routeRequest()
+            }
         }
         self.memoryShare.bytes = self.bufferedBytes
         if isIncomplete, self.tcp.hasInputEnded {
@@ -374,7 +385,7 @@ final class ClientConnection: NodeRequestSender {
     /// Replaces a request in signed chunks with its joined form.
     ///
     /// Only the authenticator needs the original.
-    private func joinSignedChunks(of request: HTTPRequest) throws(HTTPError) {
+    private func decodeAWSChunkedBody(of request: HTTPRequest) throws(HTTPError) {
         let bytes = self.parser.bytes
         guard let body = ChunkedBody(request, bytes) else { return }
         if try self.replaceRequest(with: body.dechunkedRequest(request, bytes)) {
@@ -413,8 +424,9 @@ final class ClientConnection: NodeRequestSender {
         )
     }
 
-    /// Starts the request's trace span and history record, then continues with `passToRegionEndpoint`.
-    func traceAndRecord(in region: Region) {
+    /// Starts the request's trace span and history record, then continues with
+    /// `passToRegionEndpoint`.
+    func startTraceAndHistory(in region: Region) {
         if !self.isFromDashboard { self.region = region }
         if let tracer = self.gateway.tracer, let request = self.request {
             self.trace = TracedRequest(
@@ -506,7 +518,7 @@ final class ClientConnection: NodeRequestSender {
     /// Stops keeping a request that no node has received.
     func dropRequest() {
         self.delay.take()?.cancel()
-        self.untrackLateRequest()
+        self.removeFromDelayedRequests()
         guard self.state == .closed, !self.isSent else { return }
         self.record.take()?.recordRejection("the client has gone")
         self.onEnd.take()?(nil)
@@ -518,7 +530,7 @@ final class ClientConnection: NodeRequestSender {
         if self.gateway.authenticator != nil { _ = (self.address, self.owner) }
     }
 
-    private func untrackLateRequest() {
+    private func removeFromDelayedRequests() {
         guard self.outlivesClient else { return }
         self.outlivesClient = false
         self.gateway.lateRequests.remove(self)
@@ -529,11 +541,17 @@ final class ClientConnection: NodeRequestSender {
     /// The bytes of an incomplete request.
     ///
     /// A partial TLS handshake or record counts as an incomplete request too.
-    private var unfinishedBytes: Int { max(self.parser.pendingBytes, self.stream.hasPartialInput ? 1 : 0) }
+    private var unfinishedBytes: Int {
+        max(self.parser.pendingBytes, self.stream.hasPartialInput ? 1 : 0)
+    }
 
     /// Whether the client is taking too long to send the rest of a request.
     func hasReadTimedOut(now: UInt64) -> Bool {
-        self.activity.hasRequestTimedOut(bytes: self.unfinishedBytes, now: now, timeouts: self.gateway.limits.timeouts)
+        self.activity.hasRequestTimedOut(
+            bytes: self.unfinishedBytes,
+            now: now,
+            timeouts: self.gateway.limits.timeouts
+        )
     }
 
     /// Whether the connection has no request in flight and has been idle long enough to evict.

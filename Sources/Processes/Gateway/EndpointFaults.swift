@@ -28,7 +28,7 @@ public struct EndpointFaults: Equatable, Sendable {
     /// The longest delay, in nanoseconds.
     static let latencyMax: UInt64 = 600_000_000_000
 
-    public init(_ request: GatewayAPI.Endpoint) throws(GatewayError) {
+    public init(_ request: GatewayAPI.EndpointFaultSettings) throws(GatewayError) {
         self.init(
             rejectsConnections: request.refuse ?? false,
             isSilent: request.silent ?? request.blackhole ?? false
@@ -49,7 +49,7 @@ public struct EndpointFaults: Equatable, Sendable {
 extension InjectedErrorResponse {
     init(_ name: GatewayAPI.ErrorName) throws(GatewayError) {
         let text = name.text
-        guard let response = Self.named(text) else {
+        guard let response = Self.find(named: text) else {
             let known = Self.known.map(\.name).joined(separator: ", ")
             throw .malformed("unknown error \(text); valid errors: \(known), and 500 to 599")
         }

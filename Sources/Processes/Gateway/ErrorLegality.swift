@@ -6,13 +6,13 @@ extension InjectedErrorResponse {
         "DescribeExport", "ListExports", "ListImports", "GetRecords",
     ]
 
-    /// Whether ``isPossible(for:tables:)`` needs the descriptions of the request's tables.
+    /// Whether ``canDynamoDBReturn(for:tables:)`` needs the descriptions of the request's tables.
     var dependsOnTables: Bool {
         self.name.hasPrefix("ItemCollectionSize") || self.name.hasPrefix("ReplicatedWrite")
     }
 
     /// Whether DynamoDB's API model and the tables' shapes allow this error for a request.
-    func isPossible(for request: RequestSummary, tables: [JSONValue]) -> Bool {
+    func canDynamoDBReturn(for request: RequestSummary, tables: [JSONValue]) -> Bool {
         let operation = request.operation
         switch self.name {
         case "ItemCollectionSizeLimitExceededException":

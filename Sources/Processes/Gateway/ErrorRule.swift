@@ -11,7 +11,7 @@ struct ErrorRule: Equatable, Sendable {
     /// The share of matching requests that get the error.
     var perMillion: UInt32
 
-    init(_ rule: GatewayAPI.ErrorRule) throws(GatewayError) {
+    init(_ rule: GatewayAPI.ErrorInjectionRule) throws(GatewayError) {
         self.errorResponse = try InjectedErrorResponse(rule.error)
         self.operations = rule.operations ?? []
         self.table = rule.table

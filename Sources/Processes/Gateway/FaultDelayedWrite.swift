@@ -22,7 +22,8 @@ final class FaultDelayedWrite {
     private var outcome: InternalNodeRequest.Outcome?
     private var observers: [(InternalNodeRequest.Outcome) -> Void] = []
 
-    init(_ request: [UInt8], in region: Region, heldBy rule: ActiveFaultRule, target: WrittenItems?) {
+    init(_ request: [UInt8], in region: Region, heldBy rule: ActiveFaultRule, target: WrittenItems?)
+    {
         (self.request, self.region, self.rule, self.target) = (request, region, rule, target)
         self.byteCount = request.count
     }
@@ -30,7 +31,7 @@ final class FaultDelayedWrite {
     /// Whether a request deletes the write's table, or is a different write to one of its items.
     ///
     /// An identical request is the SDK's retry. Executing right after it would overwrite nothing.
-    func isOvertaken(by request: RequestSummary, body: JSONValue) -> Bool {
+    func isSuperseded(by request: RequestSummary, body: JSONValue) -> Bool {
         guard let target = self.target else { return false }
         guard request.operation != "DeleteTable" else {
             return !request.tables.isDisjoint(with: target.summary.tables)

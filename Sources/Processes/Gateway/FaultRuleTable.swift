@@ -17,16 +17,18 @@ final class FaultRuleTable {
     private let loop: EventLoop
 
     /// `rules` must have been validated.
-    init(_ rules: [RequestRule], _ limits: GatewayLimits, on loop: EventLoop) {
+    init(_ rules: [RequestFaultSpec], _ limits: GatewayLimits, on loop: EventLoop) {
         (self.limits, self.loop) = (limits, loop)
         guard (try? self.replaceRules(with: rules)) != nil else {
             preconditionFailure("the initial rules were validated")
         }
     }
 
-    var statuses: [RuleStatus] { self.rules.map(\.status) }
+    var statuses: [FaultRuleStatus] { self.rules.map(\.status) }
 
-    static func validateRules(_ definitions: [RequestRule]) throws(GatewayError) -> [ActiveFaultRule] {
+    static func validateRules(_ definitions: [RequestFaultSpec]) throws(GatewayError)
+        -> [ActiveFaultRule]
+    {
         guard definitions.count <= Self.rulesMax else {
             throw .malformed("at most \(Self.rulesMax) request faults can be active; heal some")
         }
@@ -34,24 +36,28 @@ final class FaultRuleTable {
             throw .malformed("each request rule needs an id of its own")
         }
         guard
-            !definitions.contains(where: { $0.effect == RequestEffect.duplicateDelivery.rawValue })
+            !definitions.contains(where: {
+                $0.effect == RequestFaultEffect.duplicateDelivery.rawValue
+            })
         else { throw .malformed("duplicate-delivery applies to triggers; send it to the nodes") }
         return try definitions.map(ActiveFaultRule.init)
     }
 
     /// Replaces all rules or none, and returns the removed ones; an unchanged rule keeps its state.
-    func replaceRules(with definitions: [RequestRule]) throws(GatewayError) -> [ActiveFaultRule] {
+    func replaceRules(with definitions: [RequestFaultSpec]) throws(GatewayError)
+        -> [ActiveFaultRule]
+    {
         let former = self.rules
         self.rules = try Self.validateRules(definitions).map { rule in
             former.first { $0.definition == rule.definition } ?? rule
         }
-        self.updateIsActive()
+        self.refreshHasActiveFaults()
         let removed = former.filter { rule in !self.rules.contains { $0 === rule } }
         for rule in removed { rule.isRemoved = true }
         return removed
     }
 
-    private func updateIsActive() {
+    private func refreshHasActiveFaults() {
         self.isActive = !self.rules.isEmpty || !self.lateWrites.isEmpty
     }
 
@@ -64,25 +70,28 @@ final class FaultRuleTable {
         else { return false }
         self.lateWrites.append(write)
         self.lateBytes += write.byteCount
-        self.updateIsActive()
+        self.refreshHasActiveFaults()
         let timer = timeout.map { self.loop.startTimer(afterNanoseconds: $0) { write.execute {} } }
         write.onCompletion { _ in
             timer?.cancel()
             self.lateWrites.removeAll { $0 === write }
             self.lateBytes -= write.byteCount
-            self.updateIsActive()
+            self.refreshHasActiveFaults()
         }
         return true
     }
 
     /// Executes the writes of removed rules, and those that their own clients asked to delay.
-    func executeOrphanedWrites(then done: @escaping () -> Void) {
+    func executeWritesWithoutRule(then done: @escaping () -> Void) {
         let writes = self.lateWrites.filter { write in !self.rules.contains { $0 === write.rule } }
         self.executeDelayedWrites(writes[...], then: done)
     }
 
     /// Executes held writes one after another.
-    func executeDelayedWrites(_ writes: ArraySlice<FaultDelayedWrite>, then done: @escaping () -> Void) {
+    func executeDelayedWrites(
+        _ writes: ArraySlice<FaultDelayedWrite>,
+        then done: @escaping () -> Void
+    ) {
         guard let write = writes.first else { return done() }
         write.execute {
             guard writes.count > 1 else { return done() }

@@ -16,9 +16,13 @@ public struct ForwardedServiceRequest {
     /// Returns nil if the body cannot be decompressed.
     init?(_ request: HTTPRequest, _ bytes: [UInt8]) {
         let (sent, coding) = (bytes[request.body], bytes[request.contentEncoding])
-        guard let body = coding.isEmpty ? Array(sent) : try? Inflater.decodeRequestBody(sent, coding: coding)
+        guard
+            let body = coding.isEmpty
+                ? Array(sent) : try? Inflater.decodeRequestBody(sent, coding: coding)
         else { return nil }
-        func decodeUTF8(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
+        func decodeUTF8(_ bytes: ArraySlice<UInt8>) -> String {
+            String(decoding: bytes, as: UTF8.self)
+        }
         self.method = decodeUTF8(bytes[request.head].prefix { $0 != 0x20 })
         self.path = decodeUTF8(bytes[request.path])
         self.query = decodeUTF8(bytes[request.query])

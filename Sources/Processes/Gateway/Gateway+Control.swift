@@ -19,7 +19,9 @@ extension Gateway {
         routes.serve(GatewayAPI.usage) { _ in self.errorCounts.makeUsageReport(now: self.loop.now) }
         routes.serve(GatewayAPI.setEndpoint, self.setEndpointFaults)
         routes.serveAsync(GatewayAPI.setRequestRules, self.setRequestRules)
-        routes.serve(GatewayAPI.requestHits) { _ in RuleHits { $0.rules = self.rules.statuses } }
+        routes.serve(GatewayAPI.requestHits) { _ in
+            FaultRuleStatusList { $0.rules = self.rules.statuses }
+        }
         routes.serve(GatewayAPI.requests) { self.requestLog.readPage($0, now: self.loop.now) }
         routes.serve(GatewayAPI.requestMetrics, self.queryRequestMetrics)
         routes.serve(GatewayAPI.setBarriers, self.barriers.setBarriers)
@@ -43,7 +45,11 @@ extension Gateway {
             guard request.ask == "explain" else {
                 return reply.send(status, as: GatewayAPI.authStatus)
             }
-            try authenticator.explainPolicyDecision(request, regions: RegionDirectory(gateway: self), reply: reply)
+            try authenticator.explainPolicyDecision(
+                request,
+                regions: ServedRegions(gateway: self),
+                reply: reply
+            )
         }
         routes.rejectIfUnmatched()
     }
@@ -80,7 +86,9 @@ extension Gateway {
         return Acknowledgment()
     }
 
-    private func drainNode(_ request: NodeAPI.DrainRequest) throws(APIError) -> GatewayAPI.Drain {
+    private func drainNode(_ request: NodeAPI.DrainRequest) throws(APIError)
+        -> GatewayAPI.NodeDrainStatus
+    {
         guard request.ms <= self.limits.drainMax / 1_000_000 else {
             throw APIError(400, "\"ms\" must be at most one hour")
         }
@@ -97,17 +105,27 @@ extension Gateway {
         throw APIError(404, "unknown node \(request.node)")
     }
 
-    private func annotateHistory(_ annotation: GatewayAPI.Remark) throws(APIError) -> Acknowledgment {
+    private func annotateHistory(_ annotation: GatewayAPI.HistoryNoteRequest) throws(APIError)
+        -> Acknowledgment
+    {
         guard let recorder = self.recorder else {
             throw APIError(409, "no history is being recorded")
         }
-        guard recorder.annotateHistory(kind: annotation.type ?? "note", text: annotation.text, at: annotation.at) else {
+        guard
+            recorder.annotateHistory(
+                kind: annotation.type ?? "note",
+                text: annotation.text,
+                at: annotation.at
+            )
+        else {
             throw APIError(400, "\"type\" must be one of fault, heal, note")
         }
         return Acknowledgment()
     }
 
-    private func setEndpointFaults(_ request: GatewayAPI.Endpoint) throws(APIError) -> GatewayAPI.Region {
+    private func setEndpointFaults(_ request: GatewayAPI.EndpointFaultSettings) throws(APIError)
+        -> GatewayAPI.RegionStatus
+    {
         do throws(GatewayError) {
             try self.setFaults(EndpointFaults(request), of: request.region)
             return self.regionStatus(of: try self.region(named: request.region))
@@ -118,19 +136,22 @@ extension Gateway {
 
     /// Responds once the late writes of the removed rules have executed.
     private func setRequestRules(
-        _ request: RequestRules,
-        _ reply: RouteReply<RuleHits>
+        _ request: RequestFaultSpecList,
+        _ reply: RouteReply<FaultRuleStatusList>
     ) throws(APIError) {
         let removed: [ActiveFaultRule]
-        do throws(GatewayError) { removed = try self.rules.replaceRules(with: request.rules) } catch {
+        do throws(GatewayError) { removed = try self.rules.replaceRules(with: request.rules) } catch
+        {
             throw APIError(400, error.message)
         }
         for client in self.clients.values where client.silencedBy?.isRemoved == true {
             client.tcp.abort()
         }
-        self.rules.executeOrphanedWrites {
+        self.rules.executeWritesWithoutRule {
             reply.send(
-                RuleHits { ($0.rules, $0.removed) = (self.rules.statuses, removed.map(\.status)) }
+                FaultRuleStatusList {
+                    ($0.rules, $0.removed) = (self.rules.statuses, removed.map(\.status))
+                }
             )
         }
     }
@@ -144,10 +165,12 @@ extension Gateway {
         }
     }
 
-    private func regionStatus(of region: Region) -> GatewayAPI.Region {
+    private func regionStatus(of region: Region) -> GatewayAPI.RegionStatus {
         let (traffic, faults) = (region.traffic, region.faults)
         return .init {
-            ($0.region, $0.port, $0.waiting) = (region.name, region.port, self.waitingClientCount(in: region))
+            ($0.region, $0.port, $0.waiting) = (
+                region.name, region.port, self.waitingClientCount(in: region)
+            )
             ($0.reads, $0.writes, $0.errors) = (traffic.reads, traffic.writes, traffic.errors)
             ($0.requests, $0.failures) = (region.requests, region.failures)
             ($0.retries, $0.refuse) = (region.retries, faults.rejectsConnections)

@@ -51,7 +51,7 @@ public final class Gateway {
     let global: GlobalEndpoint?
     /// Nil unless the gateway replaces DynamoDB Local.
     let cors: CORSPolicy?
-    let databases: LocalDatabases?
+    let databases: PerAccessKeyDatabases?
     let emulation: EmulatorCompatibility?
 
     public init(
@@ -64,7 +64,7 @@ public final class Gateway {
         self.startedAt = loop.now
         self.configuration = configuration
         self.isClosedInside = configuration.isClosedInside
-        if configuration.isClosedInside { DialPolicy.restrictToOwnUser() }
+        if configuration.isClosedInside { OutboundConnectionPolicy.restrictToOwnUser() }
         self.limits = configuration.limits
         self.lateRequests = DelayedRequestSet(configuration.limits)
         self.rules = FaultRuleTable(configuration.requestRules, configuration.limits, on: loop)
@@ -77,7 +77,7 @@ public final class Gateway {
         self.authenticator = authenticator
         self.cors = configuration.local?.cors
         self.databases = configuration.local?.databases.map {
-            LocalDatabases($0, configuration, on: loop)
+            PerAccessKeyDatabases($0, configuration, on: loop)
         }
         self.emulation = configuration.emulation.map {
             EmulatorCompatibility($0, supervisorPort: configuration.servicesPort, on: loop)
@@ -114,7 +114,8 @@ public final class Gateway {
             self.listeners += try self.loop.listenOnLocalhost(port: port, onAccept: accept)
         }
         let interval = self.limits.timeouts.sweepInterval
-        self.sweeper = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.sweeper = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval)
+        {
             self.closeStalledClients()
         }
         if let global = self.global {
@@ -185,7 +186,8 @@ public final class Gateway {
             for node in region.nodes { node.start() }
             return region
         }
-        for region in self.regions where region.listeners.isEmpty && !region.faults.rejectsConnections {
+        for region in self.regions
+        where region.listeners.isEmpty && !region.faults.rejectsConnections {
             do throws(LoopError) {
                 try self.listen(for: region)
             } catch {
@@ -277,7 +279,9 @@ public final class Gateway {
     /// Closes connections whose requests stay incomplete or whose responses stay unread.
     private func closeStalledClients() {
         let now = self.loop.now
-        for client in self.clients.values where client.hasReadTimedOut(now: now) { client.tcp.abort() }
+        for client in self.clients.values where client.hasReadTimedOut(now: now) {
+            client.tcp.abort()
+        }
         TCPConnection.abortSlowReaders(
             self.clients.values.map(\.tcp),
             beyond: self.limits.unreadBytesMax,
@@ -329,7 +333,8 @@ public final class Gateway {
                 client.fault = FaultLabel(effect: "refuse")
                 client.dropRequest()
             }
-            if faults.rejectsConnections || client.isBlackholed && !faults.isSilent && client.silencedBy == nil
+            if faults.rejectsConnections
+                || client.isBlackholed && !faults.isSilent && client.silencedBy == nil
             {
                 client.tcp.abort()
             } else if faults.isSilent, client.isWaiting, !self.barriers.isBlocking(client: client) {

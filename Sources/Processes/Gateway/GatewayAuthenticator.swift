@@ -15,8 +15,8 @@ public protocol GatewayAuthenticator: AnyObject {
     /// Explains a policy decision, at once or later.
     func explainPolicyDecision(
         _ request: GatewayAPI.AuthRequest,
-        regions: RegionDirectory,
-        reply: RouteReply<GatewayAPI.Explanation>
+        regions: ServedRegions,
+        reply: RouteReply<GatewayAPI.AuthorizationExplanation>
     ) throws(APIError)
 
     /// Flushes buffered records at the end of each loop turn, before the turn's output is sent.
@@ -26,7 +26,7 @@ public protocol GatewayAuthenticator: AnyObject {
 }
 
 /// The regions that a gateway serves now.
-public struct RegionDirectory {
+public struct ServedRegions {
     unowned let gateway: Gateway
 
     /// The region names, starting with the default region.
@@ -54,7 +54,7 @@ public struct PendingAuthRequest {
     public let request: HTTPRequest
     /// The signing name of the service that would receive the request, or nil for DynamoDB.
     public let service: String?
-    public let regions: RegionDirectory
+    public let regions: ServedRegions
 
     /// The buffer that the ranges of ``request`` index.
     public var bytes: [UInt8] { self.client.bytes }
@@ -115,6 +115,12 @@ public struct PendingAuthRequest {
     /// Rejects the request in another service's protocol; `headers` include the content type.
     public func reject(status: Int, headers: [(name: String, value: String)], body: [UInt8]) {
         let fields = headers.map { "\r\n\($0.name): \($0.value)" }.joined()
-        self.client.respond(status: status, contentType: .none, body: body, fields: Array(fields.utf8), isError: false)
+        self.client.respond(
+            status: status,
+            contentType: .none,
+            body: body,
+            fields: Array(fields.utf8),
+            isError: false
+        )
     }
 }

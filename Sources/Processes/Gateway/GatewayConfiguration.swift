@@ -77,7 +77,7 @@ public struct GatewayConfiguration: Sendable {
     /// The hosts of remote nodes, by port.
     public var hosts: [UInt16: String] = [:]
     /// Classifies operations as reads or writes, for the traffic metrics.
-    public var operations = OperationKinds()
+    public var operations = OperationNamesByKind()
     /// The supervisor's port for backups and for services other than DynamoDB.
     public var servicesPort: UInt16?
     /// The destination of trace spans, or nil if tracing is off.
@@ -95,7 +95,7 @@ public struct GatewayConfiguration: Sendable {
     public var reload: (@Sendable () throws(GatewayError) -> GatewayConfiguration)?
 
     /// The request faults that are active from the start; they have been validated.
-    private(set) var requestRules: [RequestRule] = []
+    private(set) var requestRules: [RequestFaultSpec] = []
 
     public init(port: UInt16, regions: [Region], limits: GatewayLimits = GatewayLimits()) {
         precondition(!regions.isEmpty, "a gateway needs a region")
@@ -104,16 +104,20 @@ public struct GatewayConfiguration: Sendable {
         self.limits = limits
     }
 
-    /// Sets the initial request faults from `RequestRules` as JSON.
+    /// Sets the initial request faults from `RequestFaultSpecList` as JSON.
     public mutating func setRequestRules(_ text: String) throws(GatewayError) {
-        let rules = (try decodeJSONOption(text, option: "--request-rules") as RequestRules).rules
+        let rules = (try decodeJSONOption(text, option: "--request-rules") as RequestFaultSpecList)
+            .rules
         _ = try FaultRuleTable.validateRules(rules)
         self.requestRules = rules
     }
 
-    /// Sets the initial faults from a JSON array of `GatewayAPI.Endpoint`.
+    /// Sets the initial faults from a JSON array of `GatewayAPI.EndpointFaultSettings`.
     public mutating func setFaults(_ text: String) throws(GatewayError) {
-        let entries: [GatewayAPI.Endpoint] = try decodeJSONOption(text, option: "--endpoints")
+        let entries: [GatewayAPI.EndpointFaultSettings] = try decodeJSONOption(
+            text,
+            option: "--endpoints"
+        )
         for entry in entries {
             guard let index = self.regions.firstIndex(where: { $0.name == entry.region }) else {
                 throw .unknownRegion(entry.region, known: self.regions.map(\.name))
@@ -123,7 +127,8 @@ public struct GatewayConfiguration: Sendable {
     }
 }
 
-private func decodeJSONOption<Value: Decodable>(_ text: String, option: String) throws(GatewayError) -> Value
+private func decodeJSONOption<Value: Decodable>(_ text: String, option: String) throws(GatewayError)
+    -> Value
 {
     guard let json = try? JSONValue(parsing: Array(text.utf8)) else {
         throw .malformed("\(option) is not valid JSON")

@@ -45,15 +45,24 @@ struct GatewayErrorCounts {
         }
         self.countedAt = now
         let counterName = isThrottle ? "throttled" : "systemErrors"
-        for table in RequestNameParser.tableNames(of: operation, in: request.bytes, body: request.body) {
-            let row = CounterKey(region: region, table: table, operation: operation, counterName: counterName)
+        for table in RequestNameParser.tableNames(
+            of: operation,
+            in: request.bytes,
+            body: request.body
+        ) {
+            let row = CounterKey(
+                region: region,
+                table: table,
+                operation: operation,
+                counterName: counterName
+            )
             self.counts[row, default: 0] += 1
         }
     }
 
     /// Old counts are reported one last time and dropped, so that an outage has no lasting cost.
-    mutating func makeUsageReport(now: UInt64) -> GatewayAPI.Usage {
-        var usage = GatewayAPI.Usage()
+    mutating func makeUsageReport(now: UInt64) -> GatewayAPI.ErrorCountReport {
+        var usage = GatewayAPI.ErrorCountReport()
         usage.epoch = self.epoch
         usage.errors = self.counts.map { row, count in
             .init {

@@ -12,9 +12,11 @@ public enum GatewayProcess {
         diesWithParent: Bool
     ) throws(GatewayError) {
         raiseFileDescriptorLimit()
-        let book: HostDirectory?
+        let book: HostPortMap?
         do throws(TLSError) {
-            book = configuration.hosts.isEmpty ? nil : try HostsPreSharedKey.makeHostDirectory(of: configuration.hosts)
+            book =
+                configuration.hosts.isEmpty
+                ? nil : try HostsPreSharedKey.makeHostDirectory(of: configuration.hosts)
         } catch {
             throw .malformed(error.message)
         }

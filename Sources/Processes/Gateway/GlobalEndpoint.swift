@@ -33,7 +33,12 @@ final class GlobalEndpoint {
         self.homeRegion = homeRegion
         self.controls = routes.controls
         let now = Instant(nanoseconds: loop.now)
-        self.router = FailoverRouter(routes.settings, regions: routes.regions, seed: loop.now, now: now)
+        self.router = FailoverRouter(
+            routes.settings,
+            regions: routes.regions,
+            seed: loop.now,
+            now: now
+        )
     }
 
     private var now: Instant { Instant(nanoseconds: self.loop.now) }
@@ -76,7 +81,11 @@ final class GlobalEndpoint {
     }
 
     func updateFaults(of region: Region) {
-        self.router.setDNSRecord(of: region.name, isEmpty: region.faults.hasEmptyRecord, now: self.now)
+        self.router.setDNSRecord(
+            of: region.name,
+            isEmpty: region.faults.hasEmptyRecord,
+            now: self.now
+        )
     }
 
     /// Returns the address to which a region's name resolves.
@@ -100,7 +109,11 @@ final class GlobalEndpoint {
         let request = self.healthCheckRequest(to: EndpointDNSName.regional(region).text)
         let timeout = self.router.settings.timeout
         self.loop.sendHTTPRequest(request, port: self.port, at: address, timeout: timeout) {
-            self.router.recordHealthCheck(region, passed: (try? $0.get())?.status == 200, now: self.now)
+            self.router.recordHealthCheck(
+                region,
+                passed: (try? $0.get())?.status == 200,
+                now: self.now
+            )
         }
     }
 

@@ -80,7 +80,7 @@ extension InternalNodeRequest.Outcome {
     var confirmsEffect: Bool {
         guard case .responded(let response, let parser) = self else { return false }
         return parser.bytes[response.headers].split(separator: 0x0A)
-            .contains { $0.isHeaderLine(named: RequestEffect.header) }
+            .contains { $0.isHeaderLine(named: RequestFaultEffect.header) }
     }
 }
 

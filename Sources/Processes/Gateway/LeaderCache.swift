@@ -24,7 +24,7 @@ public struct LeaderCache {
     public init() {}
 
     /// Records a hint; `node` is the caller's number for the node that it names.
-    public mutating func recordHint(_ hint: LeaderHint, node: Int) {
+    public mutating func recordLeaderHint(_ hint: LeaderHint, node: Int) {
         if self.hintCount == Self.hintsMax { self = LeaderCache() }
         self.hintCount += 1
         let name = XXHash64.hash(hint.table)
@@ -41,7 +41,9 @@ public struct LeaderCache {
     /// Other reads have none: they must reach all replicas, or they would never be stale.
     public func findLeader(forRequestBody body: UnsafeRawBufferPointer, isRead: Bool) -> Int? {
         guard !self.tables.isEmpty, !isRead || Self.containsConsistentRead(body) else { return nil }
-        return body.withMemoryRebound(to: UInt8.self) { try? self.parseAndFindLeader($0, isRead: isRead) }
+        return body.withMemoryRebound(to: UInt8.self) {
+            try? self.parseAndFindLeader($0, isRead: isRead)
+        }
     }
 
     private static func containsConsistentRead(_ body: UnsafeRawBufferPointer) -> Bool {
@@ -57,7 +59,8 @@ public struct LeaderCache {
         return false
     }
 
-    private func parseAndFindLeader(_ body: UnsafeBufferPointer<UInt8>, isRead: Bool) throws(JSONError) -> Int?
+    private func parseAndFindLeader(_ body: UnsafeBufferPointer<UInt8>, isRead: Bool)
+        throws(JSONError) -> Int?
     {
         var reader = JSONReader(body)
         var (name, item, needsLeader) = (UInt64?.none, Int?.none, !isRead)
@@ -77,9 +80,12 @@ public struct LeaderCache {
             try reader.skipValue()
         }
         guard needsLeader, let name, let item, let table = self.tables[name],
-            let token = try Self.partitionKeyToken(of: table.attribute, reader: JSONReader(body, at: item))
+            let token = try Self.partitionKeyToken(
+                of: table.attribute,
+                reader: JSONReader(body, at: item)
+            )
         else { return nil }
-        let index = table.ranges.indices.bisect {
+        let index = table.ranges.indices.binarySearchFirst {
             table.ranges[$0].tokens.upperBound >= token
         }
         guard index < table.ranges.count, table.ranges[index].tokens.contains(token) else {
@@ -100,7 +106,9 @@ public struct LeaderCache {
             }
             try reader.beginObject()
             guard let type = try reader.nextName() else { return nil }
-            let (isString, isNumber) = (reader.stringEquals(type, "S"), reader.stringEquals(type, "N"))
+            let (isString, isNumber) = (
+                reader.stringEquals(type, "S"), reader.stringEquals(type, "N")
+            )
             let value = try reader.readString()
             return reader.withBytes(of: value) { text in
                 if isString { return XXHash64.hash(text) }

@@ -80,7 +80,10 @@ final class MultiplexedNodeChannel {
                 if !self.reader.readFrames(bytes, self.handleFrame) { tcp.abort() }
             }
         }
-        tcp.write(HTTPRequestBuilder.controlRequest("GET", MultiplexedFrame.path, host: "127.0.0.1").serialize())
+        tcp.write(
+            HTTPRequestBuilder.controlRequest("GET", MultiplexedFrame.path, host: "127.0.0.1")
+                .serialize()
+        )
     }
 
     /// Relays a response frame; returns false if it is malformed or matches no request.

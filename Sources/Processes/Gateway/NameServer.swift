@@ -13,7 +13,8 @@ final class NameServer {
     private var listener: TCPListener?
     private var connections = 0
 
-    init(port: UInt16, on loop: EventLoop, reply: @escaping UDPResponder.DatagramHandler) throws(LoopError)
+    init(port: UInt16, on loop: EventLoop, reply: @escaping UDPResponder.DatagramHandler)
+        throws(LoopError)
     {
         self.loop = loop
         self.reply = reply

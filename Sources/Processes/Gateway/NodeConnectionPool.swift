@@ -3,9 +3,10 @@ import HTTP
 
 /// The gateway's keep-alive connections to one node, and that node's health.
 ///
-/// Each connection carries one request at a time; single-item requests share a ``MultiplexedNodeChannel``. The
-/// health check has its own connection, as a load balancer's would. A failed connection attempt
-/// takes the node out of rotation at once, and silence does after ``GatewayLimits/suspectAfter``.
+/// Each connection carries one request at a time; single-item requests share a
+/// ``MultiplexedNodeChannel``. The health check has its own connection, as a load balancer's would.
+/// A failed connection attempt takes the node out of rotation at once, and silence does after
+/// ``GatewayLimits/suspectAfter``.
 final class NodeConnectionPool {
     enum Health: String {
         /// No health check has completed since the gateway started.
@@ -66,7 +67,10 @@ final class NodeConnectionPool {
         self.check = check
         check.start()
         let interval = self.limits.idleConnectionAge
-        self.idleSweepTimer = self.loop.startTimer(afterNanoseconds: interval, everyNanoseconds: interval) {
+        self.idleSweepTimer = self.loop.startTimer(
+            afterNanoseconds: interval,
+            everyNanoseconds: interval
+        ) {
             self.closeUnused()
         }
     }
@@ -134,7 +138,7 @@ final class NodeConnectionPool {
     ///
     /// Reading all of them at once could copy hundreds of megabytes in one turn and stall every
     /// client.
-    func throttleIfLongResponse(on connection: NodeConnection, bytes: Int) {
+    func throttleIfLargeResponse(on connection: NodeConnection, bytes: Int) {
         guard bytes > self.limits.shortResponseBytes,
             !self.longResponses.contains(where: { $0 === connection })
         else { return }
@@ -143,16 +147,20 @@ final class NodeConnectionPool {
     }
 
     /// Resumes the next long response after this connection's response has completed or failed.
-    func resumeNextLongResponse(after connection: NodeConnection) {
-        guard let index = self.longResponses.firstIndex(where: { $0 === connection }) else { return }
+    func resumeNextLargeResponse(after connection: NodeConnection) {
+        guard let index = self.longResponses.firstIndex(where: { $0 === connection }) else {
+            return
+        }
         self.longResponses.remove(at: index)
-        for next in self.longResponses.prefix(self.limits.longResponsesMax) { next.tcp.resumeReading() }
+        for next in self.longResponses.prefix(self.limits.longResponsesMax) {
+            next.tcp.resumeReading()
+        }
     }
 
     func removeConnection(_ connection: NodeConnection, failing client: (any NodeRequestSender)?) {
         self.connections[ObjectIdentifier(connection)] = nil
         self.idle.removeAll { $0 === connection }
-        self.resumeNextLongResponse(after: connection)
+        self.resumeNextLargeResponse(after: connection)
         if let client { self.failLostRequest(of: client) }
         // A queued request may be waiting for the freed slot.
         if let next = self.region.dequeueRequest() { self.region.dispatchRequest(of: next) }
@@ -237,9 +245,9 @@ final class NodeConnection {
         do throws(HTTPError) {
             let isHead = client.method == .head
             guard let response = try self.parser.next(isHeadResponse: isHead) else {
-                return self.pool.throttleIfLongResponse(on: self, bytes: self.parser.bytes.count)
+                return self.pool.throttleIfLargeResponse(on: self, bytes: self.parser.bytes.count)
             }
-            self.pool.resumeNextLongResponse(after: self)
+            self.pool.resumeNextLargeResponse(after: self)
             self.client = nil
             let keepsAlive = response.keepsAlive && self.parser.isIdle
             // Released first, so that the client's next request can take this connection.

@@ -7,7 +7,7 @@ import RequestFaults
 
 /// Applies each effect to a request for which its rule has reserved a hit.
 extension PerRequestFaultInjector {
-    func applyFaultEffect(of claim: ReservedRuleHit) {
+    func applyFaultEffect(of claim: FaultRuleReservation) {
         switch claim.rule.effect {
         case .error: self.injectErrorIfApplicable(claim)
         case .expiredIterator: self.injectServiceError(claim, with: RequestSummary.expiredIterator)
@@ -19,59 +19,84 @@ extension PerRequestFaultInjector {
         case .unprocessed: self.withTableDescriptions(claim) { self.injectUnprocessedItems(claim) }
         case .transactionConflict:
             self.withTableDescriptions(claim) {
-                self.injectServiceError(claim, with: self.summary.makeConflictError(at: claim.positions))
+                self.injectServiceError(
+                    claim,
+                    with: self.summary.makeConflictError(at: claim.positions)
+                )
             }
         case .delay, .duplicateDelivery: preconditionFailure("these effects take no request")
         }
     }
 
     /// Looks up the request's tables, and continues if the effect is still possible.
-    private func withTableDescriptions(_ claim: ReservedRuleHit, then body: @escaping () -> Void) {
+    private func withTableDescriptions(
+        _ claim: FaultRuleReservation,
+        then body: @escaping () -> Void
+    ) {
         self.describeTables { allExist in
-            guard self.checkHitStillApplies(claim) else { return }
-            if allExist { body() } else { self.forwardSkippingFault(claim, reason: "the table does not exist") }
+            guard self.confirmFaultStillApplies(claim) else { return }
+            if allExist {
+                body()
+            } else {
+                self.cancelFaultAndForward(claim, reason: "the table does not exist")
+            }
         }
     }
 
     /// Ends the claim and returns false if the client or the rule went away during a lookup.
-    private func checkHitStillApplies(_ claim: ReservedRuleHit) -> Bool {
+    private func confirmFaultStillApplies(_ claim: FaultRuleReservation) -> Bool {
         if !self.client.shouldExecute {
             self.cancelReservedHit(claim, reason: "the client disconnected")
         } else if claim.owner.isRemoved {
-            self.forwardSkippingFault(claim, reason: "the fault ended")
+            self.cancelFaultAndForward(claim, reason: "the fault ended")
         } else {
             return true
         }
         return false
     }
 
-    private func forwardSkippingFault(_ claim: ReservedRuleHit, reason: String) {
+    private func cancelFaultAndForward(_ claim: FaultRuleReservation, reason: String) {
         self.cancelReservedHit(claim, reason: reason)
         self.forwardWithoutFault()
     }
 
     /// Gives the client the node's own response, because the effect did not take place.
-    private func relaySkippingFault(_ outcome: InternalNodeRequest.Outcome, claim: ReservedRuleHit, reason: String) {
-        self.cancelReservedHit(claim, reason: outcome.isSuccess ? reason : "the request failed: \(outcome.errorName)")
+    private func cancelFaultAndRespond(
+        _ outcome: InternalNodeRequest.Outcome,
+        claim: FaultRuleReservation,
+        reason: String
+    ) {
+        self.cancelReservedHit(
+            claim,
+            reason: outcome.isSuccess ? reason : "the request failed: \(outcome.errorName)"
+        )
         self.respond(outcome)
     }
 
     // MARK: Errors
 
-    private func injectErrorIfApplicable(_ claim: ReservedRuleHit) {
+    private func injectErrorIfApplicable(_ claim: FaultRuleReservation) {
         guard case .error(let error) = claim.failure, !claim.rule.isEndpointFault else {
             return self.injectFailure(claim)
         }
         let decide = {
-            guard error.isPossible(for: self.summary, tables: Array(self.tables.values)) else {
-                return self.forwardSkippingFault(claim, reason: "DynamoDB cannot return \(error.name) for this request")
+            guard error.canDynamoDBReturn(for: self.summary, tables: Array(self.tables.values))
+            else {
+                return self.cancelFaultAndForward(
+                    claim,
+                    reason: "DynamoDB cannot return \(error.name) for this request"
+                )
             }
             self.injectFailure(claim)
         }
-        if error.dependsOnTables { self.withTableDescriptions(claim, then: decide) } else { decide() }
+        if error.dependsOnTables {
+            self.withTableDescriptions(claim, then: decide)
+        } else {
+            decide()
+        }
     }
 
-    private func injectFailure(_ claim: ReservedRuleHit) {
+    private func injectFailure(_ claim: FaultRuleReservation) {
         if claim.failure == .timeout, claim.owner.definition.deliversInFlight == true,
             self.client.mayWrite, !self.isBackupOperation,
             self.deferWrite(claim, target: nil, timeoutUs: nil)
@@ -82,7 +107,7 @@ extension PerRequestFaultInjector {
         self.sendFailureToClient(claim)
     }
 
-    private func sendFailureToClient(_ claim: ReservedRuleHit) {
+    private func sendFailureToClient(_ claim: FaultRuleReservation) {
         switch claim.failure {
         case .error(let error): self.client.fail(with: error)
         case .reset:
@@ -95,7 +120,7 @@ extension PerRequestFaultInjector {
         }
     }
 
-    private func injectServiceError(_ claim: ReservedRuleHit, with error: ServiceError) {
+    private func injectServiceError(_ claim: FaultRuleReservation, with error: ServiceError) {
         let response = InjectedErrorResponse(error)
         self.recordRuleHit(claim, outcome: "not executed; returned \(response.name)")
         if RequestSummary.isThrottlingError(response.name) {
@@ -105,7 +130,7 @@ extension PerRequestFaultInjector {
         }
     }
 
-    private func injectThrottling(_ claim: ReservedRuleHit) {
+    private func injectThrottling(_ claim: FaultRuleReservation) {
         var name: String?
         if case .error(let error) = claim.rule.failure { name = error.name }
         let error = self.summary.makeThrottlingError(
@@ -119,19 +144,23 @@ extension PerRequestFaultInjector {
 
     // MARK: Writes with an unknown outcome
 
-    private func injectLostResponse(_ claim: ReservedRuleHit) {
+    private func injectLostResponse(_ claim: FaultRuleReservation) {
         self.sendToNode { outcome in
             // A batch of statements succeeds even if all of them fail.
             let slots = self.summary.isBatch ? outcome.json?["Responses"]?.array : nil
             guard outcome.isSuccess, slots?.contains(where: { $0["Error"] == nil }) ?? true else {
-                return self.relaySkippingFault(outcome, claim: claim, reason: "no statement was applied")
+                return self.cancelFaultAndRespond(
+                    outcome,
+                    claim: claim,
+                    reason: "no statement was applied"
+                )
             }
             self.recordRuleHit(claim, outcome: "applied; \(claim.failure.text)")
             self.withholdResponse(claim)(outcome)
         }
     }
 
-    private func injectLateWrite(_ claim: ReservedRuleHit) {
+    private func injectLateWrite(_ claim: FaultRuleReservation) {
         let target = FaultDelayedWrite.WrittenItems(
             summary: self.summary,
             body: self.body,
@@ -139,18 +168,23 @@ extension PerRequestFaultInjector {
         )
         let timeoutUs = claim.rule.latencyUs ?? RequestFaultRule.latencyUsMax
         guard !self.deferWrite(claim, target: target, timeoutUs: timeoutUs) else { return }
-        self.forwardSkippingFault(claim, reason: "too many late writes are waiting")
+        self.cancelFaultAndForward(claim, reason: "too many late writes are waiting")
     }
 
     /// Turns the request into a late write; returns false if there is no room for it.
-    private func deferWrite(_ claim: ReservedRuleHit, target: FaultDelayedWrite.WrittenItems?, timeoutUs: UInt64?) -> Bool {
+    private func deferWrite(
+        _ claim: FaultRuleReservation,
+        target: FaultDelayedWrite.WrittenItems?,
+        timeoutUs: UInt64?
+    ) -> Bool {
         let write = FaultDelayedWrite(
             self.encodeNodeRequest(),
             in: self.region,
             heldBy: claim.owner,
             target: target
         )
-        guard self.gateway.rules.holdDelayedWrite(write, timeout: timeoutUs.map { $0 * 1_000 }) else {
+        guard self.gateway.rules.holdDelayedWrite(write, timeout: timeoutUs.map { $0 * 1_000 })
+        else {
             self.region.lateRequestsDropped += 1
             return false
         }
@@ -166,7 +200,9 @@ extension PerRequestFaultInjector {
     }
 
     /// Gives the client the rule's failure; returns the function that records the true outcome.
-    private func withholdResponse(_ claim: ReservedRuleHit) -> (InternalNodeRequest.Outcome) -> Void {
+    private func withholdResponse(_ claim: FaultRuleReservation) -> (InternalNodeRequest.Outcome) ->
+        Void
+    {
         let record = self.client.record
         var audit: ((ObservedResponse?) -> Void)?
         if case .error = claim.failure, self.client.isWaiting {
@@ -198,16 +234,20 @@ extension PerRequestFaultInjector {
 
     // MARK: Reads
 
-    private func injectStaleRead(_ claim: ReservedRuleHit) {
+    private func injectStaleRead(_ claim: FaultRuleReservation) {
         let (effect, selector) = (claim.rule.effect.rawValue, claim.owner.definition.selector)
         let query = [
-            (RequestEffect.parameter, effect), ("table", claim.rule.filter.table),
+            (RequestFaultEffect.parameter, effect), ("table", claim.rule.filter.table),
             ("key", selector.key),
         ]
         .compactMap { name, value in value.map { "\(name)=\(PercentCoding.encoded($0))" } }
         self.sendToNode(query: "?" + query.joined(separator: "&")) { outcome in
             guard outcome.isSuccess, outcome.confirmsEffect else {
-                return self.relaySkippingFault(outcome, claim: claim, reason: "there was no earlier state to return")
+                return self.cancelFaultAndRespond(
+                    outcome,
+                    claim: claim,
+                    reason: "there was no earlier state to return"
+                )
             }
             self.recordRuleHit(claim, outcome: "returned an earlier state")
             // The node's response already has the header.
@@ -216,10 +256,16 @@ extension PerRequestFaultInjector {
         }
     }
 
-    private func injectShortPage(_ claim: ReservedRuleHit) {
+    private func injectShortPage(_ claim: FaultRuleReservation) {
         self.sendToNode(body: ShortPageFault.limitRequestToOneItem(self.body)) { outcome in
-            guard outcome.isSuccess, let page = outcome.json.flatMap(ShortPageFault.makeClientResponse) else {
-                return self.relaySkippingFault(outcome, claim: claim, reason: "the result is too short to split")
+            guard outcome.isSuccess,
+                let page = outcome.json.flatMap(ShortPageFault.makeClientResponse)
+            else {
+                return self.cancelFaultAndRespond(
+                    outcome,
+                    claim: claim,
+                    reason: "the result is too short to split"
+                )
             }
             self.recordRuleHit(claim, outcome: "ended the page after one evaluated item")
             self.respond(rewritten: page)
@@ -228,35 +274,51 @@ extension PerRequestFaultInjector {
 
     // MARK: Batches
 
-    private func injectUnprocessedItems(_ selected: ReservedRuleHit) {
+    private func injectUnprocessedItems(_ selected: FaultRuleReservation) {
         var claim = selected
-        claim.positions = UnprocessedItemsSplit.chooseUnprocessed(among: selected.positions, filter: selected.rule.filter)
-        guard let batch = self.decoded, UnprocessedItemsSplit.fitsSchemas(batch, tables: self.tables) else {
-            return self.forwardSkippingFault(claim, reason: "the request does not fit its tables")
+        claim.positions = UnprocessedItemsSplit.chooseUnprocessed(
+            among: selected.positions,
+            filter: selected.rule.filter
+        )
+        guard let batch = self.decoded,
+            UnprocessedItemsSplit.isBatchValidForSchemas(batch, tables: self.tables)
+        else {
+            return self.cancelFaultAndForward(claim, reason: "the request does not fit its tables")
         }
         let split = UnprocessedItemsSplit(self.body, withholding: claim.positions)
         guard split.dropsProjection else { return self.sendPartialBatch(split, claim: claim) }
         // Only a node can validate a projection, and reading the whole batch changes nothing.
         self.callNode(self.encodeNodeRequest()) { [claim] outcome in
-            guard self.checkHitStillApplies(claim) else { return }
-            if outcome.isSuccess { self.sendPartialBatch(split, claim: claim) } else { self.relaySkippingFault(outcome, claim: claim, reason: "") }
+            guard self.confirmFaultStillApplies(claim) else { return }
+            if outcome.isSuccess {
+                self.sendPartialBatch(split, claim: claim)
+            } else {
+                self.cancelFaultAndRespond(outcome, claim: claim, reason: "")
+            }
         }
     }
 
-    private func sendPartialBatch(_ split: UnprocessedItemsSplit, claim: ReservedRuleHit) {
+    private func sendPartialBatch(_ split: UnprocessedItemsSplit, claim: FaultRuleReservation) {
         guard let request = split.request else { return self.injectThrottling(claim) }
         self.sendToNode(body: request) { outcome in
             guard outcome.isSuccess, let partial = outcome.json else {
-                return self.relaySkippingFault(outcome, claim: claim, reason: "the response is not JSON")
+                return self.cancelFaultAndRespond(
+                    outcome,
+                    claim: claim,
+                    reason: "the response is not JSON"
+                )
             }
             let total = self.summary.parts.count
-            self.recordRuleHit(claim, outcome: "left \(claim.positions.count) of \(total) items unprocessed")
+            self.recordRuleHit(
+                claim,
+                outcome: "left \(claim.positions.count) of \(total) items unprocessed"
+            )
             self.respond(rewritten: split.addUnprocessedItems(to: partial))
         }
     }
 }
 
-extension PerRequestFaultInjector.ReservedRuleHit {
+extension PerRequestFaultInjector.FaultRuleReservation {
     fileprivate var failure: RequestFaultRule.InjectedFailure {
         guard let failure = self.rule.failure else { preconditionFailure("the effect has none") }
         return failure

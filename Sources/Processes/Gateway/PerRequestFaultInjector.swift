@@ -11,7 +11,7 @@ import RequestFaults
 /// The effects themselves are in `PerRequestFaultInjector+Effects.swift`.
 final class PerRequestFaultInjector {
     /// A hit that a rule has reserved; it must end in `recordRuleHit` or `cancelReservedHit`.
-    struct ReservedRuleHit {
+    struct FaultRuleReservation {
         let owner: ActiveFaultRule
         let number: UInt64
         /// The selected parts of the request.
@@ -61,25 +61,32 @@ final class PerRequestFaultInjector {
     init(of client: ClientConnection, in region: Region, _ relay: ServiceRelay?) {
         (self.client, self.region, self.relay) = (client, region, relay)
         self.source = client.operation
-        self.operation = self.source.map { RequestNameParser.operationName(inTarget: $0.bytes[$0.target]) } ?? ""
+        self.operation =
+            self.source.map { RequestNameParser.operationName(inTarget: $0.bytes[$0.target]) } ?? ""
     }
 
     func start() {
         guard self.client.shouldExecute, let query = self.client.request?.query else { return }
         do throws(GatewayError) {
-            self.clientRequestedRule = try ActiveFaultRule.parse(fromQuery: self.client.bytes[query])
+            self.clientRequestedRule = try ActiveFaultRule.parse(
+                fromQuery: self.client.bytes[query]
+            )
         } catch {
-            return self.rejectAsClientError(.validation("\(RequestEffect.parameter): \(error.message)"))
+            return self.rejectAsClientError(
+                .validation("\(RequestFaultEffect.parameter): \(error.message)")
+            )
         }
         let needsStreamTable =
             self.operation == "GetRecords" && self.rules.contains { $0.rule.filter.table != nil }
         guard needsStreamTable, case .stream(.records(let iterator, _)) = self.decoded else {
             return self.applyDelays()
         }
-        let request = NodeAPI.AccessRequest { $0.partition = iterator.partition }
+        let request = NodeAPI.TableAccessInfoRequest { $0.partition = iterator.partition }
         let target = NodeAPI.access.encodeRequest(request).target
-        self.callNode(HTTPRequestBuilder.controlRequest("GET", target, host: "127.0.0.1").serialize()) { outcome in
-            let access: NodeAPI.Access? = try? outcome.json?.decoded()
+        self.callNode(
+            HTTPRequestBuilder.controlRequest("GET", target, host: "127.0.0.1").serialize()
+        ) { outcome in
+            let access: NodeAPI.TableAccessInfo? = try? outcome.json?.decoded()
             self.summary.table = access?.table?.name
             if self.client.shouldExecute { self.applyDelays() }
         }
@@ -108,20 +115,25 @@ final class PerRequestFaultInjector {
     }
 
     private func applyFirstMatchingRule() {
-        guard let claim = self.reserveRuleHits(forDelays: false).first else { return self.forwardWithoutFault() }
+        guard let claim = self.reserveRuleHits(forDelays: false).first else {
+            return self.forwardWithoutFault()
+        }
         self.applyFaultEffect(of: claim)
     }
 
     /// Counts the request in each rule that selects it, and returns the reserved hits.
     ///
     /// Any number of delays can hit a request, but only one other effect.
-    private func reserveRuleHits(forDelays: Bool) -> [ReservedRuleHit] {
-        var claims: [ReservedRuleHit] = []
+    private func reserveRuleHits(forDelays: Bool) -> [FaultRuleReservation] {
+        var claims: [FaultRuleReservation] = []
         for owner in self.rules where (owner.rule.effect == .delay) == forDelays {
             let rule = owner.rule
             guard rule.isEndpointFault || !self.operation.isEmpty,
                 rule.filter.matchesOperation(self.operation, in: self.region.name),
-                let positions = rule.filter.matchingItemPositions(in: self.summary, region: self.region.name)
+                let positions = rule.filter.matchingItemPositions(
+                    in: self.summary,
+                    region: self.region.name
+                )
             else { continue }
             if let reason = self.skipReason(for: rule, at: positions) {
                 let isUnrelated =
@@ -129,9 +141,12 @@ final class PerRequestFaultInjector {
                     ? !self.summary.parts.contains(where: \.kind.isRead)
                     : rule.effect.inapplicableReason(for: self.summary) != nil
                 owner.recordSkip(reason, isUnrelated: isUnrelated)
-            } else if let number = owner.rule.counter.countAndReserveHit(isAvailable: forDelays || claims.isEmpty)
-            {
-                claims.append(ReservedRuleHit(owner: owner, number: number, positions: positions))
+            } else if let number = owner.rule.counter.countAndReserveHit(
+                isAvailable: forDelays || claims.isEmpty
+            ) {
+                claims.append(
+                    FaultRuleReservation(owner: owner, number: number, positions: positions)
+                )
             }
         }
         return claims
@@ -147,28 +162,33 @@ final class PerRequestFaultInjector {
             return "the request is invalid"
         default: break
         }
-        let isShortest = rule.effect == .shortPage && ShortPageFault.limitRequestToOneItem(self.body) == nil
+        let isShortest =
+            rule.effect == .shortPage && ShortPageFault.limitRequestToOneItem(self.body) == nil
         return isShortest ? "the request has a Limit of 1" : nil
     }
 
     // MARK: Results
 
     /// Reports a hit in the rule's status, in the history and in the response's header.
-    func recordRuleHit(_ claim: ReservedRuleHit, outcome: String) {
+    func recordRuleHit(_ claim: FaultRuleReservation, outcome: String) {
         let part = claim.positions.first.map { self.summary.parts[$0] }
-        func truncateText(_ text: String) -> String { String(text.unicodeScalars.prefix(Self.textMax)) }
-        let hit = RuleStatus.Hit {
+        func truncateText(_ text: String) -> String {
+            String(text.unicodeScalars.prefix(Self.textMax))
+        }
+        let hit = FaultRuleStatus.AffectedRequest {
             ($0.number, $0.region, $0.outcome) = (claim.number, self.region.name, outcome)
             $0.operation = truncateText(self.operation)
             $0.table = (part?.table ?? self.summary.table).map(truncateText)
-            $0.key = part.flatMap { self.formatKey(of: $0, filter: claim.rule.filter) }.map(truncateText)
+            $0.key = part.flatMap { self.formatKey(of: $0, filter: claim.rule.filter) }.map(
+                truncateText
+            )
         }
         claim.owner.recordHit(hit)
         guard !self.client.isRoutingHealthCheck else { return }
         if !claim.rule.isEndpointFault { self.client.appliedEffect = claim.rule.effect }
         let definition = claim.owner.definition
         self.client.fault = FaultLabel(id: definition.id, effect: definition.effect)
-        let text = FaultNote.hitText(
+        let text = ParsedFaultEvent.formatAffectedRequest(
             faultID: definition.id,
             effect: definition.effect,
             request: [hit.region, hit.operation, hit.table, hit.key].compactMap { $0 },
@@ -178,23 +198,27 @@ final class PerRequestFaultInjector {
     }
 
     /// Returns a reserved hit to its rule.
-    func cancelReservedHit(_ claim: ReservedRuleHit, reason: String) {
+    func cancelReservedHit(_ claim: FaultRuleReservation, reason: String) {
         claim.owner.rule.counter.endReservation(isHit: false)
         claim.owner.recordSkip(reason)
     }
 
     /// Formats a part's key, or returns nil if it is unknown, as in a put to a table that was not
     /// looked up.
-    private func formatKey(of part: RequestSummary.ItemOperation, filter: RequestFilter) -> String? {
+    private func formatKey(of part: RequestSummary.ItemOperation, filter: RequestFilter) -> String?
+    {
         let given = part.kind == .put ? filter.key?.names : part.attributes.members?.map(\.name)
         let names = (part.index == nil ? self.keyNames[part.table] : nil) ?? given ?? []
-        let terms = names.compactMap { name in part.attributeText(of: name).map { "\(name)=\($0)" } }
+        let terms = names.compactMap { name in part.attributeText(of: name).map { "\(name)=\($0)" }
+        }
         return terms.isEmpty ? nil : terms.joined(separator: ",")
     }
 
     /// The key attributes of the tables that were looked up.
     var keyNames: [String: [String]] {
-        self.tables.mapValues { $0.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string } }
+        self.tables.mapValues {
+            $0.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string }
+        }
     }
 
     /// Returns an error that is the request's fault rather than the service's.
@@ -208,7 +232,8 @@ final class PerRequestFaultInjector {
     /// Serves the request without an effect.
     func forwardWithoutFault() {
         // The query string must not reach a node, which would apply or reject the effect.
-        let hasEffectQuery = self.clientRequestedRule != nil && !self.operation.isEmpty && !self.isBackupOperation
+        let hasEffectQuery =
+            self.clientRequestedRule != nil && !self.operation.isEmpty && !self.isBackupOperation
         guard hasEffectQuery || !self.overtakenWrites.isEmpty else {
             return self.client.sendToBackend(in: self.region, relay: self.relay)
         }
@@ -217,7 +242,7 @@ final class PerRequestFaultInjector {
 
     /// The late writes that execute if this request succeeds.
     private var overtakenWrites: [FaultDelayedWrite] {
-        self.gateway.rules.lateWrites.filter { $0.isOvertaken(by: self.summary, body: self.body) }
+        self.gateway.rules.lateWrites.filter { $0.isSuperseded(by: self.summary, body: self.body) }
     }
 
     /// Executes the request, and then the late writes that it has overtaken.
@@ -229,7 +254,9 @@ final class PerRequestFaultInjector {
         let overtaken = self.overtakenWrites
         self.client.markRequestSent()
         self.callNode(self.encodeNodeRequest(query: query, body: body)) { outcome in
-            self.gateway.rules.executeDelayedWrites(outcome.isSuccess ? overtaken[...] : []) { done(outcome) }
+            self.gateway.rules.executeDelayedWrites(outcome.isSuccess ? overtaken[...] : []) {
+                done(outcome)
+            }
         }
     }
 

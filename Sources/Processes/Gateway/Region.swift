@@ -60,12 +60,16 @@ final class Region {
         self.nameBytes = Array(configuration.name.utf8)
         self.port = configuration.port
         self.faults = configuration.faults
-        self.operations = Set(gateway.operations.all.map { RequestNameParser.operationName(inTarget: $0[...]) })
+        self.operations = Set(
+            gateway.operations.all.map { RequestNameParser.operationName(inTarget: $0[...]) }
+        )
         self.limits = gateway.limits
         self.loop = loop
         self.activity = RegionActivity(idleAfter: gateway.limits.idleAfter, now: loop.now)
         self.traffic = RegionTrafficCounts(gateway.operations)
-        self.nodes = configuration.nodes.map { NodeConnectionPool($0, of: self, loop, gateway.limits) }
+        self.nodes = configuration.nodes.map {
+            NodeConnectionPool($0, of: self, loop, gateway.limits)
+        }
     }
 
     /// Replaces the node list; nodes that remain keep their connections.
@@ -113,7 +117,9 @@ final class Region {
 
     /// Sends a request over the channel of its leader or of the next node; false if that fails.
     func trySendMultiplexed(_ client: ClientConnection, preferring leader: Int?) -> Bool {
-        if let leader, self.isInRotation(self.nodes[leader]), self.nodes[leader].channel.send(client) {
+        if let leader, self.isInRotation(self.nodes[leader]),
+            self.nodes[leader].channel.send(client)
+        {
             return true
         }
         // Requests of one loop turn share a node, so that they wake one process and not all.
@@ -131,7 +137,7 @@ final class Region {
 
     func recordLeaderHint(_ hint: LeaderHint) {
         guard let node = self.nodes.firstIndex(where: { $0.name == hint.node }) else { return }
-        self.leaders.recordHint(hint, node: node)
+        self.leaders.recordLeaderHint(hint, node: node)
     }
 
     /// Counts a client's request; the first one after an idle period refreshes the nodes' health.
@@ -146,19 +152,25 @@ final class Region {
         let nodes = self.nodes.filter(self.isInRotation)
         guard !nodes.contains(where: { $0.trySendOnIdleConnection(client) }) else { return }
         // Connections that are being opened count as busy too.
-        guard nodes.allSatisfy({ $0.busyConnections == 0 }) else { return self.enqueueRequest(of: client) }
+        guard nodes.allSatisfy({ $0.busyConnections == 0 }) else {
+            return self.enqueueRequest(of: client)
+        }
         // No connection will become free, so the queued requests fail as well.
         for client in [client] + self.dequeueAllRequests() {
             self.failRequest(
                 of: client,
-                reason: "The gateway cannot open a socket: use fewer connections, or raise 'ulimit -n'."
+                reason:
+                    "The gateway cannot open a socket: use fewer connections, or raise 'ulimit -n'."
             )
         }
     }
 
     private func enqueueRequest(of client: any NodeRequestSender) {
         guard self.waiting.count - self.waitingHead < self.limits.waitingRequestsMax else {
-            return self.failRequest(of: client, reason: "\(self.name) has too many requests in flight.")
+            return self.failRequest(
+                of: client,
+                reason: "\(self.name) has too many requests in flight."
+            )
         }
         self.waiting.append(client)
     }
@@ -192,7 +204,9 @@ final class Region {
             !$0.isDraining && ($0.health == .healthy || $0.health == .partial)
         }
         self.bestHealth = [.healthy, .partial, .suspect].first { health in
-            self.nodes.contains { $0.health == health && (self.usesDrainingNodes || !$0.isDraining) }
+            self.nodes.contains {
+                $0.health == health && (self.usesDrainingNodes || !$0.isDraining)
+            }
         }
         for client in self.dequeueAllRequests() { self.dispatchRequest(of: client) }
         self.releaseHeldRequests()
@@ -202,7 +216,8 @@ final class Region {
     ///
     /// A node that has just resumed may be a deposed leader, which would fail them.
     func releaseHeldRequests() {
-        guard !self.faults.isSilent, self.bestHealth == .healthy || self.bestHealth == .partial else { return }
+        guard !self.faults.isSilent, self.bestHealth == .healthy || self.bestHealth == .partial
+        else { return }
         let held = self.heldRequests
         self.heldRequests = []
         for client in held { client.applyEndpointFaults(in: self) }

@@ -1,7 +1,7 @@
 import Glibc
 
 /// Operations grouped by kind, as the bytes of their `X-Amz-Target`.
-public struct OperationKinds: Sendable {
+public struct OperationNamesByKind: Sendable {
     public var reads: Set<[UInt8]>
     public var writes: Set<[UInt8]>
     /// The members of `writes` that count as reads if their first statement is a SELECT.
@@ -31,7 +31,7 @@ struct RegionTrafficCounts {
     /// Searching so few targets costs less than copying and hashing one.
     private let kinds: [(target: [UInt8], kind: OperationCategory)]
 
-    init(_ kinds: OperationKinds) {
+    init(_ kinds: OperationNamesByKind) {
         let writes = kinds.writes.map {
             ($0, kinds.statements.contains($0) ? OperationCategory.statement : .write)
         }
@@ -48,7 +48,11 @@ struct RegionTrafficCounts {
     }
 
     /// Counts a response to the operation with this `X-Amz-Target`.
-    mutating func countResponse(to operation: ArraySlice<UInt8>, body: ArraySlice<UInt8>, isError: Bool) {
+    mutating func countResponse(
+        to operation: ArraySlice<UInt8>,
+        body: ArraySlice<UInt8>,
+        isError: Bool
+    ) {
         guard !isError else {
             self.errors += 1
             return

@@ -21,7 +21,7 @@ final class RequestBarriers {
     @exclusivity(unchecked) private(set) var isCounting = false
     private var owner = ""
     private var expiry: LoopTimer?
-    private var barriers: [GatewayAPI.Barrier] = []
+    private var barriers: [GatewayAPI.RequestBarrier] = []
     private var waiting: [ObjectIdentifier: BlockedRequest] = [:]
     private var count: UInt64 = 0
     private var countByRegion: [String: UInt64] = [:]
@@ -31,8 +31,11 @@ final class RequestBarriers {
     /// Counts a client's request, and returns whether it waits.
     ///
     /// `resume` is called when a waiting request is released, unless its client has disconnected.
-    func blockIfAtBarrier(_ client: ClientConnection, for region: Region, resume: @escaping () -> Void) -> Bool
-    {
+    func blockIfAtBarrier(
+        _ client: ClientConnection,
+        for region: Region,
+        resume: @escaping () -> Void
+    ) -> Bool {
         guard let request = client.request, request.method == .post else { return false }
         let kinds = client.gateway.configuration.operations
         let target = Array(client.bytes[request.operation])
@@ -49,14 +52,18 @@ final class RequestBarriers {
     }
 
     /// Whether the client's request waits here, where no endpoint fault has reached it yet.
-    func isBlocking(client: ClientConnection) -> Bool { self.waiting[ObjectIdentifier(client)] != nil }
+    func isBlocking(client: ClientConnection) -> Bool {
+        self.waiting[ObjectIdentifier(client)] != nil
+    }
 
     private func isBlocked(requestNumber number: UInt64) -> Bool {
         self.barriers.contains { $0.request == number || $0.holdsLater && $0.request < number }
     }
 
     /// Serves `GatewayAPI.setBarriers`.
-    func setBarriers(_ request: GatewayAPI.Barriers) throws(APIError) -> GatewayAPI.BarrierStatus {
+    func setBarriers(_ request: GatewayAPI.RequestBarrierSet) throws(APIError)
+        -> GatewayAPI.RequestBarrierStatus
+    {
         guard request.barriers.count <= Self.barriersMax else {
             throw APIError(400, "at most \(Self.barriersMax) barriers are allowed")
         }
@@ -76,11 +83,13 @@ final class RequestBarriers {
     }
 
     /// Replaces the barriers, and releases the requests that none of them holds, oldest first.
-    private func replaceBarriers(with barriers: [GatewayAPI.Barrier]) {
+    private func replaceBarriers(with barriers: [GatewayAPI.RequestBarrier]) {
         (self.barriers, self.isCounting) = (barriers, !barriers.isEmpty)
         self.expiry.take()?.cancel()
         if self.isCounting {
-            self.expiry = self.loop.startTimer(afterNanoseconds: Self.lease) { self.replaceBarriers(with: []) }
+            self.expiry = self.loop.startTimer(afterNanoseconds: Self.lease) {
+                self.replaceBarriers(with: [])
+            }
         }
         let released = self.waiting.values.filter { !self.isBlocked(requestNumber: $0.number) }
         for request in released.sorted(by: { $0.number < $1.number }) {

@@ -61,7 +61,7 @@ final class RequestLog {
 
     // MARK: Writing
 
-    /// Adds a request; `target` and `storedBody` are ranges of `bytes`.
+    /// Adds a request; `target` and `body` are ranges of `bytes`.
     func appendRequest(
         target: Range<Int>,
         body: Range<Int>,
@@ -97,7 +97,7 @@ final class RequestLog {
     }
 
     /// Adds an error response and a fault to the latest request.
-    func annotateLatest(errorBody: ArraySlice<UInt8>, fault: FaultLabel?) {
+    func annotateLatestRequest(errorBody: ArraySlice<UInt8>, fault: FaultLabel?) {
         let position = Self.ringIndex(of: self.latest)
         // The type is the first member, as in {"__type":"NAMESPACE#NAME",…
         let parts = errorBody.prefix(160).split(separator: UInt8(ascii: "\""), maxSplits: 4)
@@ -110,7 +110,7 @@ final class RequestLog {
     // MARK: Reading
 
     /// Returns the newest requests after the cursor that are in the region and mention the table.
-    func readPage(_ query: RequestLogQuery, now: UInt64) -> GatewayAPI.RawRequests {
+    func readPage(_ query: RequestLogQuery, now: UInt64) -> GatewayAPI.UnparsedRequestLog {
         // A cursor beyond the end comes from before a restart.
         let cursor = query.after.flatMap { $0 <= self.latest ? $0 : nil } ?? 0
         let floor = max(cursor, self.latest - min(self.latest, UInt64(Self.capacity)))
@@ -131,7 +131,9 @@ final class RequestLog {
             ($0.page.next, $0.page.missed, $0.page.epoch) = (
                 self.latest, number - cursor, self.epoch
             )
-            $0.page.requests = found.reversed().map { self.makeLoggedRequest($0, now: now, wall: wall) }
+            $0.page.requests = found.reversed().map {
+                self.makeLoggedRequest($0, now: now, wall: wall)
+            }
             $0.bodies = found.reversed().map(self.rawBody)
         }
     }
@@ -144,7 +146,9 @@ final class RequestLog {
     }
 
     /// Whether a name occurs in a body other than as part of a longer word.
-    private static func containsWholeWord(_ name: [UInt8], in body: UnsafeBufferPointer<UInt8>) -> Bool {
+    private static func containsWholeWord(_ name: [UInt8], in body: UnsafeBufferPointer<UInt8>)
+        -> Bool
+    {
         func isWordCharacter(at index: Int) -> Bool {
             body.indices.contains(index)
                 && (isalnum(Int32(body[index])) != 0 || body[index] == UInt8(ascii: "-")
@@ -175,20 +179,26 @@ final class RequestLog {
         return LoggedRequest {
             let outcome = entry.outcome
             ($0.seq, $0.atMs) = (number, (wall &- (now - outcome.startedAt)) / 1_000_000)
-            ($0.region, $0.operation) = (entry.region.name, RequestNameParser.operationName(inTarget: target))
+            ($0.region, $0.operation) = (
+                entry.region.name, RequestNameParser.operationName(inTarget: target)
+            )
             ($0.status, $0.error) = (outcome.status, note?.error)
             $0.latencyUs = (outcome.endedAt - outcome.startedAt) / 1_000
             ($0.fault, $0.effect) = (note?.fault?.id, note?.fault?.effect)
         }
     }
 
-    private func rawBody(_ number: UInt64) -> GatewayAPI.RawBody {
+    private func rawBody(_ number: UInt64) -> GatewayAPI.RequestBodyExcerpt {
         let position = Self.ringIndex(of: number)
         let body = self.storedBody(at: position)
         let isComplete = self.entries[position].bodyCount == body.count
         return .init {
-            $0.head = String(decoding: body.prefix(isComplete ? .max : Self.headBytes), as: UTF8.self)
-            $0.tail = isComplete ? nil : String(decoding: body.suffix(Self.tailBytes), as: UTF8.self)
+            $0.head = String(
+                decoding: body.prefix(isComplete ? .max : Self.headBytes),
+                as: UTF8.self
+            )
+            $0.tail =
+                isComplete ? nil : String(decoding: body.suffix(Self.tailBytes), as: UTF8.self)
         }
     }
 }

@@ -10,7 +10,8 @@ enum RequestNameParser {
     }
 
     /// Returns up to 100 tables, including those in batches, transactions and PartiQL.
-    static func tableNames(of operation: String, in bytes: [UInt8], body: Range<Int>) -> Set<String> {
+    static func tableNames(of operation: String, in bytes: [UInt8], body: Range<Int>) -> Set<String>
+    {
         guard let json = try? JSONValue(parsing: bytes, in: body) else { return [] }
         let tables = RequestSummary(operation: operation, body: json).tables
         return Set(tables.filter { $0.utf8.count <= 255 }.sorted().prefix(100))

@@ -34,7 +34,9 @@ struct RequestTimeSeries {
 
     /// Returns the series for `seconds`, which must end where the present second begins.
     mutating func metrics(for seconds: Range<UInt64>, region: String) -> RequestMetrics.Region {
-        if seconds.upperBound != self.current.number { self.startBucket(forSecond: seconds.upperBound) }
+        if seconds.upperBound != self.current.number {
+            self.startBucket(forSecond: seconds.upperBound)
+        }
         let known = Dictionary(self.completed.map { ($0.number, $0) }) { $1 }
         let series = seconds.map { known[$0] ?? SecondBucket() }
         return .init {

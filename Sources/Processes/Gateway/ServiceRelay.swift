@@ -86,7 +86,10 @@ final class ServiceRelay {
         // unchecked.
         guard !request.isFromBrowser else {
             return client.fail(
-                with: .rejected(status: 403, message: "Requests to \(service) from a browser are not allowed.")
+                with: .rejected(
+                    status: 403,
+                    message: "Requests to \(service) from a browser are not allowed."
+                )
             )
         }
         if let rejection = Self.localOnly[service], !client.tcp.isFromLoopback {
@@ -96,18 +99,29 @@ final class ServiceRelay {
             return client.fail(with: .unavailable("Too many \(service) requests are in flight."))
         }
         guard let call = ForwardedServiceRequest(request, bytes) else {
-            return client.fail(with: .rejected(status: 400, message: "The request body cannot be decompressed."))
+            return client.fail(
+                with: .rejected(status: 400, message: "The request body cannot be decompressed.")
+            )
         }
         guard call.body.count <= self.limits.serviceCallBytesMax else {
             let most = self.limits.serviceCallBytesMax
-            return client.fail(with: .rejected(status: 413, message: "The request exceeds the limit of \(most) bytes."))
+            return client.fail(
+                with: .rejected(
+                    status: 413,
+                    message: "The request exceeds the limit of \(most) bytes."
+                )
+            )
         }
         let parts = [
             ("service", service), ("region", region), ("method", call.method),
             ("path", call.path), ("query", call.query), ("target", call.target),
         ]
         let query = parts.map { $0 + "=" + PercentCoding.encoded($1) }.joined(separator: "&")
-        let builder = HTTPRequestBuilder.controlRequest("POST", "/v1/service?" + query, host: "127.0.0.1")
+        let builder = HTTPRequestBuilder.controlRequest(
+            "POST",
+            "/v1/service?" + query,
+            host: "127.0.0.1"
+        )
         let (bytes, timeout) = (builder.serialize(body: call.body), self.limits.serviceCallTimeout)
         self.inFlight += 1
         self.loop.sendHTTPRequest(bytes, port: self.port, timeout: timeout, limits: .forResponses) {

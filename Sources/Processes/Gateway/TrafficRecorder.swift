@@ -12,7 +12,7 @@ public protocol TrafficRecorder: AnyObject {
     /// Returns false for an unknown kind.
     func annotateHistory(kind: String, text: String, at time: UInt64?) -> Bool
 
-    var status: GatewayAPI.History { get }
+    var status: GatewayAPI.HistoryRecordingStatus { get }
 
     /// Flushes buffered lines at the end of each loop turn, before the turn's output is sent.
     func flush()

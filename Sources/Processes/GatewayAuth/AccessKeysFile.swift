@@ -37,7 +37,10 @@ final class AccessKeysFile {
     init(_ path: String, on loop: EventLoop) {
         self.path = path
         self.reloadIfChanged()
-        self.timer = loop.startTimer(afterNanoseconds: Self.interval, everyNanoseconds: Self.interval) {
+        self.timer = loop.startTimer(
+            afterNanoseconds: Self.interval,
+            everyNanoseconds: Self.interval
+        ) {
             self.reloadIfChanged()
         }
     }
@@ -58,7 +61,9 @@ final class AccessKeysFile {
         self.version = version
         self.loadError = exists ? self.load(status) : nil
         if !exists { self.setKeyring(Keyring()) }
-        if let error = self.loadError { logToStandardError("\(self.path) was not loaded: \(error)") }
+        if let error = self.loadError {
+            logToStandardError("\(self.path) was not loaded: \(error)")
+        }
     }
 
     func close() { self.timer?.cancel() }
@@ -69,7 +74,8 @@ final class AccessKeysFile {
             return "it must be a file of \(Keyring.bytesMax >> 20) MB at most"
         }
         guard status.st_uid == geteuid(), status.st_mode & 0o022 == 0 else {
-            return "other users of this machine can write it; chmod 600 \(Escape.shell(self.path))"
+            return
+                "other users of this machine can write it; chmod 600 \(TextEscaper.quoteForShell(self.path))"
         }
         guard let bytes = readFileBytes(self.path) else {
             // Retry next time: the process may only be out of descriptors.
@@ -87,6 +93,8 @@ final class AccessKeysFile {
 
     private func setKeyring(_ keyring: Keyring) {
         self.keyring = keyring
-        self.credentials = Dictionary(uniqueKeysWithValues: keyring.keys.map { ($0.id, AccessKeyCredential($0)) })
+        self.credentials = Dictionary(
+            uniqueKeysWithValues: keyring.keys.map { ($0.id, AccessKeyCredential($0)) }
+        )
     }
 }

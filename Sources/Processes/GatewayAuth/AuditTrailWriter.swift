@@ -13,7 +13,7 @@ import Primitives
 final class AuditTrailWriter {
     private let path: String
     private let loop: EventLoop
-    private var file: AppendFile
+    private var file: AppendOnlyFile
     private var size: Int
     private var openedAt: UInt64
     /// Records that wait for the turn's end.
@@ -41,15 +41,15 @@ final class AuditTrailWriter {
     }
 
     /// Opens the file, creating it for its owner only because it contains item keys.
-    private static func openFile(_ path: String) throws(LoopError) -> AppendFile {
+    private static func openFile(_ path: String) throws(LoopError) -> AppendOnlyFile {
         let made = Glibc.open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         if made >= 0 { close(made) }
-        return try AppendFile(path, emptied: false)
+        return try AppendOnlyFile(path, emptied: false)
     }
 
     /// Counts a call that failed authentication, and returns whether the rate limit allows its
     /// record.
-    func reserveUnauthenticatedRecord() -> Bool {
+    func shouldLogAuthFailure() -> Bool {
         let second = self.loop.now / 1_000_000_000
         if second != self.unauthenticated.second { self.unauthenticated = (second, 0) }
         self.unauthenticated.count += 1
@@ -81,7 +81,7 @@ final class AuditTrailWriter {
         self.pendingCount = 0
     }
 
-    var status: GatewayAPI.AuthStatus.Trail {
+    var status: GatewayAPI.AuthStatus.AuditTrailStatus {
         .init {
             ($0.lost, $0.strangersLeftOut) = (self.lostCount, self.unauthenticatedOmitted)
             $0.failure = self.failure
@@ -106,7 +106,9 @@ final class AuditTrailWriter {
     }
 
     private func recordWriteFailure(_ error: LoopError) {
-        if error.description != self.failure { logToStandardError("the audit trail: \(error.description)") }
+        if error.description != self.failure {
+            logToStandardError("the audit trail: \(error.description)")
+        }
         self.failure = error.description
     }
 

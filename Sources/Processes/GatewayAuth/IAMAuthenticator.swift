@@ -50,24 +50,44 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         guard self.inspectsRequests, !candidate.isHealthCheck else { return candidate.allow() }
         self.headers.indexHeaders(of: candidate.request, in: candidate.bytes)
         let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
-        guard self.settings.tls != .required || candidate.isSecure || self.isFromAtollTool(candidate) else {
+        guard
+            self.settings.tls != .required || candidate.isSecure || self.isFromAtollTool(candidate)
+        else {
             let error = ServiceError.notSecure
-            return self.rejectUnauthenticated(candidate, type: error.kind.typeName, message: error.message, now: now)
+            return self.rejectUnauthenticated(
+                candidate,
+                type: error.kind.typeName,
+                message: error.message,
+                now: now
+            )
         }
         let caller: RequestCaller
         do throws(SignatureError) {
             caller = try self.identifyCaller(of: candidate, now: now)
         } catch {
-            return self.rejectUnauthenticated(candidate, type: error.typeName, message: error.message, now: now)
+            return self.rejectUnauthenticated(
+                candidate,
+                type: error.typeName,
+                message: error.message,
+                now: now
+            )
         }
         guard self.settings.policies == .enforced || self.trail != nil else {
             return candidate.allow()
         }
         if case .atoll = caller, candidate.isRoutingHealthCheck { return candidate.allow() }
-        if case .holder(let holder) = caller, self.isAllowedByFastPath(candidate, of: holder.identity) {
+        if case .holder(let holder) = caller,
+            self.isAllowedByFastPath(candidate, of: holder.identity)
+        {
             return candidate.allow()
         }
-        self.authorize(RequestWithCaller(candidate, of: caller, self.requestContext(for: candidate, now: now)))
+        self.authorize(
+            CallerIdentifiedRequest(
+                candidate,
+                of: caller,
+                self.requestContext(for: candidate, now: now)
+            )
+        )
     }
 
     // MARK: Authentication
@@ -80,15 +100,27 @@ public final class IAMAuthenticator: GatewayAuthenticator {
             && candidate.isFromLocalOwner
     }
 
-    private func identifyCaller(of candidate: PendingAuthRequest, now: WallTime) throws(SignatureError) -> RequestCaller {
+    private func identifyCaller(of candidate: PendingAuthRequest, now: WallTime)
+        throws(SignatureError) -> RequestCaller
+    {
         if self.isFromAtollTool(candidate) { return .atoll }
         guard self.settings.signatures == .checked else { return .unknown }
         guard let sent = candidate.chunked else {
-            return try self.verifySignature(of: candidate.request, bytes: candidate.bytes, for: candidate, now: now)
+            return try self.verifySignature(
+                of: candidate.request,
+                bytes: candidate.bytes,
+                for: candidate,
+                now: now
+            )
         }
         self.headers.indexHeaders(of: sent.request, in: sent.bytes)
         defer { self.headers.indexHeaders(of: candidate.request, in: candidate.bytes) }
-        return try self.verifySignature(of: sent.request, bytes: sent.bytes, for: candidate, now: now)
+        return try self.verifySignature(
+            of: sent.request,
+            bytes: sent.bytes,
+            for: candidate,
+            now: now
+        )
     }
 
     private func verifySignature(
@@ -97,7 +129,7 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         for candidate: PendingAuthRequest,
         now: WallTime
     ) throws(SignatureError) -> RequestCaller {
-        let claim = try SignatureClaim(request, bytes, self.headers)
+        let claim = try UnverifiedSignature(request, bytes, self.headers)
         let terms = SignatureRequirements(
             region: candidate.signingRegion,
             service: candidate.signingName,
@@ -116,9 +148,18 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         return .holder(holder)
     }
 
-    private func rejectUnauthenticated(_ candidate: PendingAuthRequest, type: String, message: String, now: WallTime) {
-        if let trail = self.trail, trail.reserveUnauthenticatedRecord() {
-            let identified = RequestWithCaller(candidate, of: .unknown, self.requestContext(for: candidate, now: now))
+    private func rejectUnauthenticated(
+        _ candidate: PendingAuthRequest,
+        type: String,
+        message: String,
+        now: WallTime
+    ) {
+        if let trail = self.trail, trail.shouldLogAuthFailure() {
+            let identified = CallerIdentifiedRequest(
+                candidate,
+                of: .unknown,
+                self.requestContext(for: candidate, now: now)
+            )
             let event = identified.makeAuditEvent(nil)
             candidate.observeResponse { trail.write(event, response: $0) }
         }
@@ -146,21 +187,29 @@ public final class IAMAuthenticator: GatewayAuthenticator {
     /// Whether the fast path allows an item request without decoding it.
     ///
     /// It covers most item requests, unless all requests are audited.
-    private func isAllowedByFastPath(_ candidate: PendingAuthRequest, of identity: Identity) -> Bool {
+    private func isAllowedByFastPath(_ candidate: PendingAuthRequest, of identity: Identity) -> Bool
+    {
         let (request, bytes) = (candidate.request, candidate.bytes)
         guard self.settings.policies == .enforced, self.settings.audit != .all,
             candidate.service == nil, request.method == .post, request.path.count == 1,
             request.contentEncoding.isEmpty,
             let operation = OperationRegistry.findOperation(target: bytes[request.operation]),
-            let authorizer = FastPathAuthorizer(operation, body: request.body, in: bytes, region: candidate.region),
+            let authorizer = FastPathAuthorizer(
+                operation,
+                body: request.body,
+                in: bytes,
+                region: candidate.region
+            ),
             let table = self.tables.cachedMetadata(authorizer.locator, in: candidate.regions)
         else { return false }
         return authorizer.allows(identity, on: table, cache: self.policyMatches)
     }
 
-    private func authorize(_ identified: RequestWithCaller) {
+    private func authorize(_ identified: CallerIdentifiedRequest) {
         let isEnforced = self.principalToAuthorize(for: identified) != nil
-        guard isEnforced || self.isAudited(identified) else { return self.auditThenAllowOrReject(identified) }
+        guard isEnforced || self.isAudited(identified) else {
+            return self.auditThenAllowOrReject(identified)
+        }
         let call: AuthorizationRequest
         do throws(ServiceError) {
             call = try identified.decodeForAuthorization()
@@ -169,18 +218,28 @@ public final class IAMAuthenticator: GatewayAuthenticator {
         }
         let regions = identified.candidate.regions
         if let tables = call.resolveTableMetadata({ self.tables.cachedMetadata($0, in: regions) }) {
-            return self.enforcePolicies(on: identified, using: RequestAuthorizer(call, tables: tables, identified.context))
+            return self.enforcePolicies(
+                on: identified,
+                using: RequestAuthorizer(call, tables: tables, identified.context)
+            )
         }
         self.tables.lookUpTables(call.tableLocators, in: regions) { tables, isKnown in
             let evaluation = RequestAuthorizer(call, tables: tables, identified.context)
             guard isKnown || !isEnforced else {
-                return self.auditThenAllowOrReject(identified, authorizer: evaluation, rejection: .policyUnavailable)
+                return self.auditThenAllowOrReject(
+                    identified,
+                    authorizer: evaluation,
+                    rejection: .policyUnavailable
+                )
             }
             self.enforcePolicies(on: identified, using: evaluation)
         }
     }
 
-    private func enforcePolicies(on identified: RequestWithCaller, using evaluation: RequestAuthorizer) {
+    private func enforcePolicies(
+        on identified: CallerIdentifiedRequest,
+        using evaluation: RequestAuthorizer
+    ) {
         guard let identity = self.principalToAuthorize(for: identified)?.identity,
             let rejection = evaluation.denialError(for: identity, cache: &self.policyMatches)
         else { return self.auditThenAllowOrReject(identified, authorizer: evaluation) }
@@ -189,18 +248,26 @@ public final class IAMAuthenticator: GatewayAuthenticator {
     }
 
     /// Returns the caller whose policies apply, or nil if none are enforced.
-    private func principalToAuthorize(for identified: RequestWithCaller) -> AccessKeyCredential? {
-        guard self.settings.policies == .enforced, case .holder(let holder) = identified.caller else {
+    private func principalToAuthorize(for identified: CallerIdentifiedRequest)
+        -> AccessKeyCredential?
+    {
+        guard self.settings.policies == .enforced, case .holder(let holder) = identified.caller
+        else {
             return nil
         }
         return holder
     }
 
-    private func isAudited(_ identified: RequestWithCaller) -> Bool {
-        self.settings.audit == .all || self.settings.audit == .control && !identified.isDataOperation
+    private func isAudited(_ identified: CallerIdentifiedRequest) -> Bool {
+        self.settings.audit == .all
+            || self.settings.audit == .control && !identified.isDataOperation
     }
 
-    private func auditThenAllowOrReject(_ identified: RequestWithCaller, authorizer evaluation: RequestAuthorizer? = nil, rejection: ServiceError? = nil) {
+    private func auditThenAllowOrReject(
+        _ identified: CallerIdentifiedRequest,
+        authorizer evaluation: RequestAuthorizer? = nil,
+        rejection: ServiceError? = nil
+    ) {
         let isAudited = self.isAudited(identified)
         let changesTables = rejection == nil && identified.mayChangeTables
         if isAudited || changesTables {
@@ -225,8 +292,8 @@ public final class IAMAuthenticator: GatewayAuthenticator {
 
     public func explainPolicyDecision(
         _ request: GatewayAPI.AuthRequest,
-        regions: RegionDirectory,
-        reply: RouteReply<GatewayAPI.Explanation>
+        regions: ServedRegions,
+        reply: RouteReply<GatewayAPI.AuthorizationExplanation>
     ) throws(APIError) {
         try self.explainer.explainDecision(request, regions: regions, reply: reply)
     }

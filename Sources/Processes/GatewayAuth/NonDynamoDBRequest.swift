@@ -11,9 +11,9 @@ import Primitives
 struct NonDynamoDBRequest {
     /// The signing name.
     private let service: String
-    private let call: ServiceCall
+    private let call: AWSServiceRequest
     /// The decoded CloudWatch request, in any of CloudWatch's three protocols.
-    private let cloudWatchCall: MultiProtocolCall?
+    private let cloudWatchCall: MultiProtocolRequest?
     /// The operation's name, or nil if the request names none.
     let name: String?
 
@@ -26,19 +26,21 @@ struct NonDynamoDBRequest {
     ]
 
     init(_ relayed: ForwardedServiceRequest, of service: String, region: String) {
-        let call = ServiceCall(
+        let call = AWSServiceRequest(
             region: region,
             method: relayed.method,
             path: relayed.path,
-            query: ServiceCall.Parameter.parseList(ArraySlice(relayed.query.utf8)),
+            query: AWSServiceRequest.Parameter.parseList(ArraySlice(relayed.query.utf8)),
             target: relayed.target,
             body: relayed.body
         )
         self.service = service
         self.call = call
-        self.cloudWatchCall = service == "monitoring" ? MultiProtocolCall(call, CloudWatch.model) : nil
+        self.cloudWatchCall =
+            service == "monitoring" ? MultiProtocolRequest(call, CloudWatch.model) : nil
         let name =
-            service == "fis" ? FISRoute(call).name : self.cloudWatchCall?.operation ?? call.operation
+            service == "fis"
+            ? FISRoute(call).name : self.cloudWatchCall?.operation ?? call.operation
         self.name = name.flatMap { Self.isOperationName($0) ? $0 : nil }
     }
 
@@ -58,7 +60,11 @@ struct NonDynamoDBRequest {
             )
         }
         let prefix = self.service == "monitoring" ? "cloudwatch" : self.service
-        return AuthorizationRequest(action: "\(prefix):\(name)", on: self.keyARN(for: name), region: self.call.region)
+        return AuthorizationRequest(
+            action: "\(prefix):\(name)",
+            on: self.keyARN(for: name),
+            region: self.call.region
+        )
     }
 
     /// Returns the ARN under which KMS will look up the key, or nil for an alias, which only KMS

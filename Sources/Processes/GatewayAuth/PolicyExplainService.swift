@@ -23,12 +23,14 @@ final class PolicyExplainService {
         self.tables = tables
     }
 
-    func recordDenial(_ denied: RequestAuthorizer, of identity: Identity) { self.latestDenial = (denied, identity) }
+    func recordDenial(_ denied: RequestAuthorizer, of identity: Identity) {
+        self.latestDenial = (denied, identity)
+    }
 
     func explainDecision(
         _ request: GatewayAPI.AuthRequest,
-        regions: RegionDirectory,
-        reply: RouteReply<GatewayAPI.Explanation>
+        regions: ServedRegions,
+        reply: RouteReply<GatewayAPI.AuthorizationExplanation>
     ) throws(APIError) {
         guard let name = request.as else {
             guard let (evaluation, identity) = self.latestDenial else {

@@ -27,7 +27,8 @@ final class TableAccessCache {
 
     private let loop: EventLoop
     @exclusivity(unchecked) private var entries: [RegionalTableLocator: Entry] = [:]
-    private var waiting: [FetchKey: [(_ metadata: TableAccessMetadata?, _ isKnown: Bool) -> Void]] = [:]
+    private var waiting: [FetchKey: [(_ metadata: TableAccessMetadata?, _ isKnown: Bool) -> Void]] =
+        [:]
     /// Counts the calls that may have changed a table.
     @exclusivity(unchecked) private var epoch: UInt64 = 0
 
@@ -47,11 +48,12 @@ final class TableAccessCache {
     /// `isKnown` is false if any table is neither cached nor could be fetched.
     func lookUpTables(
         _ locations: [RegionalTableLocator?],
-        in regions: RegionDirectory,
+        in regions: ServedRegions,
         _ done: @escaping (_ tables: [TableAccessMetadata?], _ isKnown: Bool) -> Void
     ) {
         let tables = locations.map { $0.flatMap { self.cachedMetadata($0, in: regions) } }
-        guard locations.indices.contains(where: { locations[$0] != nil && tables[$0] == nil }) else {
+        guard locations.indices.contains(where: { locations[$0] != nil && tables[$0] == nil })
+        else {
             return done(tables, true)
         }
         self.fetchMissingTables(tables, from: 0, of: locations, in: regions, done: done)
@@ -62,7 +64,7 @@ final class TableAccessCache {
         _ tables: [TableAccessMetadata?],
         from start: Int,
         of locations: [RegionalTableLocator?],
-        in regions: RegionDirectory,
+        in regions: ServedRegions,
         done: @escaping ([TableAccessMetadata?], Bool) -> Void
     ) {
         let lacking = locations.indices.dropFirst(start).first { index in
@@ -73,15 +75,24 @@ final class TableAccessCache {
         self.fetchMetadata(location, in: regions) { metadata, isKnown in
             guard isKnown else { return done(tables, false) }
             let tables = locations.indices.map { locations[$0] == location ? metadata : tables[$0] }
-            self.fetchMissingTables(tables, from: lacking + 1, of: locations, in: regions, done: done)
+            self.fetchMissingTables(
+                tables,
+                from: lacking + 1,
+                of: locations,
+                in: regions,
+                done: done
+            )
         }
     }
 
     /// Returns a table's metadata if it is fresh enough.
     ///
     /// A table's absence is never fresh, because it may be created with a policy at any time.
-    func cachedMetadata(_ location: RegionalTableLocator, in regions: RegionDirectory) -> TableAccessMetadata? {
-        guard let entry = self.entries[location], entry.epoch == self.epoch, entry.metadata != nil else {
+    func cachedMetadata(_ location: RegionalTableLocator, in regions: ServedRegions)
+        -> TableAccessMetadata?
+    {
+        guard let entry = self.entries[location], entry.epoch == self.epoch, entry.metadata != nil
+        else {
             return nil
         }
         let age = self.loop.now - entry.fetchedAt
@@ -95,7 +106,7 @@ final class TableAccessCache {
 
     private func fetchMetadata(
         _ location: RegionalTableLocator,
-        in regions: RegionDirectory,
+        in regions: ServedRegions,
         _ done: @escaping (TableAccessMetadata?, Bool) -> Void
     ) {
         // A request may name an unknown region; a node will reject it.
@@ -103,7 +114,11 @@ final class TableAccessCache {
         let (lookup, fetchedAt) = (FetchKey(location: location, epoch: self.epoch), self.loop.now)
         self.waiting[lookup, default: []].append(done)
         guard self.waiting[lookup]?.count == 1 else { return }
-        TableAccessQuery.send(for: location, to: regions.nodePorts(of: location.region), on: self.loop) {
+        TableAccessQuery.send(
+            for: location,
+            to: regions.nodePorts(of: location.region),
+            on: self.loop
+        ) {
             response in
             let entry = self.storeResponse(response, of: lookup, fetchedAt: fetchedAt)
             for done in self.waiting.removeValue(forKey: lookup) ?? [] {
@@ -112,14 +127,21 @@ final class TableAccessCache {
         }
     }
 
-    private func storeResponse(_ response: TableAccessQuery.Response?, of lookup: FetchKey, fetchedAt: UInt64) -> Entry? {
+    private func storeResponse(
+        _ response: TableAccessQuery.Response?,
+        of lookup: FetchKey,
+        fetchedAt: UInt64
+    ) -> Entry? {
         let former = self.entries[lookup.location]
         guard former != nil || response != nil else { return nil }
         var entry = former ?? Entry(metadata: nil, catalogVersion: 0, fetchedAt: 0, epoch: 0)
         guard fetchedAt >= entry.fetchedAt else { return entry }
         // A node that lags, or has lost its disk, must not take a policy away.
         if let response, response.leads || response.catalogVersion >= entry.catalogVersion {
-            entry.metadata = TableAccessMetadata(JSONValue(encoding: response.table), region: lookup.location.region)
+            entry.metadata = TableAccessMetadata(
+                JSONValue(encoding: response.table),
+                region: lookup.location.region
+            )
             entry.catalogVersion = response.catalogVersion
         }
         // Names of tables that do not exist must not evict real entries.

@@ -10,7 +10,7 @@ import JSON
 /// The leader's response is final. Without a leader the newest copy counts: such a region still
 /// serves reads, so their policies must still apply.
 final class TableAccessQuery {
-    typealias Response = NodeAPI.Access
+    typealias Response = NodeAPI.TableAccessInfo
 
     private var pendingCount: Int
     private var latest: Response?
@@ -31,7 +31,7 @@ final class TableAccessQuery {
         _ done: @escaping (Response?) -> Void
     ) {
         guard !ports.isEmpty else { return done(nil) }
-        let wanted = NodeAPI.AccessRequest {
+        let wanted = NodeAPI.TableAccessInfoRequest {
             switch location.identifier {
             case .name(let name): $0.table = String(name.prefix(256))
             case .partition(let id): $0.partition = id

@@ -52,7 +52,8 @@ public final class AdmissionQueue {
         self.isOpen = isOpen
     }
 
-    /// Returns whether a request may run now; if so, the caller must call ``finishAdmittedWork()`` afterwards.
+    /// Returns whether a request may run now; if so, the caller must call ``finishAdmittedWork()``
+    /// afterwards.
     public func tryAdmit() -> Bool { self.queue.isEmpty && self.admitIfBudgetAllows() }
 
     public func finishAdmittedWork() { self.spent &+= self.workClock &- self.begunAt }
@@ -78,7 +79,9 @@ public final class AdmissionQueue {
         return true
     }
 
-    private func scheduleQueuedJobs() { self.loop.startTimer(afterNanoseconds: 0) { self.runQueuedJobs() } }
+    private func scheduleQueuedJobs() {
+        self.loop.startTimer(afterNanoseconds: 0) { self.runQueuedJobs() }
+    }
 
     private func runQueuedJobs() {
         while self.head < self.queue.count, let (since, job) = self.queue[self.head] {

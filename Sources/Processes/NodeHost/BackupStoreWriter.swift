@@ -15,7 +15,7 @@ struct BackupStoreWriter {
 
     static let missingStoreMessage = "the node was started without --vault"
 
-    func storeCopyPath(copy: UInt64, archive: UInt64, node: String) -> String? {
+    func checkpointPath(copy: UInt64, archive: UInt64, node: String) -> String? {
         self.folder.map { "\($0)/archives/\(archive)/copies/\(copy)/\(node)" }
     }
 
@@ -25,7 +25,9 @@ struct BackupStoreWriter {
             return Self.missingStoreMessage
         }
         let path = folder + "/" + block.file.text
-        func writeErrorMessage() -> String { "cannot write \(path): \(String(cString: strerror(errno)))" }
+        func writeErrorMessage() -> String {
+            "cannot write \(path): \(String(cString: strerror(errno)))"
+        }
         // Unlink instead of truncating: a backup may hold a hard link to an earlier attempt's file.
         if block.isFirst { unlink(path) }
         let flags = O_RDWR | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_EXCL : 0)
@@ -39,7 +41,8 @@ struct BackupStoreWriter {
         errno = ENOSPC
         guard write(file, bytes, bytes.count) == bytes.count else { return writeErrorMessage() }
         guard self.isSynced else { return nil }
-        return fdatasync(file) == 0 && (!block.isFirst || Self.syncDirectory(folder)) ? nil : writeErrorMessage()
+        return fdatasync(file) == 0 && (!block.isFirst || Self.syncDirectory(folder))
+            ? nil : writeErrorMessage()
     }
 
     /// Returns the block's bytes, encrypted for the end of the file if the node has storage keys.

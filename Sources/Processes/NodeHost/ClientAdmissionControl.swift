@@ -27,9 +27,15 @@ final class ClientAdmissionControl {
         self.statementsInFlight = statements
         self.largeInFlight = large
         self.scansInFlight = scans
-        self.large = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) { large.hasCapacity() }
-        self.scans = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) { scans.hasCapacity() }
-        self.statements = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) { statements.hasCapacity() }
+        self.large = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) {
+            large.hasCapacity()
+        }
+        self.scans = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) {
+            scans.hasCapacity()
+        }
+        self.statements = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) {
+            statements.hasCapacity()
+        }
         self.items = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead)
         self.queries = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead)
         self.batches = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead)

@@ -13,7 +13,7 @@ struct PendingRequest {
     /// When the request's last bytes were read.
     var arrivedAt: UInt64 = 0
     /// The effect that the response confirms in a header.
-    var confirmedEffect: RequestEffect?
+    var confirmedEffect: RequestFaultEffect?
 }
 
 /// A client's connection, or one slot of a ``GatewayChannel``.
@@ -23,7 +23,7 @@ final class ClientConnection {
     let connection: TCPConnection
     /// Buffers the request in flight and any pipelined requests.
     @exclusivity(unchecked) var parser = RequestParser()
-    @exclusivity(unchecked) var activity: ConnectionActivity
+    @exclusivity(unchecked) var activity: ConnectionTimeoutTracker
     /// Whether a request is waiting for its response.
     @exclusivity(unchecked) var isBusy = false
     /// The request in flight, or the last completed one.
@@ -31,7 +31,7 @@ final class ClientConnection {
     /// The original request, for forwarding to another node; it retains the parser's buffer.
     @exclusivity(unchecked) var rawRequest: ForwardableRequest?
     /// The table ARNs of the last request that was decoded.
-    @exclusivity(unchecked) var arns = TableARNs()
+    @exclusivity(unchecked) var arns = RequestTableARNs()
     /// The key under which the decoded request is counted, or nil if it is not a DynamoDB request.
     @exclusivity(unchecked) var subject: RequestMetricsRecorder.TrackedRequest?
     /// Whether a caller further up the stack is processing this connection's requests.
@@ -54,7 +54,7 @@ final class ClientConnection {
     init(_ connection: TCPConnection, slot: Int? = nil, now: UInt64) {
         self.connection = connection
         self.slot = slot
-        self.activity = ConnectionActivity(now: now)
+        self.activity = ConnectionTimeoutTracker(now: now)
     }
 
     /// Whether the connection is idle and its unsent responses leave room for another request.
@@ -94,7 +94,11 @@ final class ClientConnection {
     // MARK: Timeouts
 
     func hasReadTimedOut(now: UInt64, timeouts timeout: HTTPClientTimeouts) -> Bool {
-        self.activity.hasRequestTimedOut(bytes: self.parser.pendingBytes, now: now, timeouts: timeout)
+        self.activity.hasRequestTimedOut(
+            bytes: self.parser.pendingBytes,
+            now: now,
+            timeouts: timeout
+        )
     }
 
     /// Whether the connection has no request in flight and has been idle long enough to evict.

@@ -65,7 +65,7 @@ public final class ConcurrencyLimiter {
     public func close() {
         for ticket in self.queues.values.compactMap(\.ticket) { self.folder.removeTicket(ticket) }
         (self.queues, self.running) = ([:], [:])
-        self.updateTimers()
+        self.updatePollAndLeaseTimers()
     }
 
     private func startQueuedCalls() {
@@ -75,7 +75,7 @@ public final class ConcurrencyLimiter {
             while let waiter = self.dequeueIfSlotFree(function) { waiter.begin() }
         }
         self.isAdvancing = false
-        self.updateTimers()
+        self.updatePollAndLeaseTimers()
     }
 
     /// Takes the function's next call out of its queue, if it gets a slot.
@@ -102,14 +102,17 @@ public final class ConcurrencyLimiter {
     }
 
     /// Runs each timer only while it has work.
-    private func updateTimers() {
-        self.updateTimer(&self.poll, every: Self.pollInterval, if: !self.queues.isEmpty) { $0.startQueuedCalls() }
-        self.updateTimer(&self.renewal, every: Self.renewalInterval, if: !self.running.isEmpty) {
+    private func updatePollAndLeaseTimers() {
+        self.startOrStopTimer(&self.poll, every: Self.pollInterval, if: !self.queues.isEmpty) {
+            $0.startQueuedCalls()
+        }
+        self.startOrStopTimer(&self.renewal, every: Self.renewalInterval, if: !self.running.isEmpty)
+        {
             for (_, ticket) in $0.running.values { $0.folder.renewLease(of: ticket) }
         }
     }
 
-    private func updateTimer(
+    private func startOrStopTimer(
         _ timer: inout LoopTimer?,
         every interval: UInt64,
         if isNeeded: Bool,

@@ -6,7 +6,7 @@ public import Topology
 ///
 /// They exceed the limits of a topology or a single fault, because faults add up, but stay low
 /// enough to prevent arithmetic overflow.
-public enum ControlLimits {
+public enum ControlRequestLimits {
     public static let delayMax: Nanoseconds = .seconds(600)
     /// The highest loss rate; at a full million, no frame would ever arrive.
     public static let lossPerMillionMax: Int64 = 999_999
@@ -20,14 +20,24 @@ public enum ControlLimits {
 }
 
 extension LinkSettings {
-    public init(_ link: NodeAPI.Link) throws(APIError) {
-        let delays = 0...ControlLimits.delayMax / 1_000
-        let losses = 0...UInt64(ControlLimits.lossPerMillionMax)
-        let bandwidth = try validateRange(of: link.bandwidth, named: "bandwidth", in: 0...UInt64(Int64.max))
+    public init(_ link: NodeAPI.InboundLinkFault) throws(APIError) {
+        let delays = 0...ControlRequestLimits.delayMax / 1_000
+        let losses = 0...UInt64(ControlRequestLimits.lossPerMillionMax)
+        let bandwidth = try validateRange(
+            of: link.bandwidth,
+            named: "bandwidth",
+            in: 0...UInt64(Int64.max)
+        )
         self.init(
-            latency: .microseconds(try validateRange(of: link.latencyUs, named: "latencyUs", in: delays)),
-            jitter: .microseconds(try validateRange(of: link.jitterUs, named: "jitterUs", in: delays)),
-            lossPerMillion: UInt32(try validateRange(of: link.lossPpm, named: "lossPpm", in: losses)),
+            latency: .microseconds(
+                try validateRange(of: link.latencyUs, named: "latencyUs", in: delays)
+            ),
+            jitter: .microseconds(
+                try validateRange(of: link.jitterUs, named: "jitterUs", in: delays)
+            ),
+            lossPerMillion: UInt32(
+                try validateRange(of: link.lossPpm, named: "lossPpm", in: losses)
+            ),
             bandwidth: bandwidth == 0 ? nil : bandwidth,
             isCut: link.cut ?? false
         )
@@ -35,12 +45,18 @@ extension LinkSettings {
 }
 
 extension ClockSettings {
-    public init(_ clock: NodeAPI.ClockRequest) throws(APIError) {
-        let offsetMax = Int64(ControlLimits.clockOffsetMax)
-        let driftMax = ControlLimits.driftPPMMax
+    public init(_ clock: NodeAPI.ClockSkewRequest) throws(APIError) {
+        let offsetMax = Int64(ControlRequestLimits.clockOffsetMax)
+        let driftMax = ControlRequestLimits.driftPPMMax
         self.init(
-            offsetNanoseconds: try validateRange(of: clock.offsetNs, named: "offsetNs", in: -offsetMax...offsetMax),
-            driftPPM: Int32(try validateRange(of: clock.driftPpm, named: "driftPpm", in: -driftMax...driftMax))
+            offsetNanoseconds: try validateRange(
+                of: clock.offsetNs,
+                named: "offsetNs",
+                in: -offsetMax...offsetMax
+            ),
+            driftPPM: Int32(
+                try validateRange(of: clock.driftPpm, named: "driftPpm", in: -driftMax...driftMax)
+            )
         )
     }
 }

@@ -5,7 +5,7 @@ struct DelayQueue {
     struct Frame: Comparable {
         var at: Instant
         let sentAt: Instant
-        let stream: InboundStream
+        let stream: InboundPeerStream
         let bytes: [UInt8]
         /// The arrival number, which the queue assigns.
         fileprivate(set) var sequence: UInt64 = 0

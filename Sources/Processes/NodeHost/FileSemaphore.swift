@@ -54,12 +54,18 @@ public final class FileSemaphore {
             (self.hasWarned, ticket.isRunning) = (true, true)
             return true
         }
-        let ahead = self.liveTickets(withPrefix: waiting.prefix).count { Self.isRunningTicket(named: $0) || $0 < waiting.name }
+        let ahead = self.liveTickets(withPrefix: waiting.prefix).count {
+            Self.isRunningTicket(named: $0) || $0 < waiting.name
+        }
         guard ahead < limit else { return false }
         var running = waiting
         running.isRunning = true
-        guard rename(self.ticketPath(named: waiting.name), self.ticketPath(named: running.name)) == 0 else { return false }
-        guard self.liveTickets(withPrefix: waiting.prefix).count(where: Self.isRunningTicket) <= limit else {
+        guard
+            rename(self.ticketPath(named: waiting.name), self.ticketPath(named: running.name)) == 0
+        else { return false }
+        guard
+            self.liveTickets(withPrefix: waiting.prefix).count(where: Self.isRunningTicket) <= limit
+        else {
             rename(self.ticketPath(named: running.name), self.ticketPath(named: waiting.name))
             return false
         }
@@ -76,7 +82,11 @@ public final class FileSemaphore {
         guard lstat(self.path, &folder) == 0, folder.st_uid == geteuid(),
             folder.st_mode & S_IFMT == S_IFDIR
         else { return false }
-        let file = open(self.ticketPath(named: ticket.name), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
+        let file = open(
+            self.ticketPath(named: ticket.name),
+            O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
+            0o600
+        )
         guard file >= 0 else { return false }
         defer { close(file) }
         return futimens(file, nil) == 0
@@ -88,7 +98,9 @@ public final class FileSemaphore {
     private func liveTickets(withPrefix prefix: String) -> [String] {
         directoryEntries(self.path).filter { name in
             var status = stat()
-            guard name.hasPrefix(prefix), lstat(self.ticketPath(named: name), &status) == 0 else { return false }
+            guard name.hasPrefix(prefix), lstat(self.ticketPath(named: name), &status) == 0 else {
+                return false
+            }
             // A clock that is set back must not make a lease last longer.
             let now = Double(readClock(CLOCK_REALTIME))
             let age = abs(

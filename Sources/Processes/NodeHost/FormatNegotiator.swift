@@ -9,7 +9,10 @@ public struct FormatNegotiator {
     /// Records a newer format in the data directory, and returns false on failure.
     private let persistFormat: (UInt16) -> Bool
 
-    public init(_ own: FormatVersions = .own, persistFormat: @escaping (UInt16) -> Bool = { _ in true }) {
+    public init(
+        _ own: FormatVersions = .own,
+        persistFormat: @escaping (UInt16) -> Bool = { _ in true }
+    ) {
         self.own = own
         self.persistFormat = persistFormat
     }

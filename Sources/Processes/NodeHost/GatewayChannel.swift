@@ -20,7 +20,10 @@ final class GatewayChannel {
     }
 
     /// Passes on each complete request; returns false for a malformed frame or a busy slot.
-    func readRequests(from bytes: UnsafeRawBufferPointer, onRequest: (HTTPRequest, ClientConnection) -> Void)
+    func readRequests(
+        from bytes: UnsafeRawBufferPointer,
+        onRequest: (HTTPRequest, ClientConnection) -> Void
+    )
         -> Bool
     {
         self.reader.readFrames(bytes) { frame in

@@ -75,11 +75,11 @@ struct NodeDisk {
     }
 
     /// The item store's memory use, or nil if the node has no disk.
-    var memoryUsage: StoreMemory? { self.items?.memoryUsage }
+    var memoryUsage: RocksMemoryUsage? { self.items?.memoryUsage }
 
     var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
 
-    /// Retries a failed flush of the items; see ``RocksStore/resume()``.
+    /// Retries a failed flush of the items; see ``RocksStore/resumeAfterError()``.
     func retryFailedFlush() { self.items?.resumeAfterError() }
 
     /// Returns the space of deleted tables and of obsolete journal segments to the file system.

@@ -10,14 +10,17 @@ struct NodeEncryptionKeys {
     /// The storage keys, or nil without encryption at rest.
     private(set) var storage: Keychain?
     /// The hosts and the key that encrypts all traffic between them, or nil on a single machine.
-    private(set) var hosts: HostDirectory?
+    private(set) var hosts: HostPortMap?
 
     init(_ options: NodeOptions, _ topology: Topology) throws(NodeHostError) {
         let security = topology.security
         guard !topology.hasHosts else {
             do throws(TLSError) {
                 let hosts = topology.hostsByPort(portOffset: options.portOffset)
-                self.hosts = try HostsPreSharedKey.makeHostDirectory(of: hosts, listensAt: options.address)
+                self.hosts = try HostsPreSharedKey.makeHostDirectory(
+                    of: hosts,
+                    listensAt: options.address
+                )
             } catch {
                 throw NodeHostError(error.message)
             }

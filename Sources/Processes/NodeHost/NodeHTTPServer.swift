@@ -30,8 +30,9 @@ public final class NodeHTTPServer {
     /// The client of each request in flight, by the request's number.
     @exclusivity(unchecked) private var pending = SlotMap<ClientConnection>()
     /// The pending requests that ask for a stale read.
-    @exclusivity(unchecked) private var staleReads: [RequestID: (RequestEffect, RequestFilter)] =
-        [:]
+    @exclusivity(unchecked) private var staleReads:
+        [RequestID: (RequestFaultEffect, RequestFilter)] =
+            [:]
     /// The open client connections, oldest first.
     @exclusivity(unchecked) private var connections: [ClientConnection] = []
     @exclusivity(unchecked) private var requests = RequestMetricsRecorder()
@@ -122,7 +123,8 @@ public final class NodeHTTPServer {
     /// Closes connections whose requests stay incomplete or whose responses stay unread.
     private func closeStalledClients() {
         let now = self.loop.now
-        for client in self.connections where client.hasReadTimedOut(now: now, timeouts: self.limits.timeouts) {
+        for client in self.connections
+        where client.hasReadTimedOut(now: now, timeouts: self.limits.timeouts) {
             client.connection.abort()
         }
         TCPConnection.abortSlowReaders(
@@ -139,7 +141,10 @@ public final class NodeHTTPServer {
         do throws(HTTPError) {
             while client.canStartRequest(self.limits) {
                 guard let request = try client.parser.next() else {
-                    client.activity.recordPartialRequest(bytes: client.parser.pendingBytes, now: self.loop.now)
+                    client.activity.recordPartialRequest(
+                        bytes: client.parser.pendingBytes,
+                        now: self.loop.now
+                    )
                     if client.parser.takePending100Continue() {
                         client.connection.appendOutput { ResponseWriter.append100Continue(to: &$0) }
                     }
@@ -157,7 +162,9 @@ public final class NodeHTTPServer {
         } catch {
             client.isLast = true
             self.updateDateHeader()
-            client.writeResponse(status: error.status) { self.writer.appendErrorResponse(error, to: &$0) }
+            client.writeResponse(status: error.status) {
+                self.writer.appendErrorResponse(error, to: &$0)
+            }
         }
     }
 
@@ -180,10 +187,18 @@ public final class NodeHTTPServer {
             request.path.count > 1
             && LambdaRESTRouter.isLambdaPath(String(decoding: bytes[request.path], as: UTF8.self))
         let isOperation = request.method == .post && request.path.count == 1
-        guard isOperation || isLambda else { return self.serveHealthOrControl(request, bytes: bytes, id: id) }
-        if !request.query.isEmpty, !isLambda, !self.parseRequestedFault(bytes[request.query], id: id) { return }
+        guard isOperation || isLambda else {
+            return self.serveHealthOrControl(request, bytes: bytes, id: id)
+        }
+        if !request.query.isEmpty, !isLambda,
+            !self.parseRequestedFault(bytes[request.query], id: id)
+        {
+            return
+        }
         guard request.body.count <= self.limits.smallBodyBytesMax, request.contentEncoding.isEmpty
-        else { return self.scheduleLargeRequest(request, isLambda: isLambda, id: id, client: client) }
+        else {
+            return self.scheduleLargeRequest(request, isLambda: isLambda, id: id, client: client)
+        }
         self.decodeAndSchedule(request, isLambda: isLambda, id: id, client: client)
     }
 
@@ -193,27 +208,39 @@ public final class NodeHTTPServer {
         id: RequestID,
         client: ClientConnection
     ) {
-        guard let (operation, _) = self.decodeRequest(request, isLambda: isLambda, id: id, client: client) else {
+        guard
+            let (operation, _) = self.decodeRequest(
+                request,
+                isLambda: isLambda,
+                id: id,
+                client: client
+            )
+        else {
             return
         }
         let lane = self.lanes.queue(for: operation)
         if lane.tryAdmit() {
-            self.submitToCore(operation, id: id, lane: lane)
+            self.submitOperation(operation, id: id, lane: lane)
             return lane.finishAdmittedWork()
         }
         lane.enqueue { [unowned self, unowned lane] isLate in
-            if self.admitOrThrottle(id, isLate: isLate) { self.submitToCore(operation, id: id, lane: lane) }
+            if self.admitOrThrottle(id, isLate: isLate) {
+                self.submitOperation(operation, id: id, lane: lane)
+            }
         }
     }
 
     /// Records a request's `atoll-fault` parameter; returns false if it has rejected the request.
     private func parseRequestedFault(_ query: ArraySlice<UInt8>, id: RequestID) -> Bool {
         let parameters = PercentCoding.parseQueryParameters(in: query)
-        func queryParameter(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
-        guard let name = queryParameter(RequestEffect.parameter) else { return true }
+        func queryParameter(_ name: String) -> String? {
+            parameters.first { $0.name == name }?.value
+        }
+        guard let name = queryParameter(RequestFaultEffect.parameter) else { return true }
         var problem =
             "a node applies only stale-read and stale-index; send other effects to the gateway"
-        if let effect = RequestEffect(rawValue: name), effect == .staleRead || effect == .staleIndex
+        if let effect = RequestFaultEffect(rawValue: name),
+            effect == .staleRead || effect == .staleIndex
         {
             do throws(KeyPattern.SyntaxError) {
                 var filter = RequestFilter(table: queryParameter("table"))
@@ -224,20 +251,23 @@ public final class NodeHTTPServer {
                 problem = error.message
             }
         }
-        self.respond(to: id, with: .failure(.validation("\(RequestEffect.parameter): \(problem)")))
+        self.respond(
+            to: id,
+            with: .failure(.validation("\(RequestFaultEffect.parameter): \(problem)"))
+        )
         return false
     }
 
     /// Returns the stale read that a pending request asks for.
-    func requestedStaleRead(for id: RequestID) -> (RequestEffect, RequestFilter)? {
+    func requestedStaleRead(for id: RequestID) -> (RequestFaultEffect, RequestFilter)? {
         self.staleReads.isEmpty ? nil : self.staleReads[id]
     }
 
-    func markServedStale(_ id: RequestID) {
+    func markStaleReadServed(_ id: RequestID) {
         self.pending[id.number]?.request.confirmedEffect = self.staleReads[id]?.0
     }
 
-    private func submitToCore(_ operation: Operation, id: RequestID, lane: AdmissionQueue) {
+    private func submitOperation(_ operation: Operation, id: RequestID, lane: AdmissionQueue) {
         self.lanes.markInFlight(id, in: lane)
         self.onOperation(operation, id)
     }
@@ -253,10 +283,15 @@ public final class NodeHTTPServer {
     ) {
         let job: AdmissionQueue.Job = { [unowned self] isLate in
             guard self.admitOrThrottle(id, isLate: isLate),
-                let (operation, bytes) = self.decodeRequest(request, isLambda: isLambda, id: id, client: client)
+                let (operation, bytes) = self.decodeRequest(
+                    request,
+                    isLambda: isLambda,
+                    id: id,
+                    client: client
+                )
             else { return }
             self.lanes.largeInFlight.add(id, weight: bytes)
-            self.submitToCore(operation, id: id, lane: self.lanes.queue(for: operation))
+            self.submitOperation(operation, id: id, lane: self.lanes.queue(for: operation))
         }
         guard self.lanes.large.tryAdmit() else { return self.lanes.large.enqueue(job) }
         job(false)
@@ -291,7 +326,10 @@ public final class NodeHTTPServer {
                     ? (bytes, request.operation, request.body)
                     : try Self.decompressRequest(request, bytes: bytes)
             let operation = try OperationDecoder.decode(
-                OperationDecoder.resolveOperation(target: source[target], isControl: request.isControl),
+                OperationDecoder.resolveOperation(
+                    target: source[target],
+                    isControl: request.isControl
+                ),
                 body: body,
                 in: source,
                 at: self.endpoint,
@@ -306,9 +344,14 @@ public final class NodeHTTPServer {
                 )
             }
             if !isLambda { client.subject = RequestMetricsRecorder.TrackedRequest(operation) }
-            return (request.requestsVersions ? operation.withItemVersionReporting() : operation, body.count)
+            return (
+                request.requestsVersions ? operation.withItemVersionReporting() : operation,
+                body.count
+            )
         } catch {
-            if !isLambda { self.requests.recordOperation(nil, outcome: .failure(error), latency: 0) }
+            if !isLambda {
+                self.requests.recordOperation(nil, outcome: .failure(error), latency: 0)
+            }
             self.respond(to: id, with: .failure(error))
             return nil
         }
@@ -419,7 +462,9 @@ public final class NodeHTTPServer {
 
     /// Returns a pending request's bytes for forwarding to another node, or nil if it is no longer
     /// pending.
-    func rawRequestBytes(of id: RequestID) -> [UInt8]? { self.pending[id.number]?.rawRequest?.packed }
+    func rawRequestBytes(of id: RequestID) -> [UInt8]? {
+        self.pending[id.number]?.rawRequest?.packed
+    }
 
     /// Fails all pending requests with 500, which means that their outcome is unknown.
     func failAllPending() {
@@ -440,7 +485,14 @@ public final class NodeHTTPServer {
             let took = now - min(now, client.request.arrivedAt)
             self.requests.recordRequest(subject, outcome: response, status: status, latency: took)
         }
-        self.writeResponse(to: client, status: status, contentType: .amazonJSON, body: encoded.body, fields: encoded.fields, now: now)
+        self.writeResponse(
+            to: client,
+            status: status,
+            contentType: .amazonJSON,
+            body: encoded.body,
+            fields: encoded.fields,
+            now: now
+        )
     }
 
     public func respond(
@@ -453,7 +505,14 @@ public final class NodeHTTPServer {
         self.finishRequest(id, status: status, body: body)
         guard let client = self.pending.remove(id.number) else { return }
         client.subject = nil
-        self.writeResponse(to: client, status: status, contentType: type, body: body, fields: fields, now: self.loop.now)
+        self.writeResponse(
+            to: client,
+            status: status,
+            contentType: type,
+            body: body,
+            fields: fields,
+            now: self.loop.now
+        )
     }
 
     /// Returns and resets the counts of request outcomes.
@@ -484,7 +543,7 @@ public final class NodeHTTPServer {
         var body = body
         var fields = fields
         if let effect = waiting.confirmedEffect, status == 200 {
-            fields += "\r\n\(RequestEffect.header): \(effect.rawValue)".utf8
+            fields += "\r\n\(RequestFaultEffect.header): \(effect.rawValue)".utf8
         }
         if let encoding = waiting.encoding, type == .amazonJSON,
             body.count >= ContentEncoding.bytesMin,
@@ -504,16 +563,18 @@ public final class NodeHTTPServer {
         guard client.parser.pendingBytes > 0 else { return self.readRequests(of: client) }
         // Responses are written at the end of a turn, so a pipelined request must start in the next
         // one.
-        self.loop.startTimer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client) }
+        self.loop.startTimer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client)
+        }
     }
 }
 
 extension OperationOutcome {
     /// Returns the response with tables named as the client's request named them.
-    fileprivate func restoringTableARNs(_ arns: TableARNs) -> OperationOutcome {
+    fileprivate func restoringTableARNs(_ arns: RequestTableARNs) -> OperationOutcome {
         guard !arns.isEmpty else { return self }
         switch self {
-        case .success(let response, let note): return .success(arns.restoringARNs(in: response), note)
+        case .success(let response, let note):
+            return .success(arns.restoringARNs(in: response), note)
         case .relayed(let status, let fields, let body):
             return .relayed(status: status, fields: fields, body: arns.restoringARNs(inBody: body))
         case .failure, .notLeader: return self

@@ -10,7 +10,7 @@ import Topology
 
 /// Serves the gateway's policy checks; this is not an operation, so it is not metered.
 extension NodeHost {
-    func reportTableAccess(_ request: NodeAPI.AccessRequest) -> NodeAPI.Access {
+    func reportTableAccess(_ request: NodeAPI.TableAccessInfoRequest) -> NodeAPI.TableAccessInfo {
         let named = request.table.flatMap { name in
             request.stream.flatMap { self.core.node.reporter.table(named: name, withStream: $0) }
                 ?? self.core.node.table(named: name)
@@ -25,7 +25,9 @@ extension NodeHost {
         }
     }
 
-    private func makeAccessMetadata(of table: TableRecord, stream label: String?) -> NodeAPI.Access.Table {
+    private func makeAccessMetadata(of table: TableRecord, stream label: String?)
+        -> NodeAPI.TableAccessInfo.Table
+    {
         func encodeKeyAttribute(_ key: KeyAttribute) -> [JSONValue] {
             [.string(String(decoding: key.name, as: UTF8.self)), .integer(key.type.rawValue)]
         }

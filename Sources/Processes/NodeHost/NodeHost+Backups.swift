@@ -27,13 +27,17 @@ extension NodeHost {
         self.submitEvent(.archive(.written(partition, sequence: block.sequence, failure: failure)))
     }
 
-    func advancePITRArchive(_ request: NodeAPI.ArchiveRequest) throws(APIError) -> NodeAPI.Archive {
+    func advancePITRArchive(_ request: NodeAPI.BackupArchiveRequest) throws(APIError)
+        -> NodeAPI.BackupArchiveStatus
+    {
         guard let report = self.core.archiveReport(for: request.archive) else {
             throw APIError(404, "no table here has that archive")
         }
         let time = WallTime(nanoseconds: request.moment)
         self.submitEvent(.archive(.wanted(archive: request.archive, time)))
-        let held = report.partitions.filter { report.watermarks[$0]?.nanoseconds ?? 0 >= request.moment }
+        let held = report.partitions.filter {
+            report.watermarks[$0]?.nanoseconds ?? 0 >= request.moment
+        }
         return .init {
             $0.node = self.member.name
             $0.version = self.core.node.catalogVersion
@@ -45,11 +49,20 @@ extension NodeHost {
     }
 
     /// Copies the item store into the backup store, and replies once that is done.
-    func checkpointStore(_ request: NodeAPI.CopyRequest, reply: RouteReply<Acknowledgment>)
+    func checkpointStore(
+        _ request: NodeAPI.BackupCheckpointRequest,
+        reply: RouteReply<Acknowledgment>
+    )
         throws(APIError)
     {
         let (copy, archive) = (request.copy, request.archive)
-        guard let path = self.backupWriter.storeCopyPath(copy: copy, archive: archive, node: self.member.name) else {
+        guard
+            let path = self.backupWriter.checkpointPath(
+                copy: copy,
+                archive: archive,
+                node: self.member.name
+            )
+        else {
             throw APIError(500, BackupStoreWriter.missingStoreMessage)
         }
         let busy = APIError(409, "the node has no store, or is copying it")
@@ -80,9 +93,15 @@ extension NodeHost {
     /// Returns an error if the operation needs a backup or MRSC log format that some node cannot
     /// read.
     func unsupportedFormatError(for operation: DynamoAPI.Operation) -> ServiceError? {
-        if case .table(.update(let request)) = operation { return self.unsupportedFormatError(forMRSCUpdate: request) }
+        if case .table(.update(let request)) = operation {
+            return self.unsupportedFormatError(forMRSCUpdate: request)
+        }
         guard case .table(.archive(let order)) = operation, order != .list else { return nil }
         let nodes = self.topology.presentNodes.filter { $0.region == self.member.region }
-        return self.outdatedNodeError(below: FormatVersions.backups, reason: "has no backups", among: nodes)
+        return self.outdatedNodeError(
+            below: FormatVersions.backups,
+            reason: "has no backups",
+            among: nodes
+        )
     }
 }

@@ -7,7 +7,7 @@ import NodeCore
 import Placement
 import Primitives
 
-/// A serialized `NodeAPI.Changes`, and the values from which it was built.
+/// A serialized `NodeAPI.ReplicationProgress`, and the values from which it was built.
 struct CachedReplicationReport {
     var report: ReplicationProgressReport
     var disk: String
@@ -17,8 +17,10 @@ struct CachedReplicationReport {
 /// Reports the counters from which the supervisor computes replication backlogs.
 extension NodeHost {
     /// Serializes the report only if it has changed, which on an idle node it has not.
-    func serveReplicationProgress(_: NoParameters, reply: RouteReply<NodeAPI.Changes>) {
-        let (report, disk) = (self.core.node.reporter.replicationProgress(now: self.now), self.diskStatus)
+    func serveReplicationProgress(_: NoParameters, reply: RouteReply<NodeAPI.ReplicationProgress>) {
+        let (report, disk) = (
+            self.core.node.reporter.replicationProgress(now: self.now), self.diskStatus
+        )
         guard self.core.node.reporter.knownTriggers.isEmpty else {
             var message = self.encodeReplicationProgress(report)
             message.triggers = self.triggerProgress
@@ -32,7 +34,9 @@ extension NodeHost {
         reply.send(encoded: body)
     }
 
-    private func encodeReplicationProgress(_ report: ReplicationProgressReport) -> NodeAPI.Changes {
+    private func encodeReplicationProgress(_ report: ReplicationProgressReport)
+        -> NodeAPI.ReplicationProgress
+    {
         .init {
             $0.ready = report.isReady
             $0.disk = self.diskStatus
@@ -49,14 +53,19 @@ extension NodeHost {
             $0.strongTables = report.strongTables.map(self.encodeMRSCTable)
             $0.replicas = report.replicas.map(self.encodeReplicaProgress)
             $0.successions = report.repartitions.map { ended in
-                var repartition = Self.encodeRepartition(ended.repartition, notation: ended.notation)
+                var repartition = Self.encodeRepartition(
+                    ended.repartition,
+                    notation: ended.notation
+                )
                 (repartition.table, repartition.index) = (ended.table, .some(ended.index))
                 return repartition
             }
         }
     }
 
-    private func encodeTableProgress(_ table: ReplicationProgressReport.Table) -> NodeAPI.Changes.Table {
+    private func encodeTableProgress(_ table: ReplicationProgressReport.Table)
+        -> NodeAPI.ReplicationProgress.Table
+    {
         let holders = table.replicas.filter {
             $0.status != .deleting && $0.region != table.strong?.witness
         }
@@ -77,11 +86,15 @@ extension NodeHost {
                 }
             }
             $0.lost = table.isLost
-            $0.voters = self.regionNames(of: table.strong == nil ? [] : table.replicas.map(\.region))
+            $0.voters = self.regionNames(
+                of: table.strong == nil ? [] : table.replicas.map(\.region)
+            )
         }
     }
 
-    private func encodeReplicaProgress(_ replica: ReplicationProgressReport.Replica) -> NodeAPI.Changes.Replica {
+    private func encodeReplicaProgress(_ replica: ReplicationProgressReport.Replica)
+        -> NodeAPI.ReplicationProgress.Replica
+    {
         .init {
             $0.partition = replica.partition.number
             ($0.changes, $0.closed) = (replica.changes, replica.isClosed)
@@ -96,7 +109,9 @@ extension NodeHost {
         }
     }
 
-    private func encodeLeaderProgress(_ lead: ReplicationProgressReport.LeaderState) -> NodeAPI.Changes.Lead {
+    private func encodeLeaderProgress(_ lead: ReplicationProgressReport.LeaderState)
+        -> NodeAPI.ReplicationProgress.LeaderProgress
+    {
         .init {
             $0.term = lead.term
             $0.ways = lead.links.map { link in

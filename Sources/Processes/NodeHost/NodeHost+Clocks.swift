@@ -8,7 +8,10 @@ extension NodeHost {
     func sendClockReadingIfDue() {
         let now = self.now
         guard self.peerClocks.shouldSendReading(now: now) else { return }
-        let reading = Message.clockReading(at: now, wall: self.wallClock.now(monotonic: now.nanoseconds))
+        let reading = Message.clockReading(
+            at: now,
+            wall: self.wallClock.now(monotonic: now.nanoseconds)
+        )
         for node in self.region.nodes {
             self.network.send(reading, to: node, sentAt: now)
         }

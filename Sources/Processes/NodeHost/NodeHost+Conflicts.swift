@@ -7,7 +7,9 @@ import Primitives
 
 /// Reports the conflict ledger of one partition.
 extension NodeHost {
-    func listConflicts(_ request: NodeAPI.ConflictsRequest) throws(APIError) -> NodeAPI.Conflicts {
+    func listConflicts(_ request: NodeAPI.ConflictsRequest) throws(APIError)
+        -> NodeAPI.WriteConflictList
+    {
         let partition = request.partition
         let entries: [ConflictLedgerEntry]?
         do throws(StoreError) {
@@ -23,14 +25,22 @@ extension NodeHost {
         return .init { $0.conflicts = entries.map(self.encodeConflict) }
     }
 
-    private func encodeConflict(_ entry: ConflictLedgerEntry) -> NodeAPI.Conflict {
+    private func encodeConflict(_ entry: ConflictLedgerEntry) -> NodeAPI.WriteConflictInfo {
         let record = entry.record
         return .init {
             ($0.number, $0.table, $0.key) = (entry.number, record.table, Self.encodeItem(entry.key))
             $0.relation = record.relation == .concurrent ? "concurrent" : "skew-inversion"
             $0.decidedAtNs = record.decidedAtWall.nanoseconds
-            $0.winner = self.encodeConflictingWrite(at: record.winner, image: record.winnerImage, transaction: record.winnerTransaction)
-            $0.loser = self.encodeConflictingWrite(at: record.loser, image: record.loserImage, transaction: record.loserTransaction)
+            $0.winner = self.encodeConflictingWrite(
+                at: record.winner,
+                image: record.winnerImage,
+                transaction: record.winnerTransaction
+            )
+            $0.loser = self.encodeConflictingWrite(
+                at: record.loser,
+                image: record.loserImage,
+                transaction: record.loserTransaction
+            )
             ($0.winner.leadNs, $0.loser.leadNs) = (record.winnerLead, record.loserLead)
         }
     }
@@ -38,13 +48,14 @@ extension NodeHost {
     private func encodeConflictingWrite(
         at timestamp: HybridTimestamp,
         image: ConflictRecord.ItemImage,
-        transaction: TransactionTag?
-    ) -> NodeAPI.Conflict.Write {
+        transaction: OriginTransactionInfo?
+    ) -> NodeAPI.WriteConflictInfo.Write {
         .init {
             $0.time = "\(timestamp.time)"
             ($0.region, $0.rank) = (self.name(ofRegion: timestamp.region), timestamp.region.rank)
             switch image {
-            case .item(let bytes): ($0.kind, $0.item) = ("put", Self.encodeItem(Item(trusted: bytes)))
+            case .item(let bytes):
+                ($0.kind, $0.item) = ("put", Self.encodeItem(Item(trusted: bytes)))
             case .deletion: $0.kind = "delete"
             // Format 1 did not record what the winner wrote.
             case .omitted(size: 0): $0.kind = "unknown"

@@ -18,7 +18,9 @@ extension NodeHost {
             request.path,
             query: ArraySlice(request.query.utf8),
             body: request.body
-        ) { [unowned self] in self.server.respond(to: request.id, status: $0, contentType: .json, body: $1) }
+        ) { [unowned self] in
+            self.server.respond(to: request.id, status: $0, contentType: .json, body: $1)
+        }
         guard request.hasControlHeader || !request.isPost else {
             return routes.reject(APIError(403, "a POST needs the header 'x-atoll-control: 1'"))
         }
@@ -69,7 +71,9 @@ extension NodeHost {
         routes.rejectIfUnmatched()
     }
 
-    private func handleReloadRequest(_: NoParameters) throws(APIError) -> NodeAPI.Reloaded {
+    private func handleReloadRequest(_: NoParameters) throws(APIError)
+        -> NodeAPI.MembershipReloadResult
+    {
         do throws(NodeHostError) {
             try self.reloadConfiguration()
         } catch {
@@ -88,7 +92,7 @@ extension NodeHost {
             throw APIError(409, "this node keeps no apply log")
         }
         do throws(StoreError) {
-            try applyLog.appendFinalStates(of: self.core.node, from: self.disk.storage.items)
+            try applyLog.appendFinalItemStates(of: self.core.node, from: self.disk.storage.items)
         } catch {
             throw APIError(500, error.message)
         }
@@ -97,7 +101,9 @@ extension NodeHost {
 
     // MARK: Faults
 
-    private func setClockSkew(_ request: NodeAPI.ClockRequest) throws(APIError) -> NodeAPI.WallClock {
+    private func setClockSkew(_ request: NodeAPI.ClockSkewRequest) throws(APIError)
+        -> NodeAPI.WallClockReading
+    {
         self.setClockSkew(to: try ClockSettings(request))
         return .init { $0.wallTimeNs = self.wallClock.now(monotonic: self.loop.now).nanoseconds }
     }
@@ -109,7 +115,9 @@ extension NodeHost {
     }
 
     /// Sets all of the links, or none if one is invalid.
-    private func setLinkFaults(_ request: NodeAPI.LinksRequest) throws(APIError) -> Acknowledgment {
+    private func setLinkFaults(_ request: NodeAPI.LinkFaultsRequest) throws(APIError)
+        -> Acknowledgment
+    {
         var links: [(from: NodeID, settings: LinkSettings)] = []
         for link in request.links ?? [] {
             guard let from = self.topology.node(named: link.from) else {
@@ -124,8 +132,8 @@ extension NodeHost {
         return Acknowledgment()
     }
 
-    private func setReplicationFaults(_ request: NodeAPI.ReplicationRequest) throws(APIError)
-        -> NodeAPI.Paused
+    private func setReplicationFaults(_ request: NodeAPI.PauseReplicationRequest) throws(APIError)
+        -> NodeAPI.PauseReplicationResponse
     {
         let names = request.paused ?? []
         let regions = names.compactMap { self.topology.region(named: $0)?.id }
@@ -139,12 +147,12 @@ extension NodeHost {
             }
             tables.append(TableReplicationPause(of: pause.table, to: region.id))
         }
-        let denial: Event =
+        let denial: NodeEvent =
             switch request.denied ?? .named([]) {
             case .all: .deny(.all)
             case .named(let tables): .deny(.named(tables))
             }
-        let feeds = Event.pauseFeeds(try self.parseFeedPauses(request))
+        let feeds = NodeEvent.pauseFeeds(try self.parseFeedPauses(request))
         self.replicationFaultEvents = [
             .pauseReplication(to: regions), .pauseTables(tables), denial, feeds,
         ]
@@ -153,7 +161,8 @@ extension NodeHost {
     }
 
     /// An agent calls this when it has lost its supervisor.
-    private func healAllFaults(_: NoParameters) throws(APIError) -> NodeAPI.Paused {
+    private func healAllFaults(_: NoParameters) throws(APIError) -> NodeAPI.PauseReplicationResponse
+    {
         for other in self.topology.nodes {
             let settings = self.topology.linkSettings(from: other.id, to: self.member.id)
             self.network.setLinkSettings(from: other.id, to: settings)

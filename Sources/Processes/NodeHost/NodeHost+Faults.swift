@@ -12,7 +12,7 @@ import RocksStore
 import Topology
 
 /// The state of the faults that outlives a node's core and disk when they are replaced.
-struct HostFaults {
+struct NodeHostFaultState {
     var disk = DiskFault()
     var duplicates: [DuplicateDeliveryRule] = []
     /// The control requests that wait for the core to deliver changes.
@@ -23,14 +23,19 @@ struct HostFaults {
 /// Serves the routes for pending changes, duplicate deliveries and disk faults.
 extension NodeHost {
     private static func checkListLength(_ count: Int?, name: String) throws(APIError) {
-        guard count ?? 0 <= ControlLimits.listMax else {
-            throw APIError(400, "'\(name)' can have at most \(ControlLimits.listMax) elements")
+        guard count ?? 0 <= ControlRequestLimits.listMax else {
+            throw APIError(
+                400,
+                "'\(name)' can have at most \(ControlRequestLimits.listMax) elements"
+            )
         }
     }
 
     // MARK: Pending changes
 
-    func parseFeedPauses(_ request: NodeAPI.ReplicationRequest) throws(APIError) -> ChangeFeedPauses {
+    func parseFeedPauses(_ request: NodeAPI.PauseReplicationRequest) throws(APIError)
+        -> ChangeFeedPauses
+    {
         try Self.checkListLength(request.keys?.count, name: "keys")
         try Self.checkListLength(request.indexes?.count, name: "indexes")
         try Self.checkListLength(request.streams?.count, name: "streams")
@@ -53,8 +58,14 @@ extension NodeHost {
         return pauses
     }
 
-    func listPendingChanges(_ request: ControlAPI.PendingRequest) throws(APIError) -> PendingChanges {
-        let limit = try validateRange(of: request.limit ?? 100, named: "limit", in: 1...ControlLimits.listMax)
+    func listPendingChanges(_ request: ControlAPI.PendingChangesRequest) throws(APIError)
+        -> PendingChanges
+    {
+        let limit = try validateRange(
+            of: request.limit ?? 100,
+            named: "limit",
+            in: 1...ControlRequestLimits.listMax
+        )
         guard request.source ?? self.region.name == self.region.name else {
             return PendingChanges()
         }
@@ -72,7 +83,10 @@ extension NodeHost {
         }
     }
 
-    func deliverPendingChanges(_ request: DeliverRequest, reply: RouteReply<DeliveredChanges>)
+    func deliverPendingChanges(
+        _ request: DeliverChangesRequest,
+        reply: RouteReply<DeliveredChanges>
+    )
         throws(APIError)
     {
         try Self.checkListLength(request.ids.count, name: "ids")
@@ -91,7 +105,10 @@ extension NodeHost {
         )
     }
 
-    func replyToDeliveryRequest(_ number: UInt64, result: Result<[UndeliveredChange], ChangeDeliveryError>) {
+    func replyToDeliveryRequest(
+        _ number: UInt64,
+        result: Result<[UndeliveredChange], ChangeDeliveryError>
+    ) {
         guard let reply = self.faults.deliveries.removeValue(forKey: number) else { return }
         switch result {
         case .success(let changes):
@@ -111,7 +128,9 @@ extension NodeHost {
         .init {
             ($0.id, $0.table, $0.writtenAtNs) = (change.id, change.table, change.timestamp.time)
             ($0.source, $0.destination) = (self.region.name, change.destination)
-            ($0.key, $0.item) = (Self.encodeItem(change.key), change.item.map(Self.encodeItem) ?? .null)
+            ($0.key, $0.item) = (
+                Self.encodeItem(change.key), change.item.map(Self.encodeItem) ?? .null
+            )
             $0.kind =
                 switch change.kind {
                 case .replication: .replication
@@ -123,11 +142,13 @@ extension NodeHost {
 
     // MARK: Duplicate deliveries
 
-    func setDuplicateDeliveryRules(_ request: RequestRules) throws(APIError) -> RuleHits {
+    func setDuplicateDeliveryRules(_ request: RequestFaultSpecList) throws(APIError)
+        -> FaultRuleStatusList
+    {
         try Self.checkListLength(request.rules.count, name: "rules")
         var rules: [DuplicateDeliveryRule] = []
         for rule in request.rules {
-            guard rule.effect == RequestEffect.duplicateDelivery.rawValue else {
+            guard rule.effect == RequestFaultEffect.duplicateDelivery.rawValue else {
                 throw APIError(400, "a node's rules can only have the effect duplicate-delivery")
             }
             do throws(RequestFaultRule.ValidationError) {
@@ -157,11 +178,11 @@ extension NodeHost {
         return hits
     }
 
-    func reportDuplicateRuleHits(_: NoParameters) -> RuleHits {
+    func reportDuplicateRuleHits(_: NoParameters) -> FaultRuleStatusList {
         .init { $0.rules = self.core.node.duplicateRules.map(self.encodeRuleStatus) }
     }
 
-    private func encodeRuleStatus(_ rule: DuplicateDeliveryRule) -> RuleStatus {
+    private func encodeRuleStatus(_ rule: DuplicateDeliveryRule) -> FaultRuleStatus {
         .init {
             ($0.id, $0.matched, $0.hitCount) = (rule.id, rule.counter.matched, rule.counter.hits)
             $0.hits = rule.hits.map { hit in
@@ -179,12 +200,12 @@ extension NodeHost {
 
     // MARK: Disk
 
-    func setDiskFault(_ request: NodeAPI.DiskRequest) throws(APIError) -> NodeAPI.DiskState {
+    func setDiskFault(_ request: NodeAPI.DiskFaultRequest) throws(APIError) -> NodeAPI.DiskState {
         let fault = DiskFault(
             latencyUs: try validateRange(
                 of: request.latencyUs,
                 named: "latencyUs",
-                in: 0...ControlLimits.diskLatencyMax / 1_000
+                in: 0...ControlRequestLimits.diskLatencyMax / 1_000
             ),
             failure: request.failing ? .io : request.full ? .full : nil
         )

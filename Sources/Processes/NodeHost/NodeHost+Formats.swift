@@ -9,7 +9,9 @@ extension NodeHost {
     func outdatedNodeError(below format: UInt16, reason lack: String, among nodes: [Topology.Node])
         -> ServiceError?
     {
-        self.firstOutdatedNode(among: nodes, belowFormat: format).map { .nodeNeedsUpgrade($0.name, that: lack) }
+        self.firstOutdatedNode(among: nodes, belowFormat: format).map {
+            .nodeNeedsUpgrade($0.name, that: lack)
+        }
     }
 
     /// Reports an outdated node to the core before the core decides a change of a table.
@@ -17,11 +19,16 @@ extension NodeHost {
     /// Only the core knows whether the operation gives the table's record a section.
     func reportOutdatedNode(before operation: DynamoAPI.Operation) {
         guard case .table = operation, !operation.isRead else { return }
-        let node = self.firstOutdatedNode(among: self.topology.presentNodes, belowFormat: FormatVersions.recordSections)
+        let node = self.firstOutdatedNode(
+            among: self.topology.presentNodes,
+            belowFormat: FormatVersions.recordSections
+        )
         self.submitEvent(.outdatedNode(node?.name))
     }
 
-    private func firstOutdatedNode(among nodes: [Topology.Node], belowFormat format: UInt16) -> Topology.Node? {
+    private func firstOutdatedNode(among nodes: [Topology.Node], belowFormat format: UInt16)
+        -> Topology.Node?
+    {
         nodes.first { self.network.negotiatedFormat(with: $0.id) ?? format < format }
     }
 }

@@ -29,7 +29,8 @@ extension NodeHost {
     private var savedKeys: JSONValue? {
         guard let membership = self.options.membershipFile else { return [:] }
         let folder = membership.lastIndex(of: "/").map { membership[...$0] } ?? ""
-        guard let bytes = readFileBytes("\(folder)services/\(RegionalKeyStore.storeName).json") else {
+        guard let bytes = readFileBytes("\(folder)services/\(RegionalKeyStore.storeName).json")
+        else {
             return errno == ENOENT ? [:] : nil
         }
         return try? JSONValue(parsing: bytes)

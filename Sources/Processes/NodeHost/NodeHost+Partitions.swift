@@ -8,7 +8,7 @@ import Topology
 
 /// Reports key ranges and their load, and executes an operator's splits and merges.
 extension NodeHost {
-    func reportPartitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.Partitions {
+    func reportPartitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.PartitionsResponse {
         let reports = self.core.node.reporter.partitioningReports(of: request.table, now: self.now)
         let limits = self.core.node.settings.splitLimits ?? PartitionSplitLimits()
         return .init {
@@ -29,12 +29,12 @@ extension NodeHost {
         node.reporter.loadPeriod
     }
 
-    func findSplitPoint(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
+    func findSplitPoint(_ request: NodeAPI.FindSplitPointRequest) -> Acknowledgment {
         self.submitEvent(.findSplitPoint(PartitionID(request.partition)))
         return Acknowledgment()
     }
 
-    func splitOrMerge(_ request: NodeAPI.ReshapeRequest) throws(APIError) -> Acknowledgment {
+    func splitOrMerge(_ request: NodeAPI.SplitOrMergeRequest) throws(APIError) -> Acknowledgment {
         let parents = request.parents.map(PartitionID.init)
         let at = request.at.flatMap(Self.parseKeyBoundary)
         let reshaping: RepartitionPlan
@@ -48,7 +48,7 @@ extension NodeHost {
         guard self.core.node.catalogLeader == self.member.id else {
             throw APIError(503, "this node does not lead the catalog")
         }
-        if let rejection = self.core.node.reporter.rejection(of: reshaping) {
+        if let rejection = self.core.node.reporter.repartitionRejection(for: reshaping) {
             throw APIError(409, rejection.rawValue)
         }
         self.submitEvent(.reshape(reshaping))
@@ -61,21 +61,32 @@ extension NodeHost {
     }
 
     /// The keys at the ends of a range, where these are inside item collections.
-    private static func boundaryKeys(of range: KeyRange, notation: KeyTextCodec) -> (String?, String?) {
-        (Self.formatBoundaryKey(at: range.start, notation: notation), Self.formatBoundaryKey(at: range.end, notation: notation))
+    private static func boundaryKeys(of range: KeyRange, notation: KeyTextCodec) -> (
+        String?, String?
+    ) {
+        (
+            Self.formatBoundaryKey(at: range.start, notation: notation),
+            Self.formatBoundaryKey(at: range.end, notation: notation)
+        )
     }
 
-    private static func formatBoundaryKey(at boundary: KeyBoundary?, notation: KeyTextCodec) -> String? {
+    private static func formatBoundaryKey(at boundary: KeyBoundary?, notation: KeyTextCodec)
+        -> String?
+    {
         guard let boundary, !boundary.rest.isEmpty else { return nil }
         return notation.formatKey(boundary.bytes)
     }
 
-    private func encodeTablePartitions(_ report: PartitioningReport, key: String?) -> NodeAPI.Partitions.Table {
+    private func encodeTablePartitions(_ report: PartitioningReport, key: String?)
+        -> NodeAPI.PartitionsResponse.Table
+    {
         let notation = report.notation
         return .init {
             ($0.table, $0.index) = (report.table, report.index)
             ($0.bornWith, $0.keyForm) = (report.initialCount, notation.form)
-            $0.place = key.flatMap(notation.parseKey).map { Self.formatBoundaryAsHex(KeyBoundary(key: $0)) }
+            $0.place = key.flatMap(notation.parseKey).map {
+                Self.formatBoundaryAsHex(KeyBoundary(key: $0))
+            }
             $0.partitions = report.serving.map { self.encodePartition($0, notation: notation) }
             $0.underWay = report.inFlight.map { Self.encodeRepartition($0, notation: notation) }
             $0.history = report.history.map { Self.encodeRepartition($0, notation: notation) }
@@ -85,7 +96,7 @@ extension NodeHost {
     }
 
     private func encodePartition(_ partition: PlacedPartition, notation: KeyTextCodec)
-        -> NodeAPI.Partitions.Partition
+        -> NodeAPI.PartitionsResponse.Partition
     {
         .init {
             ($0.from, $0.to) = Self.formatRangeAsHex(partition.range)
@@ -97,7 +108,9 @@ extension NodeHost {
         }
     }
 
-    static func encodeRepartition(_ repartition: Repartition, notation: KeyTextCodec) -> NodeAPI.Succession {
+    static func encodeRepartition(_ repartition: Repartition, notation: KeyTextCodec)
+        -> NodeAPI.RepartitionStatus
+    {
         .init {
             ($0.from, $0.to) = Self.formatRangeAsHex(repartition.range)
             ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: repartition.range, notation: notation)
@@ -112,11 +125,15 @@ extension NodeHost {
         }
     }
 
-    private static func encodeRetiredPartition(_ retired: RetiredPartition, in report: PartitioningReport)
-        -> NodeAPI.Partitions.Retired
+    private static func encodeRetiredPartition(
+        _ retired: RetiredPartition,
+        in report: PartitioningReport
+    )
+        -> NodeAPI.PartitionsResponse.RetiredPartitionInfo
     {
         let waits = [
-            ("other regions", retired.hasUnreplicatedChanges), ("indexes", retired.hasPendingIndexChanges),
+            ("other regions", retired.hasUnreplicatedChanges),
+            ("indexes", retired.hasPendingIndexChanges),
             ("triggers", !report.triggers.allSatisfy(retired.triggersDone.contains)),
         ]
         return .init {
@@ -128,15 +145,20 @@ extension NodeHost {
     }
 
     private func encodeReplicaLoad(_ replica: PartitioningReport.Replica, notation: KeyTextCodec)
-        -> NodeAPI.Partitions.Replica
+        -> NodeAPI.PartitionsResponse.Replica
     {
         .init {
-            ($0.id, $0.lead) = (replica.partition.number, replica.leaderState.map(Self.encodeLeaderState))
-            guard let meter = replica.meter, let span = Self.loadSamplingPeriod(of: self.core.node) else {
+            ($0.id, $0.lead) = (
+                replica.partition.number, replica.leaderState.map(Self.encodeLeaderState)
+            )
+            guard let meter = replica.meter, let span = Self.loadSamplingPeriod(of: self.core.node)
+            else {
                 return
             }
             let rate = { LoadRate.milliunitsPerSecond(halfUnits: $0, in: span) }
-            ($0.reads, $0.writes) = (meter.loadRate(over: span).reads, meter.loadRate(over: span).writes)
+            ($0.reads, $0.writes) = (
+                meter.loadRate(over: span).reads, meter.loadRate(over: span).writes
+            )
             $0.othersMax = rate(meter.sketch.othersMax)
             $0.keys = meter.sketch.hottest.map { key, counter in
                 .init {
@@ -147,7 +169,9 @@ extension NodeHost {
         }
     }
 
-    private static func encodeLeaderState(_ lead: PartitioningReport.LeaderState) -> NodeAPI.Partitions.Lead {
+    private static func encodeLeaderState(_ lead: PartitioningReport.LeaderState)
+        -> NodeAPI.PartitionsResponse.LeaderStats
+    {
         .init {
             ($0.term, $0.items, $0.bytes) = (lead.term, lead.items, lead.bytes)
             ($0.hasShards, $0.hasConflicts) = (lead.hasShards, lead.hasConflicts)

@@ -13,17 +13,21 @@ extension NodeHost {
     /// The largest item to return, which is above the size that a cache reports for its own items.
     private static let peekedBytesMax = 16 << 10
 
-    func readItemsUnmetered(_ request: NodeAPI.PeekRequest) throws(APIError) -> NodeAPI.Peek {
+    func readItemsUnmetered(_ request: NodeAPI.ItemLookupRequest) throws(APIError)
+        -> NodeAPI.ItemLookupResponse
+    {
         guard request.items.count <= Self.peekedMax else {
             throw APIError(400, "'items' must be a list of up to \(Self.peekedMax)")
         }
         return .init { $0.items = request.items.map(self.readStoredItem) }
     }
 
-    private func readStoredItem(_ wanted: NodeAPI.PeekRequest.Item) -> NodeAPI.Peek.Item? {
+    private func readStoredItem(_ wanted: NodeAPI.ItemLookupRequest.Item) -> NodeAPI
+        .ItemLookupResponse.Item?
+    {
         let now = self.now
         guard let key = try? ItemJSON.parseItem(wanted.key.serialized()),
-            let led = self.core.node.reporter.peek(at: key, of: wanted.table, now: now)
+            let led = self.core.node.reporter.readStoredRecord(at: key, of: wanted.table, now: now)
         else { return nil }
         guard let record = led else { return .init { $0.item = .null } }
         return .init {

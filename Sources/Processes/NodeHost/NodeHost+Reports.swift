@@ -13,21 +13,31 @@ extension NodeHost {
     /// Windows of lag that are reported, in seconds.
     static let lagWindows = [10, 60]
 
-    func reportReplicationLag(_: NoParameters) -> NodeAPI.Lag {
+    func reportReplicationLag(_: NoParameters) -> NodeAPI.ReplicationLagReport {
         let (now, own) = (self.now, self.region.name)
-        var report = NodeAPI.Lag()
+        var report = NodeAPI.ReplicationLagReport()
         for seconds in Self.lagWindows {
             for lag in self.core.node.reporter.inboundLag(lastSeconds: seconds, now: now) {
-                var entry = self.encodeInboundLag(lag.histogram, of: lag.table, from: lag.source, seconds: seconds)
+                var entry = self.encodeInboundLag(
+                    lag.histogram,
+                    of: lag.table,
+                    from: lag.source,
+                    seconds: seconds
+                )
                 entry.untilSent = Self.encodeHistogram(lag.untilSent)
                 report.inbound.append(entry)
             }
             for lag in self.core.node.reporter.indexLag(lastSeconds: seconds, now: now) {
                 let name = "\(lag.table)/\(lag.index)"
-                let entry = self.encodeInboundLag(lag.histogram, of: name, from: self.member.region, seconds: seconds)
+                let entry = self.encodeInboundLag(
+                    lag.histogram,
+                    of: name,
+                    from: self.member.region,
+                    seconds: seconds
+                )
                 report.indexes.inbound.append(entry)
                 guard seconds == Self.lagWindows[0] else { continue }
-                let backlog = NodeAPI.Lag.Outbound {
+                let backlog = NodeAPI.ReplicationLagReport.OutboundBacklog {
                     ($0.table, $0.source, $0.destination) = (name, own, own)
                     $0.backlogChanges = lag.backlogEntries
                     ($0.led, $0.partitions) = (lag.partitionsLed, lag.partitions)
@@ -52,7 +62,7 @@ extension NodeHost {
         of table: String,
         from source: RegionID,
         seconds: Int
-    ) -> NodeAPI.Lag.Inbound {
+    ) -> NodeAPI.ReplicationLagReport.InboundLagStats {
         let summary = LagSummary(histogram)
         return .init {
             ($0.table, $0.window, $0.count) = (table, seconds, summary.count)
@@ -67,23 +77,33 @@ extension NodeHost {
         histogram.nonEmptyBuckets.map { [UInt64($0.bucket), UInt64($0.count)] }
     }
 
-    func reportPartitionDigests(_ request: NodeAPI.DigestsRequest) throws(APIError) -> NodeAPI.Digests {
+    func reportPartitionDigests(_ request: NodeAPI.PartitionDigestsRequest) throws(APIError)
+        -> NodeAPI.PartitionDigests
+    {
         let now = self.now
-        guard let digests = self.core.node.reporter.digests(of: request.table, now: now) else {
+        guard let digests = self.core.node.reporter.partitionDigests(of: request.table, now: now)
+        else {
             throw APIError(404, "no table '\(request.table)' in this region")
         }
         return .init { $0.partitions = digests.map(self.encodePartitionDigest) }
     }
 
-    func reportKeyDigests(_ request: NodeAPI.DigestKeysRequest) throws(APIError) -> NodeAPI.DigestKeys {
+    func reportKeyDigests(_ request: NodeAPI.ItemDigestsRequest) throws(APIError)
+        -> NodeAPI.ItemDigestPage
+    {
         let end = request.to.flatMap(Self.parseKeyBoundary)
-        guard let keys = Self.parseKeyBoundary(request.from).flatMap({ KeyRange(start: $0, end: end) })
+        guard
+            let keys = Self.parseKeyBoundary(request.from).flatMap({ KeyRange(start: $0, end: end) }
+            )
         else {
             throw APIError(400, "the query must name keys: &from=HEX&to=HEX")
         }
         let slice: (keys: [ItemDigestEntry], next: KeyBoundary?)?
         do throws(StoreError) {
-            slice = try self.core.node.reporter.digestKeys(keys, of: PartitionID(request.partition))
+            slice = try self.core.node.reporter.itemDigests(
+                in: keys,
+                of: PartitionID(request.partition)
+            )
         } catch {
             throw APIError(500, error.message)
         }
@@ -94,7 +114,9 @@ extension NodeHost {
         }
     }
 
-    private func encodePartitionDigest(_ digest: PartitionDigest) -> NodeAPI.Digests.Partition {
+    private func encodePartitionDigest(_ digest: PartitionDigest)
+        -> NodeAPI.PartitionDigests.Partition
+    {
         .init {
             ($0.id, $0.leader) = (digest.id.number, digest.isLeader)
             ($0.from, $0.to) = Self.formatRangeAsHex(digest.range)
@@ -105,10 +127,12 @@ extension NodeHost {
         }
     }
 
-    private func encodeKeyDigest(_ key: ItemDigestEntry) -> NodeAPI.DigestKeys.Key {
+    private func encodeKeyDigest(_ key: ItemDigestEntry) -> NodeAPI.ItemDigestPage.KeyDigestInfo {
         .init {
             ($0.key, $0.time) = (Self.encodeItem(key.key), key.timestamp.time)
-            ($0.rank, $0.region) = (key.timestamp.region.rank, self.name(ofRegion: key.timestamp.region))
+            ($0.rank, $0.region) = (
+                key.timestamp.region.rank, self.name(ofRegion: key.timestamp.region)
+            )
             ($0.deleted, $0.hash) = (key.isDeleted, Self.formatHex(key.hash))
         }
     }
@@ -118,10 +142,13 @@ extension NodeHost {
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    static func formatBoundaryAsHex(_ boundary: KeyBoundary) -> String { Self.formatHex(boundary.bytes) }
+    static func formatBoundaryAsHex(_ boundary: KeyBoundary) -> String {
+        Self.formatHex(boundary.bytes)
+    }
 
     static func parseKeyBoundary(_ hex: String) -> KeyBoundary? {
-        guard let bytes = Self.parseHex(hex), (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)
+        guard let bytes = Self.parseHex(hex),
+            (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)
         else { return nil }
         return KeyBoundary(key: bytes)
     }

@@ -6,7 +6,7 @@ import Primitives
 
 /// Reports this node's view of how far the region's replicas are from their hash ring placement.
 extension NodeHost {
-    func reportHashRing(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
+    func reportHashRing(_ request: NodeAPI.HashRingRequest) -> NodeAPI.HashRingStatus {
         let now = self.now
         let ring = self.core.node.reporter.ringStatus(now: now)
         return .init {

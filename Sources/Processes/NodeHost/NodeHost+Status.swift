@@ -22,7 +22,7 @@ extension NodeHost {
             ($0.pid, $0.incarnation, $0.ready) = (getpid(), report.incarnation, report.isReady)
             $0.uptimeMs = (now - self.startedAt) / 1_000_000
             ($0.wallTimeNs, $0.monotonicNs) = (wall.nanoseconds, now)
-            $0.exactZeroNs = SkewedClock.monotonicEpoch(origin: self.loop.origin)
+            $0.exactZeroNs = SkewedClock.wallTimeAtClockZero(origin: self.loop.origin)
             $0.residentBytes = usage.residentBytes
             $0.storeBytes = self.disk.memoryUsage.map { memory in
                 .init {
@@ -77,7 +77,9 @@ extension NodeHost {
     private func encodeTableStatus(_ table: NodeStatus.Table) -> NodeAPI.Status.Table {
         .init {
             ($0.name, $0.status) = (table.name, table.status)
-            ($0.replicas, $0.waitsFor) = (self.regionNames(of: table.replicas), self.regionNames(of: table.awaitedRegions))
+            ($0.replicas, $0.waitsFor) = (
+                self.regionNames(of: table.replicas), self.regionNames(of: table.awaitedRegions)
+            )
             $0.partitions = table.partitions.enumerated().map { offset, partition in
                 .init {
                     ($0.id, $0.place) = (partition.id.number, offset + 1)

@@ -7,12 +7,14 @@ import Topology
 
 /// Reports the state of MRSC tables, and checks that all nodes support them.
 extension NodeHost {
-    func encodeMRSCTable(_ report: StrongTableReport) -> NodeAPI.StrongTable {
+    func encodeMRSCTable(_ report: StrongTableReport) -> NodeAPI.MRSCTableStatus {
         .init {
             ($0.name, $0.voters) = (report.name, self.regionNames(of: report.voters))
             $0.witness = report.witness.map(self.name(ofRegion:))
-            ($0.gone, $0.leaving) = (self.regionNames(of: report.gone), self.regionNames(of: report.leaving))
-            $0.logs = report.logs.map { log -> NodeAPI.StrongTable.Log? in
+            ($0.gone, $0.leaving) = (
+                self.regionNames(of: report.gone), self.regionNames(of: report.leaving)
+            )
+            $0.logs = report.logs.map { log -> NodeAPI.MRSCTableStatus.SharedLogStatus? in
                 guard let log else { return nil }
                 guard case .shared(let log) = log else { return .init { $0.over = true } }
                 return .init {
@@ -36,6 +38,10 @@ extension NodeHost {
             request.isStrong
             ? (FormatVersions.strongTables, "does not support MRSC tables")
             : (FormatVersions.survivors, "cannot convert an MRSC table to a single Region")
-        return self.outdatedNodeError(below: format, reason: lack, among: self.topology.presentNodes)
+        return self.outdatedNodeError(
+            below: format,
+            reason: lack,
+            among: self.topology.presentNodes
+        )
     }
 }

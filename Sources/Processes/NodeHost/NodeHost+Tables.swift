@@ -16,11 +16,15 @@ extension NodeHost {
     func describeTables(_: NoParameters) -> NodeAPI.TableDescriptions {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.tables = self.core.node.reporter.tableOverviews(now: self.now).map(Self.encodeTableOverview)
+            $0.tables = self.core.node.reporter.tableOverviews(now: self.now).map(
+                Self.encodeTableOverview
+            )
         }
     }
 
-    private static func encodeTableOverview(_ table: TableOverview) -> NodeAPI.TableDescriptions.Table {
+    private static func encodeTableOverview(_ table: TableOverview)
+        -> NodeAPI.TableDescriptions.Table
+    {
         let response = try? JSONValue(parsing: ResponseEncoder.encode(.table(table.description)))
         return .init {
             $0.description = response?["Table"] ?? .null
@@ -40,7 +44,9 @@ extension NodeHost {
         var history = NodeAPI.ItemHistory()
         guard let table = self.core.node.table(named: request.table) else { return history }
         let regions = table.global?.replicas.map(\.region) ?? [self.region.id]
-        history.replicas = self.regionNames(of: regions.filter { $0 != table.global?.strong?.witness })
+        history.replicas = self.regionNames(
+            of: regions.filter { $0 != table.global?.strong?.witness }
+        )
         history.keySchema = table.schema.attributes
             .map { "\(String(decoding: $0.name, as: UTF8.self)) (\($0.type))" }
             .joined(separator: ", ")
@@ -49,7 +55,11 @@ extension NodeHost {
         else { return history }
         history.key = Self.encodeItem(key.keyOnlyItem(schema: table.schema))
         do throws(StoreError) {
-            let versions = try self.core.node.reporter.versions(of: key, in: table.id, now: self.now)
+            let versions = try self.core.node.reporter.itemVersions(
+                of: key,
+                in: table.id,
+                now: self.now
+            )
             history.current = versions?.current.map(self.encodeItemVersion)
             history.versions = versions?.all.prefix(Self.versionsMax).map(self.encodeItemVersion)
         } catch {
@@ -58,7 +68,7 @@ extension NodeHost {
         return history
     }
 
-    private func encodeItemVersion(_ record: ItemRecord) -> StoredVersion {
+    private func encodeItemVersion(_ record: ItemRecord) -> StoredItemVersion {
         let timestamp = record.timestamp
         return .init {
             $0.item = record.item.map(Self.encodeItem) ?? .null

@@ -8,9 +8,9 @@ import Topology
 
 /// Reports the transactions that the node has coordinated or received.
 extension NodeHost {
-    func reportTransactions(_: NoParameters) -> NodeAPI.Transactions {
+    func reportTransactions(_: NoParameters) -> NodeAPI.TransactionStats {
         let report = self.core.node.reporter.transactionReport(now: self.now)
-        let startedAt = SkewedClock.monotonicEpoch(origin: self.loop.origin) &+ self.startedAt
+        let startedAt = SkewedClock.wallTimeAtClockZero(origin: self.loop.origin) &+ self.startedAt
         return .init {
             ($0.region, $0.startedAtNs) = (self.region.name, startedAt)
             $0.completeSinceNs = max(startedAt, report.completeSince)
@@ -27,15 +27,19 @@ extension NodeHost {
                     ($0.items, $0.ageNs) = (held.items, held.age)
                 }
             }
-            $0.arrivals = report.arrivals.entries.map(self.encodeTransactionArrival)
+            $0.arrivals = report.arrivals.entries.map(self.encodeRemoteTransaction)
             $0.forgotten = report.arrivals.hasEvicted
             $0.readsForgotten = report.arrivals.hasEvictedReads
         }
     }
 
-    private func encodeTransactionArrival(_ entry: RemoteTransactionTracker.Entry) -> NodeAPI.Transactions.Arrival {
+    private func encodeRemoteTransaction(_ entry: RemoteTransactionTracker.Entry)
+        -> NodeAPI.TransactionStats.ReplicatedTransaction
+    {
         // A transaction began before its first item arrived, even if its region's clock is ahead.
-        let (id, zero) = (entry.transaction.id, SkewedClock.monotonicEpoch(origin: self.loop.origin))
+        let (id, zero) = (
+            entry.transaction.id, SkewedClock.wallTimeAtClockZero(origin: self.loop.origin)
+        )
         return .init {
             ($0.id, $0.source) = (id.text, self.name(ofRegion: entry.source))
             $0.beganNs = entry.first.map { min(id.time, zero &+ $0.nanoseconds) } ?? id.time

@@ -7,7 +7,7 @@ import Topology
 
 /// Reports the progress of triggers in the partitions that this node leads.
 extension NodeHost {
-    func reportTriggers(_: NoParameters) -> NodeAPI.Triggers {
+    func reportTriggers(_: NoParameters) -> NodeAPI.TriggerList {
         let progress = self.triggerProgress
         return .init {
             ($0.triggers, $0.readers) = (progress.triggers, progress.readers)
@@ -28,7 +28,9 @@ extension NodeHost {
                     $0.warnings = self.triggerWarnings(for: known.description.trigger)
                 }
             }
-            $0.readers = self.core.node.reporter.triggerReports(now: self.now).map(self.encodeTriggerProgress)
+            $0.readers = self.core.node.reporter.triggerReports(now: self.now).map(
+                self.encodeTriggerProgress
+            )
         }
     }
 
@@ -50,7 +52,9 @@ extension NodeHost {
         return warnings.isEmpty ? nil : warnings
     }
 
-    private func encodeTriggerCall(_ call: TriggerInvocationLog.Entry) -> NodeAPI.TriggerCall {
+    private func encodeTriggerCall(_ call: TriggerInvocationLog.Entry)
+        -> NodeAPI.TriggerInvocationRecord
+    {
         // The core's copy of the origin is stable, so every report gives a call the same time.
         let zero = self.core.node.exactClockZero ?? 0
         return .init {
@@ -60,7 +64,7 @@ extension NodeHost {
         }
     }
 
-    private func encodeTriggerProgress(_ report: TriggerReport) -> NodeAPI.TriggerReader {
+    private func encodeTriggerProgress(_ report: TriggerReport) -> NodeAPI.TriggerReaderProgress {
         let now = self.loop.now
         let wall = self.wallClock.now(monotonic: now).nanoseconds
         let counters = report.counters

@@ -5,11 +5,16 @@ import Topology
 
 /// Reports consumed and provisioned capacity.
 extension NodeHost {
-    func reportUsage(_ request: NodeAPI.UsageRequest, reply: RouteReply<NodeAPI.Usage>) {
-        if request.boot == self.startedAt { self.usageBuffer.dropAcknowledged(through: request.through ?? 0) }
+    func reportUsage(
+        _ request: NodeAPI.UsageMetricsRequest,
+        reply: RouteReply<NodeAPI.UsageMetrics>
+    ) {
+        if request.boot == self.startedAt {
+            self.usageBuffer.dropAcknowledged(through: request.through ?? 0)
+        }
         if self.usageBuffer.hasRoom {
             self.usageBuffer.appendPage(
-                usage: self.core.node.takeUsage(withKeys: request.keys == true),
+                usage: self.core.node.takeUsageMetrics(withKeys: request.keys == true),
                 requests: self.server.takeRequestCounts(),
                 regionName: { self.topology.region($0).name },
                 tableName: { self.core.node.reporter.tableName(of: $0) }
@@ -23,14 +28,18 @@ extension NodeHost {
         reply.send(encoded: response)
     }
 
-    func reportCapacitySettings(_: NoParameters) -> NodeAPI.Resources {
+    func reportCapacitySettings(_: NoParameters) -> NodeAPI.TableAndIndexList {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.resources = self.core.node.reporter.resourceReports().map(Self.encodeCapacitySettings)
+            $0.resources = self.core.node.reporter.tableCapacityReports().map(
+                Self.encodeCapacitySettings
+            )
         }
     }
 
-    private static func encodeCapacitySettings(_ report: TableCapacityReport) -> NodeAPI.Resource {
+    private static func encodeCapacitySettings(_ report: TableCapacityReport)
+        -> NodeAPI.TableOrIndexInfo
+    {
         let capacity = report.capacity
         let (units, warm, maxima) = (capacity.provisioned, capacity.warm, capacity.maxima)
         return .init {

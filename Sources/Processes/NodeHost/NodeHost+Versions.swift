@@ -7,7 +7,7 @@ import Topology
 extension NodeHost {
     private static let drainMillisecondsMax: UInt64 = 600_000
 
-    var program: NodeAPI.Program {
+    var program: NodeAPI.BinaryVersionInfo {
         let own = self.network.negotiator.own
         return .init {
             $0.build = self.options.build
@@ -23,7 +23,9 @@ extension NodeHost {
         }
     }
 
-    func drainLeadership(_ request: NodeAPI.DrainRequest) throws(APIError) -> NodeAPI.Relief {
+    func drainLeadership(_ request: NodeAPI.DrainRequest) throws(APIError)
+        -> NodeAPI.LeaderDrainStatus
+    {
         guard let node = self.topology.node(named: request.node),
             request.ms <= Self.drainMillisecondsMax
         else { throw APIError(400, "'node' must name a node, and 'ms' be at most ten minutes") }

@@ -46,10 +46,10 @@ public final class NodeHost {
     let secrets: NodeEncryptionKeys
     @exclusivity(unchecked) var core: NodeEventLoop
     private(set) var disk: NodeDisk
-    private(set) var applyLog: ApplyLog?
+    private(set) var applyLog: AppliedWriteLog?
     @exclusivity(unchecked) private(set) var tracer: NodeTracer?
     /// A reusable buffer for a turn's effects.
-    @exclusivity(unchecked) private var effects: [Effect] = []
+    @exclusivity(unchecked) private var effects: [NodeSideEffect] = []
     private(set) lazy var network = self.makeNetwork()
     private(set) lazy var server = self.makeServer()
     private lazy var peerLanes = PeerAdmissionControl(
@@ -61,7 +61,7 @@ public final class NodeHost {
     private lazy var functions = self.makeTriggerInvoker()
     @exclusivity(unchecked) var wallClock: SkewedClock
     @exclusivity(unchecked) var probes: PendingLinkProbes
-    @exclusivity(unchecked) var arrivals = ProbeArrivalTable()
+    @exclusivity(unchecked) var arrivals = ReceivedLinkProbes()
     @exclusivity(unchecked) var peerClocks = PeerClockOffsets()
     @exclusivity(unchecked) var usageBuffer = UsageReportBuffer()
     var lastChanges: CachedReplicationReport?
@@ -69,8 +69,8 @@ public final class NodeHost {
     var isCopying = false
     /// The events that set the current replication faults, which are replayed to a replacement
     /// core.
-    var replicationFaultEvents: [Event] = []
-    var faults = HostFaults()
+    var replicationFaultEvents: [NodeEvent] = []
+    var faults = NodeHostFaultState()
     let startedAt: UInt64
     /// The fatal error that stopped the node.
     private var failure: NodeHostError?
@@ -135,7 +135,14 @@ public final class NodeHost {
         self.secrets = try NodeEncryptionKeys(options, self.topology)
         self.loop.hostDirectory = self.secrets.hosts
         let (keys, now) = (self.secrets.storage, self.loop.now)
-        let opened = try Self.openNode(options: options, membership: found, topology: self.topology, member: member, keys: keys, now: now)
+        let opened = try Self.openNode(
+            options: options,
+            membership: found,
+            topology: self.topology,
+            member: member,
+            keys: keys,
+            now: now
+        )
         self.disk = opened.disk
         self.core = NodeEventLoop(opened.node)
     }
@@ -173,7 +180,11 @@ public final class NodeHost {
             let incarnation = known?.incarnation ?? 1
             let disk = try NodeDisk(
                 options.data,
-                Self.makeStoreIdentity(options: options, membership: found.membership, incarnation: incarnation),
+                Self.makeStoreIdentity(
+                    options: options,
+                    membership: found.membership,
+                    incarnation: incarnation
+                ),
                 create: known == nil,
                 isSynced: topology.durability == .disk,
                 keys: keys,
@@ -203,7 +214,7 @@ public final class NodeHost {
     private func start() throws(NodeHostError) {
         do throws(LoopError) {
             if let path = self.options.applyLog {
-                self.applyLog = try ApplyLog(
+                self.applyLog = try AppliedWriteLog(
                     path,
                     recording: self.options.recording,
                     self.topology,
@@ -222,21 +233,23 @@ public final class NodeHost {
                 self.replicationFaultEvents = [.pauseReplication(to: others)]
                 self.submitEvent(.pauseReplication(to: others))
             }
-            if self.options.startsTogether || self.electsAtOnce { self.submitEvent(.startedTogether) }
+            if self.options.startsTogether || self.electsAtOnce {
+                self.submitEvent(.startedTogether)
+            }
             self.loadKMSKeys()
             self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
             self.server.rejectsBrowsers = self.topology.security.inside == .closed
             try self.network.start()
             try self.server.listen(port: self.applyPortOffset(to: self.member.clientPort))
             self.tickAlarm = try self.loop.makePreciseTimer { [unowned self] in self.tick() }
-            self.tickAlarm?.arm(at: self.loop.now + NodeTiming.tick)
+            self.tickAlarm?.arm(at: self.loop.now + FailoverTiming.tick)
             // Each node has its own phase, so that the nodes of a machine do not flush together.
             let phase = UInt64(self.member.id.index) * 618 % 1_000
             self.loop.startTimer(
                 afterNanoseconds: Self.trimInterval - Self.trimInterval / 1_000 * phase,
                 everyNanoseconds: Self.trimInterval
             ) { [unowned self] in self.reclaimResources() }
-            self.loop.onTurnEnd = { [unowned self] in self.endLoopTurn() }
+            self.loop.onTurnEnd = { [unowned self] in self.finishEventLoopIteration() }
             let client = self.applyPortOffset(to: self.member.clientPort)
             let host = self.member.host ?? "127.0.0.1"
             log("\(self.member.name) serves DynamoDB requests on \(host):\(client)")
@@ -272,7 +285,7 @@ public final class NodeHost {
                     }
                     return self.submitEvent(.staleRead(operation, id, effect, filter))
                 }
-                self.core.addEffect(.respond(.client(id), .failure(rejection)))
+                self.core.addSideEffect(.respond(.client(id), .failure(rejection)))
             },
             onControl: { [unowned self] request in self.serveControlRequest(request) }
         )
@@ -286,7 +299,9 @@ public final class NodeHost {
             directory: self.options.functions,
             environment: { [unowned self] in self.functionEnvironment },
             mayBegin: { [unowned self] call in self.core.mayStartInvocation(call, now: self.now) },
-            onResult: { [unowned self] call, response in self.submitEvent(.functionReturned(call, response)) }
+            onResult: { [unowned self] call, response in
+                self.submitEvent(.functionReturned(call, response))
+            }
         )
     }
 
@@ -295,16 +310,24 @@ public final class NodeHost {
         let region = self.region
         // The folder of functions lies in the cluster's directory.
         let directory = (self.options.functions ?? "") + "/.."
-        let access = ClusterClientAccess(self.topology.security, directory: directory, read: readFileBytes)
+        let access = ClusterClientCredentials(
+            self.topology.security,
+            directory: directory,
+            read: readFileBytes
+        )
         // Each function's definition supplies its own PATH.
         return access.addingCredentials(to: .current).removingVariable("PATH")
             .settingVariables(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
-            .settingEndpoint(access.endpointURL(port: self.applyPortOffset(to: region.port)), region: region.name).lines
+            .settingEndpoint(
+                access.endpointURL(port: self.applyPortOffset(to: region.port)),
+                region: region.name
+            ).lines
     }
 
     private func makeNetwork() -> PeerNetwork {
         // Nodes that number the regions differently must reject each other.
-        let name = "\(self.options.portOffset)/\(self.membership.origin)\(self.options.clusterInstanceID)"
+        let name =
+            "\(self.options.portOffset)/\(self.membership.origin)\(self.options.clusterInstanceID)"
         let key = XXHash64.hash(Array(name.utf8))
         return PeerNetwork(
             loop: self.loop,
@@ -352,7 +375,10 @@ public final class NodeHost {
     /// active faults.
     func reloadConfiguration() throws(NodeHostError) {
         let file = try NodeMembershipLoader.loadTopology(self.options)
-        self.membership = try NodeMembershipLoader.reload(replacing: self.membership, options: self.options)
+        self.membership = try NodeMembershipLoader.reload(
+            replacing: self.membership,
+            options: self.options
+        )
         self.topology = file.applying(self.membership)
         self.layout = self.membership.layout
         let incarnation = self.core.node.incarnation
@@ -371,7 +397,9 @@ public final class NodeHost {
 
     var region: Topology.Region { self.topology.region(self.member.region) }
 
-    func applyPortOffset(to base: UInt16) -> UInt16 { UInt16(clamping: Int(base) + self.options.portOffset) }
+    func applyPortOffset(to base: UInt16) -> UInt16 {
+        UInt16(clamping: Int(base) + self.options.portOffset)
+    }
 
     // MARK: Events
 
@@ -379,11 +407,15 @@ public final class NodeHost {
     ///
     /// The clocks are read after the bytes that caused the event, so a process pause between
     /// reading and responding cannot make an expired lease look valid.
-    func submitEvent(_ event: Event) { self.submitEvent(event, now: self.now) }
+    func submitEvent(_ event: NodeEvent) { self.submitEvent(event, now: self.now) }
 
-    private func submitEvent(_ event: Event, now: Instant) {
+    private func submitEvent(_ event: NodeEvent, now: Instant) {
         self.tracer?.traceEvent(event, at: now.nanoseconds)
-        let isAccepted = self.core.submitEvent(event, now: now, wall: self.wallClock.now(monotonic: now.nanoseconds))
+        let isAccepted = self.core.submitEvent(
+            event,
+            now: now,
+            wall: self.wallClock.now(monotonic: now.nanoseconds)
+        )
         guard !isAccepted else { return }
         switch event {
         case .operation(_, .client(let id)), .staleRead(_, let id, _, _):
@@ -394,14 +426,16 @@ public final class NodeHost {
 
     private func tick() {
         let former = self.core.withNode { $0.exactClockZero } ?? 0
-        if let zero = SkewedClock.monotonicEpoch(origin: self.loop.origin, movedFrom: former) {
+        if let zero = SkewedClock.wallTimeAtClockZero(origin: self.loop.origin, movedFrom: former) {
             self.submitEvent(.exactClock(zero: zero))
         }
         self.submitEvent(.tick)
         self.sendClockReadingIfDue()
         // Once the format is raised, an older binary can neither open this data nor connect to this
         // node.
-        if let format = self.core.withNode({ $0.features.format }) { self.network.raiseFormatVersion(to: format) }
+        if let format = self.core.withNode({ $0.features.format }) {
+            self.network.raiseFormatVersion(to: format)
+        }
     }
 
     private func receiveMessage(_ message: Message, from sender: NodeID, now: Instant) {
@@ -416,12 +450,12 @@ public final class NodeHost {
             self.reportOutdatedNode(before: operation)
             self.admitPeerEvent(.operation(operation, origin), now: self.now)
         } catch {
-            self.core.addEffect(.respond(origin, .failure(error)))
+            self.core.addSideEffect(.respond(origin, .failure(error)))
         }
     }
 
     /// Submits a peer's event to the core, or queues it if it is a read whose lane has no room.
-    private func admitPeerEvent(_ event: Event, now: Instant) {
+    private func admitPeerEvent(_ event: NodeEvent, now: Instant) {
         guard let lane = self.peerLanes.queue(for: event) else {
             return self.submitEvent(event, now: now)
         }
@@ -450,7 +484,7 @@ public final class NodeHost {
     }
 
     /// Ends the core's turn, commits its writes, and then performs its effects.
-    private func endLoopTurn() {
+    private func finishEventLoopIteration() {
         guard !self.core.isStalled else { return }
         let now = self.loop.now
         self.core.endTurn(now: Instant(nanoseconds: now), wall: self.wallClock.now(monotonic: now))
@@ -459,10 +493,18 @@ public final class NodeHost {
 
     private func commitAndPerformEffects() {
         if let applyLog = self.applyLog {
-            applyLog.appendTTLDeletions(self.core.node.takeSweepRecords(), now: self.loop.now, node: self.core.node)
-            let deliveries = self.core.node.takeDeliveries()
+            applyLog.appendTTLDeletions(
+                self.core.node.takeTTLDeletions(),
+                now: self.loop.now,
+                node: self.core.node
+            )
+            let deliveries = self.core.node.takeTriggerDeliveries()
             if !deliveries.isEmpty {
-                applyLog.appendDeliveries(deliveries, now: self.loop.now, node: self.core.node)
+                applyLog.appendTriggerDeliveries(
+                    deliveries,
+                    now: self.loop.now,
+                    node: self.core.node
+                )
             }
         }
         do throws(StoreError) {
@@ -477,10 +519,12 @@ public final class NodeHost {
             return self.handleCommitFailure(error)
         }
         if let applyLog = self.applyLog {
-            let records = self.core.node.takeApplyRecords()
-            if !records.isEmpty { applyLog.appendApplies(records, now: self.loop.now, node: self.core.node) }
+            let records = self.core.node.takeAppliedWriteRecords()
+            if !records.isEmpty {
+                applyLog.appendAppliedWrites(records, now: self.loop.now, node: self.core.node)
+            }
         }
-        var effects: [Effect] = []
+        var effects: [NodeSideEffect] = []
         swap(&effects, &self.effects)
         let sentAt = self.now
         self.core.commitSucceeded(now: sentAt, into: &effects)
@@ -499,7 +543,8 @@ public final class NodeHost {
     /// Logs a slow commit, with a rate limit, because it delays everything else on the node.
     private func logIfCommitWasSlow(since start: UInt64) {
         let now = self.loop.now
-        guard now - start > Self.slowCommit, now > self.slowCommitLoggedAt + Self.trimInterval else {
+        guard now - start > Self.slowCommit, now > self.slowCommitLoggedAt + Self.trimInterval
+        else {
             return
         }
         self.slowCommitLoggedAt = now
@@ -519,7 +564,9 @@ public final class NodeHost {
         self.loop.startTimer(afterNanoseconds: Self.stallRetry) { [unowned self] in
             self.retryFailedCommit()
         }
-        for id in self.core.commitFailed() { self.server.respond(to: id, with: .failure(.internalServer)) }
+        for id in self.core.commitFailed() {
+            self.server.respond(to: id, with: .failure(.internalServer))
+        }
         guard self.stalledSince == nil else { return }
         self.stalledSince = self.loop.now
         // Requests whose entries are already replicating cannot complete either until the disk
@@ -545,7 +592,7 @@ public final class NodeHost {
 
     // MARK: Effects
 
-    private func performEffect(_ effect: Effect, sentAt: Instant) {
+    private func performEffect(_ effect: NodeSideEffect, sentAt: Instant) {
         switch effect {
         case .send(let message, let node):
             self.network.send(message, to: node, sentAt: sentAt)
@@ -553,23 +600,31 @@ public final class NodeHost {
             self.server.respond(to: id, with: self.downgradeShardIterator(in: response))
         case .respond(.peer(let node, let call), let response):
             self.network.send(
-                .operationResponse(call: call, NodeResponseEncoder.encodeForPeer(self.downgradeShardIterator(in: response))),
+                .operationResponse(
+                    call: call,
+                    NodeResponseEncoder.encodeForPeer(self.downgradeShardIterator(in: response))
+                ),
                 to: node,
                 sentAt: sentAt
             )
         case .respond(.statement, _), .respond(.peerStatement, _):
             preconditionFailure("answered inside the core")
-        case .servedStale(let id): self.server.markServedStale(id)
+        case .servedStale(let id): self.server.markStaleReadServed(id)
         case .delivered(let number, let result): self.replyToDeliveryRequest(number, result: result)
         case .invokeFunction(let call): self.functions.dispatchCall(call)
         case .cancelInvocation(let call): self.functions.cancel(call)
         case .archive(let block): self.writeArchiveBlock(block)
         case .forward(let id, let operation, let node, let call):
-            guard let request = operation.encoded() ?? self.server.rawRequestBytes(of: id) else { return }
-            self.server.setLeaderHint(for: id, to: self.makeLeaderHint(for: operation, leader: node))
+            guard let request = operation.encoded() ?? self.server.rawRequestBytes(of: id) else {
+                return
+            }
+            self.server.setLeaderHint(
+                for: id,
+                to: self.makeLeaderHint(for: operation, leader: node)
+            )
             self.network.send(.operation(call: call, request: request), to: node, sentAt: sentAt)
         case .adoptIncarnation(let incarnation):
-            self.startIncarnation(incarnation)
+            self.restartWithNewIncarnation(incarnation)
         case .logWarning(let text): log(text)
         case .probed(_, let id, let sentAt, let arrivedAt, let returnedAt):
             let oneWay = arrivedAt.since(sentAt)
@@ -579,11 +634,15 @@ public final class NodeHost {
 
     /// Gives a node that lost its data a new disk and core, under the incarnation that its region
     /// assigned.
-    private func startIncarnation(_ incarnation: UInt32) {
+    private func restartWithNewIncarnation(_ incarnation: UInt32) {
         do throws(StoreError) {
             var disk = try NodeDisk(
                 self.options.data,
-                Self.makeStoreIdentity(options: self.options, membership: self.membership, incarnation: incarnation),
+                Self.makeStoreIdentity(
+                    options: self.options,
+                    membership: self.membership,
+                    incarnation: incarnation
+                ),
                 create: true,
                 isSynced: self.isSynced,
                 keys: self.secrets.storage,
@@ -591,7 +650,9 @@ public final class NodeHost {
             )
             try disk.raiseFormatVersion(to: self.disk.formats.written)
             let settings = self.makeNodeSettings(incarnation: incarnation)
-            self.core.replaceNode(with: try Node(settings: settings, storage: disk.storage, now: self.now))
+            self.core.replaceNode(
+                with: try Node(settings: settings, storage: disk.storage, now: self.now)
+            )
             self.disk = disk
             disk.files?.fault = self.faults.disk
         } catch {

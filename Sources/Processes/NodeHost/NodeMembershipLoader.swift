@@ -21,7 +21,7 @@ struct NodeMembershipLoader {
         let stored = self.storedIdentity.flatMap { ClusterMembership(text: $0.membership) }
         let configured = try Self.loadMembershipFile(options)
         if let configured, let stored,
-            !configured.descends(from: stored)
+            !configured.isSameOrLaterVersion(of: stored)
                 || configured.id(ofNode: options.node) != stored.id(ofNode: options.node)
         {
             throw NodeHostError(
@@ -50,13 +50,16 @@ struct NodeMembershipLoader {
     }
 
     /// Rereads the membership file, which must continue `former` and keep this node's ID.
-    static func reload(replacing former: ClusterMembership, options: NodeOptions) throws(NodeHostError) -> ClusterMembership
+    static func reload(replacing former: ClusterMembership, options: NodeOptions)
+        throws(NodeHostError) -> ClusterMembership
     {
         guard let configured = try Self.loadMembershipFile(options) else { return former }
-        guard configured.descends(from: former),
+        guard configured.isSameOrLaterVersion(of: former),
             configured.id(ofNode: options.node) == former.id(ofNode: options.node)
         else {
-            throw NodeHostError("\(options.membershipFile ?? "") conflicts with this node's membership")
+            throw NodeHostError(
+                "\(options.membershipFile ?? "") conflicts with this node's membership"
+            )
         }
         do throws(StoreError) {
             try StoreIdentity.updateMembership(configured.text, in: options.data)
@@ -76,7 +79,9 @@ struct NodeMembershipLoader {
         }
     }
 
-    private static func loadMembershipFile(_ options: NodeOptions) throws(NodeHostError) -> ClusterMembership? {
+    private static func loadMembershipFile(_ options: NodeOptions) throws(NodeHostError)
+        -> ClusterMembership?
+    {
         guard let path = options.membershipFile else { return nil }
         do throws(TopologyError) {
             return try ClusterMembership.load(path: path)

@@ -40,6 +40,6 @@ extension NodeSettings {
         self.recordsApplies = options.applyLog != nil
         self.recordsWaits = options.traces != nil
         self.recordsSweeps = options.applyLog != nil
-        self.exactClockZero = SkewedClock.monotonicEpoch(origin: options.clockOrigin)
+        self.exactClockZero = SkewedClock.wallTimeAtClockZero(origin: options.clockOrigin)
     }
 }

@@ -42,7 +42,9 @@ public enum OfflineNodeData {
     public static func readCatalog(in directory: String, keysFile: String?) throws(NodeHostError)
         -> Catalog
     {
-        let keys = keysFile == nil ? nil : try NodeEncryptionKeys.loadKeychain(at: keysFile, option: "--storage-keys")
+        let keys =
+            keysFile == nil
+            ? nil : try NodeEncryptionKeys.loadKeychain(at: keysFile, option: "--storage-keys")
         do throws(StoreError) {
             guard let identity = try StoreIdentity.read(from: directory),
                 let membership = ClusterMembership(text: identity.membership),

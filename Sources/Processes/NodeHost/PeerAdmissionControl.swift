@@ -41,7 +41,7 @@ public final class PeerAdmissionControl {
     }
 
     /// Returns a read's lane, or nil for an event that is submitted at once, in stream order.
-    public func queue(for event: Event) -> AdmissionQueue? {
+    public func queue(for event: NodeEvent) -> AdmissionQueue? {
         switch event {
         case .operation(.getItem, .peer(let node, _)): self.items[Int(node.index)]
         case .operation(.query, .peer(let node, _)), .message(.work(_, _, .page), let node),

@@ -20,8 +20,13 @@ struct PeerClockOffsets {
         return true
     }
 
-    mutating func recordReading(_ wall: WallTime, at: Instant, of node: NodeID, own: WallTime, now: Instant)
-    {
+    mutating func recordReading(
+        _ wall: WallTime,
+        at: Instant,
+        of node: NodeID,
+        own: WallTime,
+        now: Instant
+    ) {
         let offset = Int128(wall.nanoseconds) + Int128(now.since(at)) - Int128(own.nanoseconds)
         self.readings[node] = (Int64(clamping: offset), min(at, now))
     }

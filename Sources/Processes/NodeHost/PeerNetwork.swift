@@ -46,11 +46,11 @@ public final class PeerNetwork {
     private var names: [String]
     private let validate: (Message, NodeID) -> InvalidMessageError?
     private let deliver: (Message, NodeID, Instant) -> Void
-    private let onConnectionEvent: (Event) -> Void
+    private let onConnectionEvent: (NodeEvent) -> Void
     private let report: (String) -> Void
     private var reported: Set<String> = []
     @exclusivity(unchecked) private var outgoing: [OutboundConnection]
-    private var incoming: [InboundStream] = []
+    private var incoming: [InboundPeerStream] = []
     @exclusivity(unchecked) private var links: [EmulatedLink]
     @exclusivity(unchecked) private var delayed = DelayQueue()
     @exclusivity(unchecked) private var alarm: PreciseTimer?
@@ -101,7 +101,7 @@ public final class PeerNetwork {
         links: [LinkSettings],
         validate: @escaping (Message, NodeID) -> InvalidMessageError?,
         deliver: @escaping (Message, NodeID, Instant) -> Void,
-        onConnectionEvent: @escaping (Event) -> Void,
+        onConnectionEvent: @escaping (NodeEvent) -> Void,
         report: @escaping (String) -> Void
     ) {
         self.loop = loop
@@ -122,7 +122,11 @@ public final class PeerNetwork {
     }
 
     private var hello: [UInt8] {
-        FrameFormat.encodeHello(from: self.selfID, clusterKey: self.clusterKey, formats: self.negotiator.own)
+        FrameFormat.encodeHello(
+            from: self.selfID,
+            clusterKey: self.clusterKey,
+            formats: self.negotiator.own
+        )
     }
 
     /// The bound port, or nil before the node listens.
@@ -168,7 +172,9 @@ public final class PeerNetwork {
 
     /// Returns the format negotiated with a node, or nil until the node has accepted the stream.
     public func negotiatedFormat(with node: NodeID) -> UInt16? {
-        self.outgoing[Int(node.index)].formats.flatMap { self.negotiator.own.negotiatedVersion(with: $0) }
+        self.outgoing[Int(node.index)].formats.flatMap {
+            self.negotiator.own.negotiatedVersion(with: $0)
+        }
     }
 
     /// The newest format that a node read when it was last connected; nil if it never was.
@@ -191,7 +197,9 @@ public final class PeerNetwork {
         let connection = stream.tcp
         let format = self.negotiatedFormat(with: node) ?? 0
         // A kind that the node does not know would break the stream.
-        if format < FormatVersions.own.newest, let first = message.firstFormat, first > format { return }
+        if format < FormatVersions.own.newest, let first = message.firstFormat, first > format {
+            return
+        }
         guard !self.outgoing[slot].isCut else {
             self.outgoing[slot].hasDropped = true
             return
@@ -200,7 +208,8 @@ public final class PeerNetwork {
         guard backlog < Self.outboundBytesMax else { return connection.abort() }
         guard format >= FormatVersions.backups, backlog <= Self.itemsBytesMax else {
             // Only an old or congested peer needs a changed copy of the message.
-            var reduced = format < FormatVersions.backups ? message.withoutCommitTimes ?? message : message
+            var reduced =
+                format < FormatVersions.backups ? message.withoutCommitTimes ?? message : message
             if backlog > Self.itemsBytesMax { reduced = reduced.redirectingReads(to: self.selfID) }
             return stream.write { FrameFormat.appendFrame(reduced, sentAt: sentAt, to: &$0) }
         }
@@ -219,8 +228,12 @@ public final class PeerNetwork {
         guard isFree, self.ports[slot] != 0, !self.isSuspended else { return }
         self.outgoing[slot].isDialling = true
         self.loop.connect(port: self.ports[slot]) { [unowned self] result in
-            guard case .success(let connection) = result else { return self.finishDial(nil, to: node) }
-            guard let tls = self.tls else { return self.finishDial(SecureStream(connection), to: node) }
+            guard case .success(let connection) = result else {
+                return self.finishDial(nil, to: node)
+            }
+            guard let tls = self.tls else {
+                return self.finishDial(SecureStream(connection), to: node)
+            }
             self.loop.performHandshake(on: connection, tls, timeout: Self.handshakeTimeout) {
                 [unowned self] in self.finishDial($0, to: node)
             }
@@ -255,7 +268,8 @@ public final class PeerNetwork {
     }
 
     private func dialLater(_ node: NodeID) {
-        self.loop.startTimer(afterNanoseconds: Self.redialDelay) { [unowned self] in self.dial(node) }
+        self.loop.startTimer(afterNanoseconds: Self.redialDelay) { [unowned self] in self.dial(node)
+        }
     }
 
     // MARK: Receiving
@@ -263,8 +277,10 @@ public final class PeerNetwork {
     private func accept(_ connection: TCPConnection) {
         guard !self.isSuspended else { return connection.abort() }
         let unidentified = self.incoming.filter { $0.sender == nil && !$0.isClosed }
-        if unidentified.count >= self.ports.count + Self.unidentifiedMax { self.closeStream(unidentified[0]) }
-        let stream = InboundStream(connection: connection, hello: self.hello, tls: self.tls)
+        if unidentified.count >= self.ports.count + Self.unidentifiedMax {
+            self.closeStream(unidentified[0])
+        }
+        let stream = InboundPeerStream(connection: connection, hello: self.hello, tls: self.tls)
         self.incoming.append(stream)
         connection.onRead = { [unowned self, unowned stream] bytes in
             self.readFrames(bytes, from: stream)
@@ -274,7 +290,7 @@ public final class PeerNetwork {
         }
     }
 
-    private func readFrames(_ bytes: UnsafeRawBufferPointer, from stream: InboundStream) {
+    private func readFrames(_ bytes: UnsafeRawBufferPointer, from stream: InboundPeerStream) {
         guard !stream.isClosed else { return }
         guard stream.append(bytes) else {
             return self.rejectStream(stream, reason: "it is not encrypted with the cluster's key")
@@ -289,7 +305,8 @@ public final class PeerNetwork {
         } catch {
             switch error {
             case .foreign: self.rejectStream(stream, reason: "it is from another cluster")
-            case .badLength(let length): self.rejectStream(stream, reason: "a frame is \(length) bytes long")
+            case .badLength(let length):
+                self.rejectStream(stream, reason: "a frame is \(length) bytes long")
             }
         }
     }
@@ -297,7 +314,7 @@ public final class PeerNetwork {
     /// Validates a stream's sender, and replaces that sender's older streams.
     ///
     /// Nothing more is delivered from those, not even their delayed frames.
-    private func handleHello(on stream: InboundStream) {
+    private func handleHello(on stream: InboundPeerStream) {
         guard let sender = stream.sender, Int(sender.index) < self.ports.count else {
             return self.rejectStream(
                 stream,
@@ -315,7 +332,7 @@ public final class PeerNetwork {
     }
 
     /// Replies to a hello, or rejects the stream and returns false if the formats are incompatible.
-    private func negotiateFormats(with stream: InboundStream) -> Bool {
+    private func negotiateFormats(with stream: InboundPeerStream) -> Bool {
         guard let formats = stream.formats else { return false }
         let before = self.negotiator.own
         if let reason = self.negotiator.negotiate(with: formats) {
@@ -329,18 +346,21 @@ public final class PeerNetwork {
 
     /// Records that this node has begun to write a newer format.
     func raiseFormatVersion(to format: UInt16) {
-        if format > self.negotiator.own.written, self.negotiator.raiseWrittenFormat(to: format) { self.restartHandshakes() }
+        if format > self.negotiator.own.written, self.negotiator.raiseWrittenFormat(to: format) {
+            self.restartHandshakes()
+        }
     }
 
     /// Reconnects to the peers that may be unable to read this node's new format, to repeat the
     /// handshake.
     private func restartHandshakes() {
-        for slot in self.outgoing.indices where self.negotiatedFormat(with: NodeID(UInt16(slot))) == nil {
+        for slot in self.outgoing.indices
+        where self.negotiatedFormat(with: NodeID(UInt16(slot))) == nil {
             self.outgoing[slot].connection?.abort()
         }
     }
 
-    private func handleFrame(_ frame: ReceivedFrame, from stream: InboundStream) {
+    private func handleFrame(_ frame: ReceivedFrame, from stream: InboundPeerStream) {
         guard let sender = stream.sender, !stream.isClosed else { return }
         let now = self.now
         // Between hosts, the emulated delay is added to the real transit time.
@@ -365,7 +385,9 @@ public final class PeerNetwork {
             self.decodeAndDeliver(frame.bytes, from: sender, now: now, stream: stream)
             return
         }
-        guard self.delayed.bytes + size <= Self.delayedBytesMax else { return self.closeStream(stream) }
+        guard self.delayed.bytes + size <= Self.delayedBytesMax else {
+            return self.closeStream(stream)
+        }
         self.delayed.insert(.init(at: at, sentAt: sentAt, stream: stream, bytes: frame.bytes))
         self.armDeliveryTimer(at: at)
     }
@@ -374,7 +396,7 @@ public final class PeerNetwork {
         _ bytes: [UInt8],
         from sender: NodeID,
         now: Instant,
-        stream: InboundStream
+        stream: InboundPeerStream
     ) {
         let message: Message
         do throws(DecodingError) {
@@ -389,14 +411,14 @@ public final class PeerNetwork {
     }
 
     /// Closes a stream and stops delivering its frames.
-    private func closeStream(_ stream: InboundStream) {
+    private func closeStream(_ stream: InboundPeerStream) {
         stream.isClosed = true
         stream.connection.abort()
     }
 
     /// Closes a stream for invalid input, and logs each reason only once because the sender keeps
     /// redialling.
-    private func rejectStream(_ stream: InboundStream, reason: String) {
+    private func rejectStream(_ stream: InboundPeerStream, reason: String) {
         self.closeStream(stream)
         let sender = stream.sender.map { sender in
             let index = Int(sender.index)

@@ -7,7 +7,7 @@ import Topology
 /// The link measurements that are in flight to other nodes.
 struct PendingLinkProbes {
     struct ProbeRun {
-        let reply: RouteReply<NodeAPI.Probe>
+        let reply: RouteReply<NodeAPI.LatencyProbeResult>
         let node: NodeID
         let count: Int
         /// The run's number, under which the other node records its arrivals.
@@ -60,8 +60,10 @@ extension NodeHost {
         return other
     }
 
-    func probeLink(_ request: NodeAPI.ProbeRequest, reply: RouteReply<NodeAPI.Probe>) throws(APIError)
-    {
+    func probeLink(
+        _ request: NodeAPI.LatencyProbeRequest,
+        reply: RouteReply<NodeAPI.LatencyProbeResult>
+    ) throws(APIError) {
         let other = try self.peerNode(named: request.to)
         let count = min(max(request.count ?? 5, 1), PendingLinkProbes.probesMax - 1)
         let timeout = UInt64(min(max(request.timeoutMs ?? 1_000, 10), 30_000))
@@ -85,7 +87,7 @@ extension NodeHost {
     }
 
     private func sendProbeResult(_ run: PendingLinkProbes.ProbeRun) {
-        let probe = NodeAPI.Probe {
+        let probe = NodeAPI.LatencyProbeResult {
             ($0.to, $0.run) = (self.nodeName(of: run.node), run.number)
             ($0.sent, $0.lost) = (run.count, run.count - run.roundTrips.count)
             $0.roundTripsUs = run.roundTrips.map { $0 / 1_000 }

@@ -41,7 +41,12 @@ public final class TriggerCommandRunner {
         /// Whether the call was canceled, so that its result is ignored.
         var isAbandoned = false
 
-        init(_ request: CommandCall, _ child: ChildProcess, _ files: (UnlinkedTempFile, UnlinkedTempFile), at: UInt64) {
+        init(
+            _ request: CommandCall,
+            _ child: ChildProcess,
+            _ files: (UnlinkedTempFile, UnlinkedTempFile),
+            at: UInt64
+        ) {
             self.request = request
             self.child = child
             (self.output, self.errors) = files
@@ -172,7 +177,10 @@ public final class TriggerCommandRunner {
         guard !run.isAbandoned else { return }
         if let failure = run.failure { return self.onResult(call, .failed(failure)) }
         guard status == 0, signal == 0 else {
-            let last = String(decoding: errorOutput.split(separator: 0x0A).last ?? [], as: UTF8.self)
+            let last = String(
+                decoding: errorOutput.split(separator: 0x0A).last ?? [],
+                as: UTF8.self
+            )
             let ending = signal == 0 ? "exit status \(status)" : "signal \(signal)"
             let text = last.isEmpty ? ending : "\(last.prefix(500)) (\(ending))"
             return self.onResult(call, .failed(text))

@@ -70,7 +70,11 @@ final class UnlinkedTempFile {
 
     /// The file's contents, or their last ``bytesMax`` bytes.
     var tail: [UInt8] {
-        readFileContents(of: self.descriptor, from: max(0, self.size - Self.bytesMax), max: Self.bytesMax)
+        readFileContents(
+            of: self.descriptor,
+            from: max(0, self.size - Self.bytesMax),
+            max: Self.bytesMax
+        )
     }
 }
 

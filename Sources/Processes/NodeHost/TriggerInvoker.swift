@@ -142,7 +142,7 @@ final class TriggerInvoker {
     // MARK: Failure destinations
 
     private func reportFailedBatch(
-        _ batch: AbandonedBatch,
+        _ batch: DiscardedTriggerBatch,
         to destination: FailureDestination,
         call: LambdaInvocation
     ) {
@@ -153,7 +153,11 @@ final class TriggerInvoker {
         guard let port = destination.port(in: self.tables()) else {
             return self.onResult(call.id, failed(destination.missingPort))
         }
-        let request = destination.makeHTTPRequest(batch, from: call.source, host: "localhost:\(port)")
+        let request = destination.makeHTTPRequest(
+            batch,
+            from: call.source,
+            host: "localhost:\(port)"
+        )
         self.sendRequest(port: port, request: request, id: call.id, failed: failed) { response in
             if (200..<300).contains(response.status) { return .done(failures: [], state: nil) }
             let text = String(decoding: response.body.prefix(300), as: UTF8.self)
@@ -171,7 +175,9 @@ final class TriggerInvoker {
         )
         request.setHeader("Content-Type", "application/json")
         request.setHeader("Connection", "close")
-        self.sendRequest(port: address.port, request: request.serialize(body: event), id: id) { FunctionResponse($0) }
+        self.sendRequest(port: address.port, request: request.serialize(body: event), id: id) {
+            FunctionResponse($0)
+        }
     }
 
     private func exportToKinesis(
@@ -196,9 +202,17 @@ final class TriggerInvoker {
             }
             return response
         }
-        guard let request else { return self.onResult(call.id, logIfRejected(KinesisPutRecordsCodec.tooLarge)) }
+        guard let request else {
+            return self.onResult(call.id, logIfRejected(KinesisPutRecordsCodec.tooLarge))
+        }
         self.sendRequest(port: port, request: request, id: call.id) {
-            logIfRejected(KinesisPutRecordsCodec.parseResponse(status: $0.status, body: Array($0.body), for: changes))
+            logIfRejected(
+                KinesisPutRecordsCodec.parseResponse(
+                    status: $0.status,
+                    body: Array($0.body),
+                    for: changes
+                )
+            )
         }
     }
 
@@ -221,7 +235,8 @@ final class TriggerInvoker {
             }
             switch result {
             case .success(let response): self.onResult(id, read(response))
-            case .failure(let failure): self.onResult(id, failed(Self.describeFailure(failure, port: port)))
+            case .failure(let failure):
+                self.onResult(id, failed(Self.describeFailure(failure, port: port)))
             }
         }
     }

@@ -16,8 +16,10 @@ struct UsageReportBuffer {
 
     var hasRoom: Bool { self.unacknowledged.count < Self.keptMax }
 
-    /// Serializes a `NodeAPI.Usage` directly, because it is large and is sent every second.
-    func encodeResponse(boot: UInt64, catalogVersion: UInt64, backfills: [IndexBackfillFraction]) -> [UInt8] {
+    /// Serializes a `NodeAPI.UsageMetrics` directly, because it is large and is sent every second.
+    func encodeResponse(boot: UInt64, catalogVersion: UInt64, backfills: [IndexBackfillFraction])
+        -> [UInt8]
+    {
         var writer = JSONWriter()
         writer.beginObject()
         writer.writeMember("boot", boot)
@@ -35,7 +37,9 @@ struct UsageReportBuffer {
         return writer.bytes
     }
 
-    mutating func dropAcknowledged(through number: UInt64) { self.unacknowledged.removeAll { $0.number <= number } }
+    mutating func dropAcknowledged(through number: UInt64) {
+        self.unacknowledged.removeAll { $0.number <= number }
+    }
 
     /// Adds a page, unless nothing was counted.
     mutating func appendPage(
@@ -51,11 +55,15 @@ struct UsageReportBuffer {
         writer.writeMember("number", self.lastNumber)
         writer.writeMember("hasGap", usage.hasGap || requests.hasGap)
         writer.writeMember("userErrors", requests.userErrors)
-        writer.writeObjectArray("cells", usage.cells) { $0.writeUsageCounts(of: $1, regionName: regionName) }
+        writer.writeObjectArray("cells", usage.cells) {
+            $0.writeUsageCounts(of: $1, regionName: regionName)
+        }
         let rows = requests.rows.compactMap { row in
             (row.partition.map(tableName) ?? row.table).map { (table: $0, row: row) }
         }
-        writer.writeObjectArray("requests", rows) { $0.writeRequestCounts(of: $1.row, table: $1.table) }
+        writer.writeObjectArray("requests", rows) {
+            $0.writeRequestCounts(of: $1.row, table: $1.table)
+        }
         writer.writeObjectArray("rankings", usage.rankings) { $0.writeHotKeys(of: $1) }
         writer.endObject()
         self.unacknowledged.append((self.lastNumber, writer.bytes))
@@ -63,15 +71,18 @@ struct UsageReportBuffer {
 }
 
 extension JSONWriter {
-    fileprivate mutating func writeUsageCounts(of cell: UsageCounters, regionName: (RegionID) -> String) {
+    fileprivate mutating func writeUsageCounts(
+        of cell: UsageCounters,
+        regionName: (RegionID) -> String
+    ) {
         self.writeMember("table", cell.table)
         if let index = cell.index { self.writeMember("index", index) }
         if let position = cell.ordinal { self.writeMember("partition", position) }
-        self.writeSummaryStats(named: "reads", cell.reads)
-        self.writeSummaryStats(named: "writes", cell.writes)
-        self.writeSummaryStats(named: "replicated", cell.replicated)
-        self.writeSummaryStats(named: "records", cell.records)
-        self.writeSummaryStats(named: "recordBytes", cell.recordBytes)
+        self.writeSummaryStats("reads", cell.reads)
+        self.writeSummaryStats("writes", cell.writes)
+        self.writeSummaryStats("replicated", cell.replicated)
+        self.writeSummaryStats("records", cell.records)
+        self.writeSummaryStats("recordBytes", cell.recordBytes)
         self.writeIfNonzero("expired", cell.expired)
         self.writeObjectArray("throttles", cell.throttles) { writer, throttles in
             writer.writeMember("use", throttles.use.rawValue)
@@ -85,12 +96,15 @@ extension JSONWriter {
         }
     }
 
-    fileprivate mutating func writeRequestCounts(of row: RequestMetricsRecorder.OperationMetrics, table: String) {
+    fileprivate mutating func writeRequestCounts(
+        of row: RequestMetricsRecorder.OperationMetrics,
+        table: String
+    ) {
         self.writeMember("table", table)
         self.writeMember("operation", row.kind.operation)
         if let verb = row.kind.verb { self.writeMember("verb", verb) }
         self.writeDurations("latencies", row.latencies)
-        self.writeSummaryStats(named: "items", row.items)
+        self.writeSummaryStats("items", row.items)
         self.writeIfNonzero("throttled", row.throttled)
         self.writeIfNonzero("failedConditions", row.failedConditions)
         self.writeIfNonzero("systemErrors", row.systemErrors)
@@ -119,16 +133,20 @@ extension JSONWriter {
     }
 
     /// Writes a tally as `[count, sum, min, max]`.
-    private mutating func writeSummaryStats(named name: StaticString, _ tally: UsageStatistic) {
+    private mutating func writeSummaryStats(_ name: StaticString, _ tally: UsageStatistic) {
         guard tally.count > 0 else { return }
-        self.writeArray(name, [tally.count, tally.sum, tally.min, tally.max]) { $0.writeInteger($1) }
+        self.writeArray(name, [tally.count, tally.sum, tally.min, tally.max]) {
+            $0.writeInteger($1)
+        }
     }
 
     /// A tally of nanoseconds, and `[bucket, count]` of each bucket that is not empty.
     private mutating func writeDurations(_ name: StaticString, _ values: Histogram) {
         guard !values.isEmpty else { return }
         self.beginObject(name)
-        self.writeArray("tally", [values.count, values.sum, values.min, values.max]) { $0.writeInteger($1) }
+        self.writeArray("tally", [values.count, values.sum, values.min, values.max]) {
+            $0.writeInteger($1)
+        }
         self.writeArray("buckets", values.nonEmptyBuckets) { writer, filled in
             writer.beginArray()
             writer.writeInteger(filled.bucket)

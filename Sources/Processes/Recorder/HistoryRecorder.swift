@@ -38,7 +38,7 @@ public struct HistorySettings: Sendable {
 /// lost, stays indeterminate. A node's response is recorded even if the client has disconnected.
 public final class HistoryRecorder: TrafficRecorder {
     private let loop: EventLoop
-    private let file: AppendFile
+    private let file: AppendOnlyFile
     private let schemas: KeySchemaCache
     private let responses = ResponseOutcomeReader()
     private let ranks: [String: RegionRank]
@@ -64,7 +64,7 @@ public final class HistoryRecorder: TrafficRecorder {
 
     public init(_ settings: HistorySettings, on loop: EventLoop) throws(LoopError) {
         self.loop = loop
-        self.file = try AppendFile(settings.file, emptied: false)
+        self.file = try AppendOnlyFile(settings.file, emptied: false)
         let former = try RecoveredHistoryTail(self.file, regions: settings.regions)
         self.nextID = former.lastID + 1
         self.unnamed = former.unnamed
@@ -95,7 +95,7 @@ public final class HistoryRecorder: TrafficRecorder {
 
     public func close() { self.file.close() }
 
-    public var status: GatewayAPI.History {
+    public var status: GatewayAPI.HistoryRecordingStatus {
         .init {
             ($0.file, $0.error) = (self.file.path, self.file.failure?.description)
             $0.operations = UInt64(self.nextID - 1)
@@ -108,8 +108,11 @@ public final class HistoryRecorder: TrafficRecorder {
         guard self.file.failure == nil, let source = request.operation else {
             return request.forward()
         }
-        if let creation = RecordedTableCreation.fromRestoreOrImport(source, in: request.regionName) {
-            return request.forward(recordedAs: self.beginTableCreations([creation], in: request.regionName))
+        if let creation = RecordedTableCreation.fromRestoreOrImport(source, in: request.regionName)
+        {
+            return request.forward(
+                recordedAs: self.beginTableCreations([creation], in: request.regionName)
+            )
         }
         guard
             let operation = try? OperationDecoder.decode(
@@ -148,25 +151,52 @@ public final class HistoryRecorder: TrafficRecorder {
         let index = RecordedQueryPage.tableAndIndex(of: operation)?.index
         let unknown = tables.first { table in
             if absent.contains(table) { return false }
-            guard let keys = self.schemas.cachedKeySchema(of: table, in: region) else { return true }
+            guard let keys = self.schemas.cachedKeySchema(of: table, in: region) else {
+                return true
+            }
             // The index may have been created after the schema was cached.
             return !isFresh && index.map { keys.keys(ofIndex: $0) == nil } ?? false
         }
         guard let unknown else {
-            return request.forward(recordedAs: self.recordInvocations(of: operation, api: api, request: request))
+            return request.forward(
+                recordedAs: self.recordInvocations(of: operation, api: api, request: request)
+            )
         }
         self.schemas.fetchKeySchema(unknown, in: region, from: request.nodePorts) { finding in
             switch finding {
-            case .known: self.resolveSchemasAndRecord(request, operation, api: api, isFresh: true, absent: absent)
+            case .known:
+                self.resolveSchemasAndRecord(
+                    request,
+                    operation,
+                    api: api,
+                    isFresh: true,
+                    absent: absent
+                )
             case .absent where operation.isStatementBatch:
                 // The batch's other statements still execute.
-                self.resolveSchemasAndRecord(request, operation, api: api, isFresh: true, absent: absent + [unknown])
+                self.resolveSchemasAndRecord(
+                    request,
+                    operation,
+                    api: api,
+                    isFresh: true,
+                    absent: absent + [unknown]
+                )
             case .absent:
-                self.recordSchemaFailure(of: request, table: unknown, error: "ResourceNotFoundException")
+                self.recordSchemaFailure(
+                    of: request,
+                    table: unknown,
+                    error: "ResourceNotFoundException"
+                )
                 request.forward()
             case .unreachable:
-                self.recordSchemaFailure(of: request, table: unknown, error: "ServiceUnavailableException")
-                request.rejectAsUnavailable("No node of \(region) returned the key schema of \(unknown).")
+                self.recordSchemaFailure(
+                    of: request,
+                    table: unknown,
+                    error: "ServiceUnavailableException"
+                )
+                request.rejectAsUnavailable(
+                    "No node of \(region) returned the key schema of \(unknown)."
+                )
             }
         }
     }
@@ -184,7 +214,7 @@ public final class HistoryRecorder: TrafficRecorder {
         request.connection = request.connection ?? UInt32(truncatingIfNeeded: id)
         self.appendEvent(
             .invoke(
-                Invocation(
+                OperationInvocation(
                     id: id,
                     client: request.connection ?? 0,
                     region: rank,
@@ -216,7 +246,15 @@ public final class HistoryRecorder: TrafficRecorder {
             else { return nil }
             self.nextID += 1
             self.appendEvent(
-                .pageRequest(page.makeRequestEvent(id: firstID, client: number, region: rank, names: &self.names, time: now))
+                .pageRequest(
+                    page.makeRequestEvent(
+                        id: firstID,
+                        client: number,
+                        region: rank,
+                        names: &self.names,
+                        time: now
+                    )
+                )
             )
             let record = RecordedRequest(self, [], firstID, region)
             record.page = page
@@ -228,7 +266,7 @@ public final class HistoryRecorder: TrafficRecorder {
         guard !operations.isEmpty else { return nil }
         let isTransaction = operation.form == .transaction
         for operation in operations {
-            var event = Invocation(
+            var event = OperationInvocation(
                 id: self.nextID,
                 client: number,
                 region: rank,
@@ -255,7 +293,8 @@ public final class HistoryRecorder: TrafficRecorder {
 
     /// Starts the record of a request that creates, deletes or disassociates a table; nil for any
     /// other.
-    private func beginTableOperation(_ operation: Operation, in region: String) -> RecordedRequest? {
+    private func beginTableOperation(_ operation: Operation, in region: String) -> RecordedRequest?
+    {
         if case .table(.delete(let table)) = operation {
             let request = RecordedRequest(self, [], self.nextID, region)
             request.deletion = table
@@ -270,13 +309,17 @@ public final class HistoryRecorder: TrafficRecorder {
         return creations.isEmpty ? nil : self.beginTableCreations(creations, in: region)
     }
 
-    private func beginTableCreations(_ creations: [RecordedTableCreation], in region: String) -> RecordedRequest {
+    private func beginTableCreations(_ creations: [RecordedTableCreation], in region: String)
+        -> RecordedRequest
+    {
         let request = RecordedRequest(self, [], self.nextID, region)
         // After a deletion, all further operations belong to the next table of that name, even if
         // the response to its creation is lost.
         request.creations = creations.filter { creation in
             let location = RegionalTable(table: creation.table, region: creation.region)
-            guard creation.origin == nil, self.deletedTables.remove(location) != nil else { return true }
+            guard creation.origin == nil, self.deletedTables.remove(location) != nil else {
+                return true
+            }
             self.recordTableCreation(creation)
             return false
         }
@@ -288,9 +331,16 @@ public final class HistoryRecorder: TrafficRecorder {
     /// Records the outcomes in a node's response.
     func recordResponse(to request: RecordedRequest, _ response: HTTPResponse, bytes: [UInt8]) {
         if let page = request.page {
-            return self.recordPageResponse(page, id: request.firstID, response: response, bytes: bytes)
+            return self.recordPageResponse(
+                page,
+                id: request.firstID,
+                response: response,
+                bytes: bytes
+            )
         }
-        if response.status == 200 || response.status >= 500 { self.recordReplicaDetachment(request) }
+        if response.status == 200 || response.status >= 500 {
+            self.recordReplicaDetachment(request)
+        }
         if response.status == 200 {
             for creation in request.creations { self.recordTableCreation(creation) }
             if let table = request.deletion { self.rememberDeletion(of: table, in: request.region) }
@@ -307,7 +357,12 @@ public final class HistoryRecorder: TrafficRecorder {
             let operation = request.operations[offset]
             let id = request.firstID + UInt64(offset)
             if operation.write == nil, operation.kind.isWrite, let timestamp = outcome.timestamp {
-                self.unnamed.insert(timestamp, table: operation.table, key: operation.key, operationID: id)
+                self.unnamed.insert(
+                    timestamp,
+                    table: operation.table,
+                    key: operation.key,
+                    operationID: id
+                )
             }
             self.recordOutcome(outcome, of: operation, id: id)
             if outcome.keepsOldName { self.warnOfReusedWriteID(of: operation) }
@@ -322,7 +377,9 @@ public final class HistoryRecorder: TrafficRecorder {
     /// Records that the client gets no response, whatever a node returns.
     func recordWithheldResponse(of request: RecordedRequest) {
         guard request.isNumbered else { return }
-        self.appendEvent(.responseDropped(AbandonedOperation(id: request.firstID, time: self.loop.now)))
+        self.appendEvent(
+            .responseDropped(AbandonedOperation(id: request.firstID, time: self.loop.now))
+        )
     }
 
     /// The client has disconnected, and its request may still execute.
@@ -347,12 +404,20 @@ public final class HistoryRecorder: TrafficRecorder {
         if request.page != nil { return self.recordFailure(of: request.firstID, error: error) }
         for (id, operation) in zip(request.firstID..., request.operations) {
             let verdict = operation.kind.isWrite ? verdict : .rejected
-            self.recordOutcome(RecordedOutcome(verdict: verdict, error: error), of: operation, id: id)
+            self.recordOutcome(
+                RecordedOutcome(verdict: verdict, error: error),
+                of: operation,
+                id: id
+            )
         }
     }
 
     private func recordFailure(of id: UInt64, error: String) {
-        self.appendEvent(.fail(FailedOperation(id: id, error: self.names.internString(error), time: self.loop.now)))
+        self.appendEvent(
+            .fail(
+                FailedOperation(id: id, error: self.names.internString(error), time: self.loop.now)
+            )
+        )
     }
 
     private func recordPageResponse(
@@ -362,7 +427,10 @@ public final class HistoryRecorder: TrafficRecorder {
         bytes: [UInt8]
     ) {
         guard response.status == 200 else {
-            return self.recordFailure(of: id, error: self.responses.parseErrorOutcome(of: response, bytes: bytes).error)
+            return self.recordFailure(
+                of: id,
+                error: self.responses.parseErrorOutcome(of: response, bytes: bytes).error
+            )
         }
         guard let body = try? JSONValue(parsing: bytes, in: response.body),
             let (rows, last) = page.parseRows(in: body)
@@ -380,18 +448,29 @@ public final class HistoryRecorder: TrafficRecorder {
             )
         }
         self.appendEvent(
-            .page(PageCompletion(id: id, last: last.map { self.names.internString($0) }, time: self.loop.now))
+            .page(
+                PageCompletion(
+                    id: id,
+                    last: last.map { self.names.internString($0) },
+                    time: self.loop.now
+                )
+            )
         )
     }
 
-    private func recordOutcome(_ outcome: RecordedOutcome, of operation: RecordedOperation, id: UInt64) {
+    private func recordOutcome(
+        _ outcome: RecordedOutcome,
+        of operation: RecordedOperation,
+        id: UInt64
+    ) {
         let now = self.loop.now
         switch outcome.verdict {
         case .done:
             let name = self.writeID(of: operation, operationID: id)
-            let completion = Completion(
+            let completion = SuccessfulOperation(
                 id: id,
-                write: name.map { .write($0) } ?? self.observedValue(of: outcome.version, for: operation),
+                write: name.map { .write($0) }
+                    ?? self.observedValue(of: outcome.version, for: operation),
                 previous: self.observedValue(of: outcome.previous, for: operation),
                 timestamp: outcome.timestamp,
                 time: now
@@ -406,7 +485,15 @@ public final class HistoryRecorder: TrafficRecorder {
             )
             self.appendEvent(.fail(rejection))
         case .unknown:
-            self.appendEvent(.info(IndeterminateOperation(id: id, error: self.names.internString(outcome.error), time: now)))
+            self.appendEvent(
+                .info(
+                    IndeterminateOperation(
+                        id: id,
+                        error: self.names.internString(outcome.error),
+                        time: now
+                    )
+                )
+            )
         }
     }
 
@@ -420,13 +507,17 @@ public final class HistoryRecorder: TrafficRecorder {
     /// This is safe: a replica that was not created holds no item that could be attributed to
     /// another table.
     private func recordReplicaCreations(_ creations: [RecordedTableCreation]) {
-        for creation in creations where creation.origin != nil { self.recordTableCreation(creation) }
+        for creation in creations where creation.origin != nil {
+            self.recordTableCreation(creation)
+        }
     }
 
     private func recordReplicaDetachment(_ request: RecordedRequest) {
         guard let (table, time) = request.disassociation, let region = self.ranks[request.region]
         else { return }
-        self.appendEvent(.disassociate(.init(self.names.internTable(table), in: region, time: time)))
+        self.appendEvent(
+            .disassociate(.init(self.names.internTable(table), in: region, time: time))
+        )
     }
 
     private func recordTableCreation(_ creation: RecordedTableCreation) {
@@ -452,9 +543,13 @@ public final class HistoryRecorder: TrafficRecorder {
     // MARK: Names
 
     /// Returns a write's name, or nil for a read.
-    private func writeID(of operation: RecordedOperation, operationID id: UInt64) -> InternedWriteID? {
+    private func writeID(of operation: RecordedOperation, operationID id: UInt64)
+        -> InternedWriteID?
+    {
         guard operation.kind.isWrite else { return nil }
-        return self.names.internWrite(operation.write ?? WriteIDsByVersion.syntheticWriteID(for: id))
+        return self.names.internWrite(
+            operation.write ?? WriteIDsByVersion.syntheticWriteID(for: id)
+        )
     }
 
     private func observedValue(
@@ -484,14 +579,19 @@ public final class HistoryRecorder: TrafficRecorder {
         let text =
             "an update of \(operation.table)/\(operation.key) left the attribute w unchanged: "
             + "set a unique w on every write, or the checker cannot tell the writes apart"
-        self.appendEvent(.note(HistoryNote(self.names.internString(text), time: self.loop.now)))
+        self.appendEvent(
+            .note(HistoryAnnotation(self.names.internString(text), time: self.loop.now))
+        )
     }
 
     // MARK: Lines
 
     /// Adds a human-readable fault, heal or note line to the history.
     public func annotateHistory(kind: String, text: String, at time: UInt64?) -> Bool {
-        let annotation = HistoryNote(self.names.internString(text), time: time ?? self.loop.now)
+        let annotation = HistoryAnnotation(
+            self.names.internString(text),
+            time: time ?? self.loop.now
+        )
         switch kind {
         case "fault": self.appendEvent(.fault(annotation))
         case "heal": self.appendEvent(.heal(annotation))

@@ -21,16 +21,25 @@ enum HistoryValueFormatter {
         case .binary(let bytes): text += "(\(bytes.count) bytes)".utf8
         case .string(let bytes):
             text += "\"\(RecordedWriteDetails.truncateText(bytes, max: self.stringBytesMax))\"".utf8
-        case .list(let values): self.appendList(values, brackets: ("[", "]"), to: &text, using: self.appendValue)
+        case .list(let values):
+            self.appendList(values, brackets: ("[", "]"), to: &text, using: self.appendValue)
         case .stringSet(let set):
-            self.appendList(set, brackets: ("<<", ">>"), to: &text) { self.appendValue(.string($0), to: &$1) }
+            self.appendList(set, brackets: ("<<", ">>"), to: &text) {
+                self.appendValue(.string($0), to: &$1)
+            }
         case .numberSet(let set):
-            self.appendList(set, brackets: ("<<", ">>"), to: &text) { self.appendValue(.number($0), to: &$1) }
+            self.appendList(set, brackets: ("<<", ">>"), to: &text) {
+                self.appendValue(.number($0), to: &$1)
+            }
         case .binarySet(let set):
-            self.appendList(set, brackets: ("<<", ">>"), to: &text) { self.appendValue(.binary($0), to: &$1) }
+            self.appendList(set, brackets: ("<<", ">>"), to: &text) {
+                self.appendValue(.binary($0), to: &$1)
+            }
         case .map(let map):
             self.appendList(map.entries, brackets: ("{", "}"), to: &text) { entry, text in
-                text += "\(RecordedWriteDetails.truncateText(entry.name, max: self.stringBytesMax)): ".utf8
+                text +=
+                    "\(RecordedWriteDetails.truncateText(entry.name, max: self.stringBytesMax)): "
+                    .utf8
                 self.appendValue(entry.value, to: &text)
             }
         }

@@ -73,7 +73,9 @@ final class KeySchemaCache {
         )
         let request = query.serialize(body: body.serialized())
         self.loop.sendHTTPRequest(request, port: port, timeout: Self.timeout) {
-            if let result = (try? $0.get()).flatMap(Self.parseDescribeResponse) { return done(result) }
+            if let result = (try? $0.get()).flatMap(Self.parseDescribeResponse) {
+                return done(result)
+            }
             self.describeTable(at: ports.dropFirst(), named: table, done)
         }
     }

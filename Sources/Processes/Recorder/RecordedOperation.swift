@@ -16,7 +16,7 @@ public enum RecordedCondition: Equatable, Sendable {
 struct RecordedOperation: Equatable {
     var kind: OperationKind
     var table: String
-    /// See ``ItemKey/text(_:)``.
+    /// See ``ItemKey/formatted(schema:)``.
     var key: String
     /// The attribute `w` that a write sets; nil when it sets none.
     var write: String?
@@ -87,13 +87,17 @@ extension RecordedOperation {
                 table.writes.compactMap { write in
                     switch write {
                     case .put(let item): maker.makeOperation(.put, table: table.table, item: item)
-                    case .delete(let key): maker.makeOperation(.delete, table: table.table, item: key)
+                    case .delete(let key):
+                        maker.makeOperation(.delete, table: table.table, item: key)
                     }
                 }
             }
-        case .transactGetItems(let request): return maker.partsIfAllValid(request.gets.map(maker.makeOperation))
-        case .transactWriteItems(let request): return maker.partsIfAllValid(request.actions.map(maker.makeOperation))
-        case .statement(let request): return self.itemOperations(inStatement: request, schema: schema)
+        case .transactGetItems(let request):
+            return maker.transactionItemsIfValid(request.gets.map(maker.makeOperation))
+        case .transactWriteItems(let request):
+            return maker.transactionItemsIfValid(request.actions.map(maker.makeOperation))
+        case .statement(let request):
+            return self.itemOperations(inStatement: request, schema: schema)
         case .query, .scan, .table, .stream, .load, .immediate, .searchVectors: return []
         }
     }
@@ -136,7 +140,7 @@ private struct RecordedOperationBuilder {
 
     /// Returns a transaction's parts in order, or none if a key is invalid, because then nothing
     /// executes.
-    func partsIfAllValid(_ parts: [RecordedOperation?]) -> [RecordedOperation] {
+    func transactionItemsIfValid(_ parts: [RecordedOperation?]) -> [RecordedOperation] {
         let made = parts.compactMap { $0 }
         return made.count == parts.count ? made : []
     }
@@ -209,13 +213,14 @@ public struct TokenizedExpression {
     /// Returns the condition in a form that a checker can evaluate, or else as text.
     public func parseCondition(schema: KeySchema) -> RecordedCondition {
         if self.tokens.count == 4, self.isSymbol(at: 1, "("), self.isSymbol(at: 3, ")"),
-            schema.isKey(self.attributeName(at: 2))
+            schema.isKeyAttribute(self.attributeName(at: 2))
         {
             if self.tokens[0].elementsEqual("attribute_exists".utf8) { return .exists(true) }
             if self.tokens[0].elementsEqual("attribute_not_exists".utf8) { return .exists(false) }
         }
         if self.tokens.count == 3, self.isSymbol(at: 1, "="),
-            self.attributeName(at: 0) == RecordedOperation.writeAttribute, let id = self.boundWriteID(at: 2)
+            self.attributeName(at: 0) == RecordedOperation.writeAttribute,
+            let id = self.boundWriteID(at: 2)
         {
             return .previous(id)
         }

@@ -61,7 +61,10 @@ struct ResponseOutcomeReader {
         let transaction = form == .transaction ? TransactionOutcomeReader(response, bytes) : nil
         guard response.status == 200 else {
             let rejection = self.parseErrorOutcome(of: response, bytes: bytes)
-            if let cancelled = transaction?.cancelledOutcomes(of: operations, error: rejection.error) {
+            if let cancelled = transaction?.cancelledOutcomes(
+                of: operations,
+                error: rejection.error
+            ) {
                 return cancelled
             }
             return operations.map { operation in
@@ -107,7 +110,8 @@ struct ResponseOutcomeReader {
         case .delete: outcome.previous = versions.previousVersion
         case .get:
             // A tombstone has a timestamp too, so only the body shows that the item is absent.
-            let body = versions.write.isEmpty ? try? JSONValue(parsing: bytes, in: response.body) : nil
+            let body =
+                versions.write.isEmpty ? try? JSONValue(parsing: bytes, in: response.body) : nil
             let isAbsent = body.map { $0["Item"] == nil } ?? false
             outcome.version = versions.currentVersion(hasItem: !isAbsent, isProjected: false)
         }
@@ -205,14 +209,22 @@ extension VersionHeaderEntry {
     /// The version that a write replaced or a condition saw; no timestamp means no item.
     var previousVersion: RecordedOutcome.ReportedItemVersion {
         guard !self.previousTimestamp.isEmpty else { return .absent }
-        return .item(write: Self.decodeWriteID(self.previousWrite), ResponseOutcomeReader.parseTimestamp(self.previousTimestamp))
+        return .item(
+            write: Self.decodeWriteID(self.previousWrite),
+            ResponseOutcomeReader.parseTimestamp(self.previousTimestamp)
+        )
     }
 
     /// Returns the version that was read; a tombstone has a timestamp too.
-    func currentVersion(hasItem: Bool, isProjected isPartial: Bool) -> RecordedOutcome.ReportedItemVersion {
+    func currentVersion(hasItem: Bool, isProjected isPartial: Bool)
+        -> RecordedOutcome.ReportedItemVersion
+    {
         let isThere = hasItem || !self.write.isEmpty
         guard isThere else { return isPartial && !self.timestamp.isEmpty ? .unreported : .absent }
-        return .item(write: Self.decodeWriteID(self.write), ResponseOutcomeReader.parseTimestamp(self.timestamp))
+        return .item(
+            write: Self.decodeWriteID(self.write),
+            ResponseOutcomeReader.parseTimestamp(self.timestamp)
+        )
     }
 
     private static func decodeWriteID(_ write: [UInt8]) -> String? {

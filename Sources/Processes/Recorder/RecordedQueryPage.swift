@@ -84,8 +84,12 @@ struct RecordedQueryPage {
         event.isConsistent = self.isConsistent
         event.isPartial = self.hasFilter
         event.limit = self.limit.map { UInt64($0) }
-        event.segment = self.segment.map { HistoryScanSegment(UInt64($0.index), of: UInt64($0.total)) }
-        event.after = self.after.flatMap { self.formatCursor(of: $0) }.map { names.internString($0) }
+        event.segment = self.segment.map {
+            HistoryScanSegment(UInt64($0.index), of: UInt64($0.total))
+        }
+        event.after = self.after.flatMap { self.formatCursor(of: $0) }.map {
+            names.internString($0)
+        }
         return event
     }
 
@@ -93,7 +97,9 @@ struct RecordedQueryPage {
         _ bounds: SortKeyBounds,
         names: inout HistoryStringTable
     ) -> (equal: [AttributeValue], range: SortKeyRangeCondition?) {
-        func makeRowRange(_ relation: SortKeyRangeCondition.Comparison, _ value: AttributeValue) -> SortKeyRangeCondition {
+        func makeRowRange(_ relation: SortKeyRangeCondition.Comparison, _ value: AttributeValue)
+            -> SortKeyRangeCondition
+        {
             SortKeyRangeCondition(relation, names.internString(ItemKey.formatValues([value])))
         }
         switch bounds {
@@ -131,7 +137,9 @@ struct RecordedQueryPage {
         guard let last = response["LastEvaluatedKey"] else { return (rows, nil) }
         let names = last.members?.map { Array($0.name.utf8) } ?? []
         let attributes = (self.schema.attributes + self.keys).filter { names.contains($0.name) }
-        return (rows, Self.parseItem(last, attributes: attributes).flatMap { self.formatCursor(of: $0) })
+        return (
+            rows, Self.parseItem(last, attributes: attributes).flatMap { self.formatCursor(of: $0) }
+        )
     }
 
     struct Row {
@@ -167,6 +175,9 @@ struct RecordedQueryPage {
 
     /// Formats the key at which a page begins or ends.
     private func formatCursor(of key: Item) -> String? {
-        Self.formatKey(of: key, attributes: self.schema.attributes + (self.index == nil ? [] : self.keys))
+        Self.formatKey(
+            of: key,
+            attributes: self.schema.attributes + (self.index == nil ? [] : self.keys)
+        )
     }
 }

@@ -39,9 +39,13 @@ final class RecordedRequest: RequestRecord {
         self.recorder.recordResponse(to: self, response, bytes: bytes)
     }
 
-    func recordRejection(_ reason: String) { self.recorder.recordRejection(of: self, error: reason) }
+    func recordRejection(_ reason: String) {
+        self.recorder.recordRejection(of: self, error: reason)
+    }
 
-    func recordLostResponse(_ reason: String) { self.recorder.recordLostResponse(of: self, error: reason) }
+    func recordLostResponse(_ reason: String) {
+        self.recorder.recordLostResponse(of: self, error: reason)
+    }
 
     func recordWithheldResponse() { self.recorder.recordWithheldResponse(of: self) }
 

@@ -16,7 +16,7 @@ extension RecordedOperation {
         let members: [(Statement, isConsistent: Bool)?] =
             switch operation {
             case .point(let point):
-                [(try? point.fullyParsed()).map { ($0.statement, $0.consistentRead) }]
+                [(try? point.parseAsStatementRequest()).map { ($0.statement, $0.consistentRead) }]
             case .one(let request): [(request.statement, request.consistentRead)]
             case .batch(let batch):
                 batch.members.map { member in member.statement.map { ($0, member.consistentRead) } }
@@ -68,7 +68,9 @@ extension RecordedOperation {
             }
             // A WHERE clause that only selects the item is not a condition.
             if target?.isConditional == true {
-                self.details.condition = change.condition.map { TokenizedExpression($0.clause).resolved }
+                self.details.condition = change.condition.map {
+                    TokenizedExpression($0.clause).resolved
+                }
             }
         case .exists: return nil
         }
@@ -78,7 +80,9 @@ extension RecordedOperation {
 }
 
 extension TokenizedExpression {
-    fileprivate init(_ clause: TranslatedClause) { self.init(clause.text, ExpressionBindings(of: clause)) }
+    fileprivate init(_ clause: TranslatedClause) {
+        self.init(clause.text, ExpressionBindings(of: clause))
+    }
 }
 
 extension Operation {

@@ -31,7 +31,8 @@ struct RecordedTableCreation: Equatable {
     /// Returns the tables and replicas that an operation creates in any region.
     static func findCreations(in operation: Operation, region: String) -> [RecordedTableCreation] {
         switch operation {
-        case .table(.create(let request)): [RecordedTableCreation(table: request.table, region: region)]
+        case .table(.create(let request)):
+            [RecordedTableCreation(table: request.table, region: region)]
         case .table(.update(let request)):
             request.replicas.compactMap { update in
                 guard case .create(let other) = update else { return nil }

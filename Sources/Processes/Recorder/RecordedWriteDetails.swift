@@ -8,7 +8,7 @@ import Primitives
 struct RecordedWriteDetails: Equatable {
     var update: String?
     var condition: String?
-    private var effect: UpdateEffect?
+    private var effect: RelativeUpdateKind?
     private var digest: UInt64?
     private var value: String?
 
@@ -52,7 +52,9 @@ struct RecordedWriteDetails: Equatable {
                     ? "SET \(name) = \(value)"
                     : "\(update.action == .add ? "ADD" : "DELETE") \(name) \(value)"
             }
-            self.setUpdateExpression(TokenizedExpression(Array(clauses.joined(separator: " ").utf8), bindings))
+            self.setUpdateExpression(
+                TokenizedExpression(Array(clauses.joined(separator: " ").utf8), bindings)
+            )
         }
         guard let expected = write.options.expected, !expected.conditions.isEmpty else { return }
         let tests = expected.conditions.map { test in
@@ -91,7 +93,8 @@ extension TokenizedExpression {
     var resolved: String { self.resolvePlaceholders(with: [:]) }
 
     /// Returns the text with attribute names and `values` in place of their placeholders.
-    fileprivate func resolvePlaceholders(with values: [ArraySlice<UInt8>: AttributeValue]) -> String {
+    fileprivate func resolvePlaceholders(with values: [ArraySlice<UInt8>: AttributeValue]) -> String
+    {
         var (text, end) = ([UInt8](), 0)
         for token in self.tokens where text.count <= RecordedWriteDetails.expressionBytesMax {
             if token.startIndex > end, !text.isEmpty { text.append(0x20) }

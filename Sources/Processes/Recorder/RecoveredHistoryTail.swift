@@ -14,7 +14,7 @@ struct RecoveredHistoryTail {
     /// The most bytes to read, which takes about a quarter of a second.
     private static let bytesMax = 32 << 20
 
-    init(_ file: AppendFile, regions: [String]) throws(LoopError) {
+    init(_ file: AppendOnlyFile, regions: [String]) throws(LoopError) {
         guard !file.isEmpty else { return }
         let size = file.size
         let head = try file.read(0..<min(size, HistoryReader.lineBytesMax))
@@ -26,8 +26,10 @@ struct RecoveredHistoryTail {
         var reader = HistoryReader()
         var events: [HistoryEvent] = []
         do throws(HistoryError) {
-            try reader.feed(Array(head[..<headEnd])) { (_, _) throws(HistoryError) in }
-            try reader.feed(Array(tail)) { (event, _) throws(HistoryError) in events.append(event) }
+            try reader.parseChunk(Array(head[..<headEnd])) { (_, _) throws(HistoryError) in }
+            try reader.parseChunk(Array(tail)) { (event, _) throws(HistoryError) in
+                events.append(event)
+            }
         } catch {
             throw Self.cannotResumeError(file, reason: error.description)
         }
@@ -38,7 +40,7 @@ struct RecoveredHistoryTail {
         self.pendingWrites = [:]
     }
 
-    private static func cannotResumeError(_ file: AppendFile, reason: String) -> LoopError {
+    private static func cannotResumeError(_ file: AppendOnlyFile, reason: String) -> LoopError {
         LoopError(code: 0, description: "the history \(file.path) cannot be continued: \(reason)")
     }
 
@@ -69,7 +71,8 @@ struct RecoveredHistoryTail {
         case .pageRequest(let request): self.lastID = max(self.lastID, request.id)
         case .row(let row): self.lastID = max(self.lastID, row.id)
         case .page(let end): self.lastID = max(self.lastID, end.id)
-        case .responseDropped, .abandoned, .table, .disassociate, .apply, .delivery, .final, .settled, .fault,
+        case .responseDropped, .abandoned, .table, .disassociate, .apply, .delivery, .final,
+            .settled, .fault,
             .heal, .note:
             return
         }

@@ -33,7 +33,10 @@ struct TransactionOutcomeReader {
             } else if let reads {
                 outcome.timestamp = ResponseOutcomeReader.parseTimestamp(version.timestamp)
                 let isShown = index < reads.count && reads[index]["Item"] != nil
-                outcome.version = version.currentVersion(hasItem: isShown, isProjected: part.isPartial)
+                outcome.version = version.currentVersion(
+                    hasItem: isShown,
+                    isProjected: part.isPartial
+                )
             } else {
                 outcome.timestamp = ResponseOutcomeReader.parseTimestamp(version.previousTimestamp)
                 outcome.version = version.previousVersion
@@ -59,8 +62,13 @@ struct TransactionOutcomeReader {
             guard reason["Code"]?.string == "ConditionalCheckFailed" else {
                 return RecordedOutcome(verdict: .rejected, error: error)
             }
-            var outcome = RecordedOutcome(verdict: .rejected, error: FailedOperation.conditionFailed)
-            if !self.versions.isEmpty { outcome.previous = self.itemVersion(at: index).previousVersion }
+            var outcome = RecordedOutcome(
+                verdict: .rejected,
+                error: FailedOperation.conditionFailed
+            )
+            if !self.versions.isEmpty {
+                outcome.previous = self.itemVersion(at: index).previousVersion
+            }
             return outcome
         }
     }

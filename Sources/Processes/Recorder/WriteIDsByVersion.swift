@@ -24,7 +24,12 @@ struct WriteIDsByVersion {
         return self.young[version] ?? self.old[version]
     }
 
-    mutating func insert(_ timestamp: HistoryTimestamp, table: String, key: String, operationID id: UInt64) {
+    mutating func insert(
+        _ timestamp: HistoryTimestamp,
+        table: String,
+        key: String,
+        operationID id: UInt64
+    ) {
         if self.young.count == Self.generationMax {
             self.old = self.young
             self.young = [:]

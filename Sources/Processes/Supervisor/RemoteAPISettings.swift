@@ -20,7 +20,8 @@ struct RemoteAPISettings: Sendable {
         _ topology: Topology,
         in directory: ClusterDirectory
     ) throws(ClusterError) {
-        guard let text = command.optionValue("--api-listen"), text != ListenAddress.loopback.text else {
+        guard let text = command.optionValue("--api-listen"), text != ListenAddress.loopback.text
+        else {
             return nil
         }
         guard let address = ListenAddress(text), !address.isLoopback else {
@@ -58,12 +59,13 @@ struct RemoteAPISettings: Sendable {
             guard file >= 0 else { throw FileError("write", path) }
             defer { close(file) }
             guard fchmod(file, 0o600) == 0,
-                Files.size(path) > 0 || Files.write(Array("\(CrossOriginGuard().token)\n".utf8), to: file)
+                Files.size(path) > 0
+                    || Files.write(Array("\(CrossOriginGuard().token)\n".utf8), to: file)
             else { throw FileError("write", path) }
         } catch {
             throw ClusterError(error)
         }
-        let file = try TextFile.read(path, limit: InputLimit("a token file", mebibytes: 1))
+        let file = try TextFile.read(path, limit: FileSizeLimit("a token file", mebibytes: 1))
         return String(decoding: file.bytes.prefix { $0 != 0x0A }, as: UTF8.self)
     }
 }

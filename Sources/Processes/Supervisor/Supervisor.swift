@@ -26,8 +26,11 @@ import Timeline
     let parseFault: UpCommand.FaultParser
     private let remote: RemoteAPISettings?
 
-    init(_ cluster: ClusterContext, remote: RemoteAPISettings?, parseFault: @escaping UpCommand.FaultParser)
-    {
+    init(
+        _ cluster: ClusterContext,
+        remote: RemoteAPISettings?,
+        parseFault: @escaping UpCommand.FaultParser
+    ) {
         (self.cluster, self.remote, self.parseFault) = (cluster, remote, parseFault)
         self.processes = ClusterProcessManager(cluster)
         self.telemetry = Telemetry(self.processes)
@@ -61,7 +64,9 @@ import Timeline
         }
         await cluster.runState.stopping.wait()
         cluster.logLine("stopping \(cluster.options.cluster) …")
-        if cluster.runState.failure == nil { await HistoryFinalizer(telemetry: self.telemetry).endHistory() }
+        if cluster.runState.failure == nil {
+            await HistoryFinalizer(telemetry: self.telemetry).endHistory()
+        }
         await self.stop(phase: .stopped)
         cluster.logLine("stopped")
         return cluster.runState.failure == nil ? ExitCode.success : ExitCode.failed
@@ -84,7 +89,9 @@ import Timeline
         try cluster.options.recording?.createFiles()
         try processes.writeStateFile()
         try processes.gateway.start()
-        let snapshot = cluster.options.startupPlan.startsFresh ? nil : SnapshotStartup(in: cluster.directory)
+        let snapshot =
+            cluster.options.startupPlan.startsFresh
+            ? nil : SnapshotStartupState(in: cluster.directory)
         for node in processes.members where processes.hosts == nil {
             try processes.startProcess(node, isTogether: snapshot != nil)
         }
@@ -112,7 +119,7 @@ import Timeline
         if snapshot?.isReset != true, let text = cluster.options.start.localBanner {
             cluster.logLine(String(text.dropLast()))
         }
-        SnapshotStartup.cleanUp(in: cluster.directory)
+        SnapshotStartupState.cleanUp(in: cluster.directory)
         self.timeline.sampler.addEvent(
             .note,
             DisplayFormat.pluralize(cluster.regionNames.count, "region") + " ready"
@@ -128,7 +135,8 @@ import Timeline
     /// Opens the control port; of two simultaneous starts, one fails here before it touches data.
     private func openControlPort(_ startup: ClusterStartup) throws(ClusterError) {
         let (loop, port) = (self.cluster.loop, self.cluster.ports.control)
-        loop.acceptsOwnUserOnly = self.cluster.store.securitySetup.isClosedInside && SocketOwner.isSupported
+        loop.acceptsOwnUserOnly =
+            self.cluster.store.securitySetup.isClosedInside && SocketOwner.isSupported
         let router = self.makeRouter()
         do throws(LoopError) {
             self.server = try HTTPServer(loop, port: port, remote: self.remote?.access) {

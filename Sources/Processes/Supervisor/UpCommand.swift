@@ -26,7 +26,8 @@ public struct UpCommand {
         let file = try self.loadTopology()
         try self.checkCanRun(file)
         let time = try self.parseTimeScale()
-        let topology = try self.applyingRouting(to: self.applyingReplicationDelay(to: file)).withTimeScale(time)
+        let topology = try self.applyingRouting(to: self.applyingReplicationDelay(to: file))
+            .withTimeScale(time)
             .enablingImmediateMode(if: self.command.hasOption("--immediate"))
         let (offset, traces) = (try self.parsePortOffset(), try self.parseTraceSettings())
         _ = try ClusterPorts.makeValidated(topology, offset: offset)
@@ -34,7 +35,7 @@ public struct UpCommand {
         try ClusterDirectory.validate(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let start = StartCommand(self.command)
-        let beside = { start.lineForSecondCluster(name, topology: topology, offset: offset) }
+        let beside = { start.commandForSecondCluster(name, topology: topology, offset: offset) }
         let lock = try DirectoryLock.acquire(directory, secondClusterCommand: beside)
         defer { lock.release() }
         try self.checkNotAlreadyRunning(in: directory, start: start, beside: beside)
@@ -85,8 +86,15 @@ public struct UpCommand {
             topology.applying(admission.membership),
             offset: offset
         )
-        if self.command.hasOption("--detach") { return try DetachedLauncher.launch(options: options, console: self.console) }
-        return try self.runSupervisor(topology: topology, ports: ports, options: options, remote: remote)
+        if self.command.hasOption("--detach") {
+            return try DetachedLauncher.launch(options: options, console: self.console)
+        }
+        return try self.runSupervisor(
+            topology: topology,
+            ports: ports,
+            options: options,
+            remote: remote
+        )
     }
 
     private var localArguments: [String] {
@@ -141,14 +149,16 @@ public struct UpCommand {
     ) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
         // After a snapshot load, the recorded process is this one.
-        if state.isRunning, state.pid != getpid() { throw state.alreadyRunningError(beside: beside()) }
+        if state.isRunning, state.pid != getpid() {
+            throw state.alreadyRunningError(beside: beside())
+        }
         if state.phase == .copied, !start.isFresh {
             throw ClusterError(
                 "\(directory.path) was copied while its cluster ran, so its data may be "
                     + "inconsistent",
                 hint: "Stop the cluster in \(state.directory) and copy again.\n  If nothing was "
                     + "written during the copy, accept it: rm "
-                    + "\(Escape.shell(directory.stateFile))"
+                    + "\(TextEscaper.quoteForShell(directory.stateFile))"
             )
         }
     }
@@ -176,7 +186,11 @@ public struct UpCommand {
         remote: RemoteAPISettings?
     ) throws(ClusterError) -> Int32 {
         let (style, parseFault) = (self.console.style, self.parseFault)
-        defer { if self.command.hasOption("--local") { TemporaryDataDirectory.remove(ClusterDirectory.root) } }
+        defer {
+            if self.command.hasOption("--local") {
+                TemporaryDataDirectory.remove(ClusterDirectory.root)
+            }
+        }
         let directory = ClusterDirectory(cluster: options.cluster)
         try? Files.remove(directory.toleratedFile)
         defer { Files.write(Array(directory.toleratedSummary.utf8), to: STDERR_FILENO) }

@@ -8,14 +8,14 @@ import UserText
 public enum JobCommand {
     public static let all = CommandSpec.parse(
         """
-            (job): copy, restore, export or import a table ("atoll up" starts it)
-            FILE: the job description, as JSON
-            $ atoll job order.json # prints its progress and its result as lines of JSON
-            """
+        (job): copy, restore, export or import a table ("atoll up" starts it)
+        FILE: the job description, as JSON
+        $ atoll job order.json # prints its progress and its result as lines of JSON
+        """
     )
 
     public static func run(_ command: ParsedCommand) -> Int32 {
-        let limit = InputLimit("a job", mebibytes: 64)
+        let limit = FileSizeLimit("a job", mebibytes: 64)
         let spec = try? TextFile(command.positionals[0], limit: limit).parseJSON()
         let context = JobContext(spec ?? .null)
         // Lower the priority, so that client requests get the CPU first.

@@ -27,7 +27,7 @@ final class JobContext {
 
     init(_ spec: JSONValue) {
         self.spec = spec
-        if spec["isClosedInside"] == true { DialPolicy.restrictToOwnUser() }
+        if spec["isClosedInside"] == true { OutboundConnectionPolicy.restrictToOwnUser() }
     }
 
     /// Whether the job's files must survive a power cut: the topology has `durability: disk`.
@@ -92,7 +92,8 @@ final class JobContext {
         try self.sendRequest(operation, bytes: body.serialized(), in: region)
     }
 
-    func sendRequest(_ operation: String, bytes: [UInt8], in region: String) throws(JobFailure) -> JSONValue
+    func sendRequest(_ operation: String, bytes: [UInt8], in region: String) throws(JobFailure)
+        -> JSONValue
     {
         var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
         builder.setHeader("x-atoll-control", "1")
@@ -144,7 +145,9 @@ final class JobContext {
         let (target, body) = route.encodeRequest(request)
         let bytes = HTTPRequestBuilder.controlRequest(route.method.name, target, host: "127.0.0.1")
             .serialize(body: body?.serialized() ?? [])
-        guard let (status, json) = self.sendHTTPRequest(bytes, port: port, milliseconds: milliseconds) else { return nil }
+        guard
+            let (status, json) = self.sendHTTPRequest(bytes, port: port, milliseconds: milliseconds)
+        else { return nil }
         guard status != 200 else { return try? .success(json.decoded()) }
         return .failure(APIError(status: status, body: json, from: "a node"))
     }
@@ -156,7 +159,10 @@ final class JobContext {
     ) -> (status: Int, json: JSONValue)? {
         let kept = self.connections.removeValue(forKey: port)
         guard let connection = kept ?? (try? BlockingConnection(port: port)),
-            let response = try? connection.sendAndReceive(request, timeoutMilliseconds: milliseconds)
+            let response = try? connection.sendAndReceive(
+                request,
+                timeoutMilliseconds: milliseconds
+            )
         else { return nil }
         self.connections[port] = connection
         return response
@@ -165,7 +171,8 @@ final class JobContext {
 
 extension JSONValue {
     /// Returns a required field of a job specification.
-    func requiredField<Value>(_ name: String, as kind: KeyPath<JSONValue, Value?>) throws(JobFailure)
+    func requiredField<Value>(_ name: String, as kind: KeyPath<JSONValue, Value?>)
+        throws(JobFailure)
         -> Value
     {
         guard let value = self[name]?[keyPath: kind] else {

@@ -21,10 +21,14 @@ struct JobFailure: Error, Equatable, Sendable {
     init(_ error: ArchiveError) {
         switch error {
         case .tooEarly(let earliest):
-            self.init("TooEarly", "the oldest base copy is from \(TimestampFormat.formatStreamLabel(earliest))Z")
+            self.init(
+                "TooEarly",
+                "the oldest base copy is from \(TimestampFormat.formatStreamLabel(earliest))Z"
+            )
         case .unreached(let latest):
             let end =
-                latest.map { "ends at \(TimestampFormat.formatStreamLabel($0))Z" } ?? "has no complete base copy"
+                latest.map { "ends at \(TimestampFormat.formatStreamLabel($0))Z" }
+                ?? "has no complete base copy"
             self.init("Unreached", "the archive \(end)", isTransient: true)
         case .corrupt(let text): self.init("Damaged", "the backup store is damaged: \(text)")
         case .io(let text): self.init("FileError", text)

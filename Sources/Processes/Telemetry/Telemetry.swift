@@ -42,12 +42,14 @@ import Topology
     }
 
     public var cluster: ClusterContext { self.processes.cluster }
-    public var partitions: PartitionAdminController { PartitionAdminController(processes: self.processes) }
+    public var partitions: PartitionAdminController {
+        PartitionAdminController(processes: self.processes)
+    }
     public var cacheController: DaxCacheController { DaxCacheController(telemetry: self) }
 
     /// Lists the latest conflicts, and names the recording that can explain them.
-    public func latestConflicts(_ request: SupervisorAPI.ConflictsRequest) async
-        -> SupervisorAPI.Conflicts
+    public func latestWriteConflicts(_ request: SupervisorAPI.ConflictsRequest) async
+        -> SupervisorAPI.WriteConflictList
     {
         let limit = max(1, min(request.limit ?? 50, 100_000))
         var report = await self.conflicts.latestConflicts(max: limit, table: request.table)
@@ -70,7 +72,8 @@ import Topology
     }
 
     private func makeTrafficMonitor() -> BillableTrafficMonitor {
-        BillableTrafficMonitor(on: self.cluster.loop, self.usage, self.caches) { [cluster = self.cluster] in
+        BillableTrafficMonitor(on: self.cluster.loop, self.usage, self.caches) {
+            [cluster = self.cluster] in
             cluster.topology.tables.capacity ?? .real
         }
     }

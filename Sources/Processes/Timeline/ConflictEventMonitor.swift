@@ -47,7 +47,8 @@ import Telemetry
         guard counted != self.counted, !self.isReading, begun >= self.nextReadAt else { return }
         self.isReading = true
         MainLoop.startTask {
-            let conflicts = await self.collector.latestConflicts(max: Self.eventsPerReadMax).conflicts
+            let conflicts = await self.collector.latestConflicts(max: Self.eventsPerReadMax)
+                .conflicts
             let highest = self.collector.highestNumber
             self.queueEvents(conflicts, upTo: highest)
             // If the ledgers became unreadable meanwhile, the next poll tries again.
@@ -58,10 +59,14 @@ import Telemetry
     }
 
     /// Queues events whose counts add up to the conflicts numbered since the last reading.
-    private func queueEvents(_ conflicts: [SupervisorAPI.Conflict], upTo highest: Int) {
+    private func queueEvents(_ conflicts: [SupervisorAPI.WriteConflictInfo], upTo highest: Int) {
         guard highest > self.lastReported, let newest = conflicts.first else { return }
-        let number = { (conflict: SupervisorAPI.Conflict) in Int(conflict.id.dropFirst()) ?? 0 }
-        var new = conflicts.filter { number($0) > self.lastReported }.sorted { number($0) < number($1) }
+        let number = { (conflict: SupervisorAPI.WriteConflictInfo) in
+            Int(conflict.id.dropFirst()) ?? 0
+        }
+        var new = conflicts.filter { number($0) > self.lastReported }.sorted {
+            number($0) < number($1)
+        }
         // Conflicts from a ledger that was read late can all be older than the latest ones.
         if new.isEmpty { new = [newest] }
         for (index, conflict) in new.enumerated() {
@@ -72,7 +77,7 @@ import Telemetry
         self.lastReported = highest
     }
 
-    private func makeEvent(for conflict: SupervisorAPI.Conflict) -> TimelineEvent {
+    private func makeEvent(for conflict: SupervisorAPI.WriteConflictInfo) -> TimelineEvent {
         let (winner, loser) = (conflict.winner.region, conflict.loser.region)
         let (table, key) = (conflict.table, AttributeFormatter.formatKey(conflict.key))
         var event = TimelineEvent(
@@ -94,9 +99,13 @@ import Telemetry
     }
 
     /// Briefly describes one side's write.
-    private static func describeWrite(_ side: NodeAPI.Conflict.Write, value: JSONValue?) -> JSONValue {
+    private static func describeWrite(_ side: NodeAPI.WriteConflictInfo.Write, value: JSONValue?)
+        -> JSONValue
+    {
         switch side.kind {
-        case "put": value.map { $0 == .null ? "nothing" : .string(AttributeFormatter.formatValue($0)) } ?? .null
+        case "put":
+            value.map { $0 == .null ? "nothing" : .string(AttributeFormatter.formatValue($0)) }
+                ?? .null
         case "delete": "a deletion"
         default: "a large item"
         }

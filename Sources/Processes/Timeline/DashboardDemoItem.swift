@@ -43,9 +43,11 @@ import JSON
         self.values = regions.map { _ in nil }
     }
 
-    var report: SupervisorAPI.Sample {
+    var report: SupervisorAPI.SampleItemState {
         let regions = self.values.map { value in
-            SupervisorAPI.Sample.Region { ($0.value, $0.isKnown) = (value?.string, value != nil) }
+            SupervisorAPI.SampleItemState.Region {
+                ($0.value, $0.isKnown) = (value?.string, value != nil)
+            }
         }
         return .init {
             ($0.table, $0.state, $0.regions) = (Self.table, self.state.rawValue, regions)
@@ -66,7 +68,11 @@ import JSON
         do throws(ClusterError) {
             let home = self.regions[0]
             if try await self.tables.findTable(Self.table, in: home) == nil {
-                _ = try await self.tables.callOperation("CreateTable", Self.createTableRequest, in: home)
+                _ = try await self.tables.callOperation(
+                    "CreateTable",
+                    Self.createTableRequest,
+                    in: home
+                )
                 try await self.tables.waitUntilActive(Self.table, in: home, replicas: [])
                 _ = try await self.writeValue(Self.firstValue, in: home)
             }

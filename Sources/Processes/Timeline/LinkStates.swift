@@ -4,7 +4,9 @@ import Primitives
 
 extension FaultPlan {
     /// Returns the state of each of the timeline's inter-region links under the active faults.
-    func linkStates(for timeline: ClusterTimeline, members: TimelineMembers) -> [TimelineSample.LinkState] {
+    func linkStates(for timeline: ClusterTimeline, members: TimelineMembers) -> [TimelineSample
+        .LinkState]
+    {
         let nodes = timeline.regions.indices.map { region in
             zip(members.nodes, timeline.nodes).filter { $1.region == region }.map(\.0)
         }

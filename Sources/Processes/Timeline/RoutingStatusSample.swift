@@ -6,7 +6,7 @@ import Dashboard
 struct RoutingStatusSample: Sendable {
     let policy: RoutingSettings.Policy
     /// Nil if the gateway did not respond.
-    let status: GatewayAPI.Routing?
+    let status: GatewayAPI.RoutingStatus?
 
     func timelineMetrics(for regions: [String]) -> TimelineSample.GlobalEndpointState {
         var route = TimelineSample.GlobalEndpointState(policy: self.policy.rawValue)
@@ -19,7 +19,9 @@ struct RoutingStatusSample: Sendable {
         return route
     }
 
-    private static func regionHealth(from reported: GatewayAPI.Routing.Region) -> TimelineSample.GlobalEndpointState.Region {
+    private static func regionHealth(from reported: GatewayAPI.RoutingStatus.Region)
+        -> TimelineSample.GlobalEndpointState.Region
+    {
         let isTurning = reported.streak > 0
         return .init(
             health: reported.healthy

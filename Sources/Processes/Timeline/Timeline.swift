@@ -25,7 +25,9 @@ import Topology
         faults.observer = { [unowned self] in self.publishFault($0, of: $1) }
         self.telemetry.onCacheEvent = { [unowned self] in self.sampler.addEvent($0, $1) }
         self.cluster.log.observer = { [unowned self] event in
-            let (time, text) = (self.sampler.timelineTime(event.at), TextStyle.plainText(event.text))
+            let (time, text) = (
+                self.sampler.timelineTime(event.at), TextStyle.plainText(event.text)
+            )
             self.sampler.addEvent(TimelineEvent(at: time, event.kind, text, fault: event.fault))
         }
     }
@@ -53,7 +55,7 @@ import Topology
             let status = await self.processes.routes.fetchRouting(withinMilliseconds: 1_000)
             return RoutingStatusSample(policy: policy, status: status)
         } localState: { [unowned self] recording, members in
-            TimelineSampleBuilder.LocalState(
+            TimelineSampleBuilder.SupervisorState(
                 states: members.nodes.map { self.processes.nodes[$0].makeNodeState(report: nil) },
                 outages: members.regions.map { region in
                     let endpoint = self.processes.plan.endpointEffect(of: region)
@@ -61,7 +63,10 @@ import Topology
                         ?? (endpoint.latency > 0 ? DegradedEndpointText.respondsLate : nil)
                 },
                 links: self.processes.plan.linkStates(for: recording, members: members),
-                clocks: self.processes.hosts?.sampleClockOffsets(for: recording, nodes: self.processes.nodes)
+                clocks: self.processes.hosts?.sampleClockOffsets(
+                    for: recording,
+                    nodes: self.processes.nodes
+                )
             )
         }
     }
@@ -70,12 +75,23 @@ import Topology
     public func updateMembers() {
         let (sampler, members) = (self.sampler, TimelineMembers(self.cluster.topology))
         guard members != sampler.members else { return }
-        let recording = self.makeClusterTimeline(of: members, beganAt: sampler.recording.beganAtMilliseconds)
-        sampler.replaceMembers(recording: recording, members: members, demoItem: members.regions == sampler.members.regions ? nil : self.makeDemoItem())
-        for active in self.faults.scheduler.faults { self.publishFault(active.occurrence, of: active) }
+        let recording = self.makeClusterTimeline(
+            of: members,
+            beganAt: sampler.recording.beganAtMilliseconds
+        )
+        sampler.replaceMembers(
+            recording: recording,
+            members: members,
+            demoItem: members.regions == sampler.members.regions ? nil : self.makeDemoItem()
+        )
+        for active in self.faults.scheduler.faults {
+            self.publishFault(active.occurrence, of: active)
+        }
     }
 
-    private func makeClusterTimeline(of members: TimelineMembers, beganAt: UInt64?) -> ClusterTimeline {
+    private func makeClusterTimeline(of members: TimelineMembers, beganAt: UInt64?)
+        -> ClusterTimeline
+    {
         ClusterTimeline(
             .cluster,
             title: self.cluster.options.cluster,
@@ -88,7 +104,12 @@ import Topology
             },
             nodes: members.nodes.map { self.cluster.topology.nodes[$0] }.map { node in
                 let region = members.regions.firstIndex(of: Int(node.region.rank))!
-                return ClusterTimeline.Node(node.name, region: region, zone: node.zone, host: node.host)
+                return ClusterTimeline.Node(
+                    node.name,
+                    region: region,
+                    zone: node.zone,
+                    host: node.host
+                )
             }
         )
     }
@@ -108,7 +129,10 @@ import Topology
 
     private func publishFault(_ occurrence: FaultOccurrence, of active: ActiveFault) {
         if occurrence.liftedAt == nil, self.processes.plan.contains(fault: active.id) {
-            occurrence.affected = self.processes.plan.affectedTargets(of: active.id, in: self.cluster.topology)
+            occurrence.affected = self.processes.plan.affectedTargets(
+                of: active.id,
+                in: self.cluster.topology
+            )
         }
         let isFirst = occurrence === active.first
         var band = TimelineFault(
@@ -126,7 +150,7 @@ import Topology
         } else if active.fault.hasDuration {
             band.state = .healing
         }
-        (band.nodes, band.regions) = self.sampler.members.indexes(of: occurrence.affected)
+        (band.nodes, band.regions) = self.sampler.members.timelineIndexes(of: occurrence.affected)
         if isFirst { band.proof = (active.startMeasurements ?? []).map(JSONValue.init(encoding:)) }
         if occurrence === active.occurrence {
             band.healProof = active.healMeasurements.map(JSONValue.init(encoding:))
@@ -148,12 +172,17 @@ import Topology
         case "/v1/film": return .file(recording(), .json)
         case "/v1/film/live":
             let interval = request.queryValue("every").flatMap { UInt64($0) } ?? 1_000
-            return .events { self.sampler.addViewer($0, interval: interval, recording: recording()) }
+            return .events {
+                self.sampler.addViewer($0, interval: interval, recording: recording())
+            }
         case "/v1/moment":
-            let name = "\(self.cluster.options.cluster)-\(LocalTimeFormat.fileNameTimestamp(LocalTimeFormat.now)).html"
+            let name =
+                "\(self.cluster.options.cluster)-\(LocalTimeFormat.fileNameTimestamp(LocalTimeFormat.now)).html"
             // The saved page opens at the time that the user was viewing.
             let opening = request.queryValue("at").flatMap { UInt64($0) }
-            let positioned = opening.map { Array("{\"opensAt\":\($0),".utf8) + recording().dropFirst() }
+            let positioned = opening.map {
+                Array("{\"opensAt\":\($0),".utf8) + recording().dropFirst()
+            }
             return .file(
                 DashboardAssets.makeStandalonePage(positioned ?? recording()),
                 .html,
@@ -171,12 +200,13 @@ import Topology
 
     // MARK: Sample item
 
-    public func writeDemoItem(_ request: SupervisorAPI.SampleWrite) async throws(APIError)
-        -> SupervisorAPI.SampleWritten
+    public func writeDemoItem(_ request: SupervisorAPI.SampleItemWriteRequest)
+        async throws(APIError)
+        -> SupervisorAPI.SampleItemWriteResult
     {
         do throws(ClusterError) {
             let took = try await self.sampler.demoItem.writeValue(request.value, in: request.region)
-            return SupervisorAPI.SampleWritten { $0.tookUs = took / 1_000 }
+            return SupervisorAPI.SampleItemWriteResult { $0.tookUs = took / 1_000 }
         } catch {
             throw APIError(503, error.message, hint: error.hint)
         }

@@ -24,7 +24,9 @@ public struct TimelineClock {
     }
 
     /// Records a suspension of the machine since the last call, if there was one.
-    public mutating func detectSystemSuspend(now: UInt64) { self.detectSystemSuspend(now: now, slept: Self.slept) }
+    public mutating func detectSystemSuspend(now: UInt64) {
+        self.detectSystemSuspend(now: now, slept: Self.slept)
+    }
 
     /// Records a suspension, given the total time suspended since boot.
     public mutating func detectSystemSuspend(now: UInt64, slept: UInt64) {

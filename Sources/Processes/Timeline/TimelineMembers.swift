@@ -15,7 +15,8 @@ struct TimelineMembers: Equatable {
 
     /// Converts node IDs and region ranks to timeline indexes, omitting those that it does not
     /// show.
-    func indexes(of reach: (nodes: [Int], regions: [Int])) -> (nodes: [Int], regions: [Int]) {
+    func timelineIndexes(of reach: (nodes: [Int], regions: [Int])) -> (nodes: [Int], regions: [Int])
+    {
         (
             reach.nodes.compactMap(self.nodes.firstIndex),
             reach.regions.compactMap(self.regions.firstIndex)

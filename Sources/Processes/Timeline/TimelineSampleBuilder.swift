@@ -7,7 +7,7 @@ import Telemetry
 import Topology
 
 /// The gateway's status and the time at which it was received.
-struct TimedGatewayStatus {
+struct GatewayStatusSnapshot {
     var status: GatewayAPI.Status
     /// The time of the response, on the loop's clock.
     var receivedAt: UInt64
@@ -16,7 +16,7 @@ struct TimedGatewayStatus {
 /// Builds timeline samples from the latest reports of all processes.
 struct TimelineSampleBuilder {
     /// The state that the supervisor knows without polling.
-    struct LocalState {
+    struct SupervisorState {
         /// The state of each node.
         var states: [NodeState]
         /// The outage of each region, if any.
@@ -52,8 +52,8 @@ struct TimelineSampleBuilder {
     mutating func makeSample(
         at time: UInt64,
         summary: ClusterReplicationSummary,
-        gateway: TimedGatewayStatus?,
-        localState: LocalState,
+        gateway: GatewayStatusSnapshot?,
+        localState: SupervisorState,
         now: UInt64
     ) -> TimelineSample {
         var sample = TimelineSample(at: time)
@@ -81,9 +81,16 @@ struct TimelineSampleBuilder {
                 leads: report.map { UInt64(clamping: $0.leading) }
             )
         }
-        sample.links = self.makeLinkMetrics(summary: summary, reports: reports, states: localState.links, now: now)
+        sample.links = self.makeLinkMetrics(
+            summary: summary,
+            reports: reports,
+            states: localState.links,
+            now: now
+        )
         sample.clocks = localState.clocks
-        sample.setStrongTables(summary.strongTableStates.map { $0.timelineState(regions: self.regions) })
+        sample.setStrongTables(
+            summary.strongTableStates.map { $0.timelineState(regions: self.regions) }
+        )
         return sample
     }
 
@@ -116,7 +123,9 @@ struct TimelineSampleBuilder {
                 metrics[index].markNoSharedTable()
             }
             for node in self.nodeRegions.indices where self.nodeRegions[node] == to {
-                let reported = reports[node]?.report.arrivals.first { $0.source == self.regions[from] }
+                let reported = reports[node]?.report.arrivals.first {
+                    $0.source == self.regions[from]
+                }
                 // A node that has received nothing from a region has a count of zero.
                 let count = reports[node].map { _ in reported?.count ?? 0 }
                 let receivedAt = reports[node]?.receivedAt ?? now

@@ -26,7 +26,8 @@ import Telemetry
     private let caches: DaxCacheMonitor
     private(set) var demoItem: DashboardDemoItem
     private let gatewayPort: UInt16
-    private let localState: (ClusterTimeline, TimelineMembers) -> TimelineSampleBuilder.LocalState
+    private let localState:
+        (ClusterTimeline, TimelineMembers) -> TimelineSampleBuilder.SupervisorState
     /// Fetches the routing state, or returns nil without a global endpoint.
     private let route: @MainLoop () async -> RoutingStatusSample?
     private var clock: TimelineClock
@@ -35,7 +36,7 @@ import Telemetry
     private var shownAt: UInt64 = 0
     /// Whether a fault or the membership has changed, so that viewers should get a sample at once.
     private var needsImmediateSample = false
-    private var experimentSlot = DisplayedExperiment()
+    private var experimentSlot = DashboardExperimentState()
 
     static let intervalMin: UInt64 = 250
     /// The longest interval that a viewer can request, which equals the default.
@@ -52,7 +53,8 @@ import Telemetry
         startedAt: UInt64,
         on loop: EventLoop,
         route: @escaping @MainLoop () async -> RoutingStatusSample?,
-        localState: @escaping (ClusterTimeline, TimelineMembers) -> TimelineSampleBuilder.LocalState
+        localState:
+            @escaping (ClusterTimeline, TimelineMembers) -> TimelineSampleBuilder.SupervisorState
     ) {
         self.recording = recording
         // A replay aligns the timeline with a report by this reading of the monotonic clock.
@@ -82,7 +84,11 @@ import Telemetry
     /// changed.
     ///
     /// Samples and faults refer to nodes by index, so past ones are not carried over.
-    func replaceMembers(recording: ClusterTimeline, members: TimelineMembers, demoItem sample: DashboardDemoItem?) {
+    func replaceMembers(
+        recording: ClusterTimeline,
+        members: TimelineMembers,
+        demoItem sample: DashboardDemoItem?
+    ) {
         let former = self.recording
         (self.recording, self.members) = (recording, members)
         self.recording.experiment = former.experiment
@@ -108,7 +114,10 @@ import Telemetry
             while !isOver() {
                 let begun = self.loop.now
                 let responseTime = await self.takeSample() / 1_000_000
-                await self.waitForNextSample(ReplicationPollInterval.nextInterval(responseTime: responseTime), since: begun)
+                await self.waitForNextSample(
+                    ReplicationPollInterval.nextInterval(responseTime: responseTime),
+                    since: begun
+                )
             }
         }
     }
@@ -154,7 +163,9 @@ import Telemetry
         self.publishSample(point, now: now)
         for event in triggers.events { self.addEvent(event, at: point.at) }
         self.conflicts.fetchConflictsIfChanged(count: self.changes.summary.conflictsCounted)
-        if self.experimentSlot.isAbandoned(now: now) { self.publishExperiment(self.experimentSlot.abandonedProgress) }
+        if self.experimentSlot.isAbandoned(now: now) {
+            self.publishExperiment(self.experimentSlot.abandonedProgress)
+        }
         await self.pollDemoItem()
         return responseTime
     }
@@ -172,7 +183,7 @@ import Telemetry
 
     /// Starts creating the sample item if the cluster has no tables, and streams its progress to
     /// viewers.
-    public func createDemoItem() async -> SupervisorAPI.Sample {
+    public func createDemoItem() async -> SupervisorAPI.SampleItemState {
         await self.changes.poll()
         await self.pollDemoItem()
         guard self.demoItem.tryBeginCreation() else { return self.demoItem.report }
@@ -188,11 +199,14 @@ import Telemetry
         return self.demoItem.report
     }
 
-    private func fetchGatewayStatus() async -> TimedGatewayStatus? {
-        let request = GatewayAPI.status.makeRequest(port: self.gatewayPort, timeoutMilliseconds: 1_000)
+    private func fetchGatewayStatus() async -> GatewayStatusSnapshot? {
+        let request = GatewayAPI.status.makeRequest(
+            port: self.gatewayPort,
+            timeoutMilliseconds: 1_000
+        )
         let result = await self.http.send(request)
         let status = self.gatewayResponses.decodeResponse(result, port: self.gatewayPort)
-        return status.map { TimedGatewayStatus(status: $0, receivedAt: self.loop.now) }
+        return status.map { GatewayStatusSnapshot(status: $0, receivedAt: self.loop.now) }
     }
 
     private func publishSample(_ point: TimelineSample, now: UInt64) {
@@ -243,7 +257,9 @@ import Telemetry
 
     /// Shows an experiment's progress; returns false while another run is being shown.
     public func updateExperiment(_ experiment: SupervisorAPI.ExperimentProgress) -> Bool {
-        guard self.experimentSlot.updateProgress(experiment, now: self.loop.now) else { return false }
+        guard self.experimentSlot.updateProgress(experiment, now: self.loop.now) else {
+            return false
+        }
         self.publishExperiment(experiment)
         return true
     }
@@ -265,7 +281,10 @@ import Telemetry
     /// Sends a new viewer the recording so far, and subscribes it to updates.
     func addViewer(_ stream: EventStream, interval: UInt64, recording: [UInt8]) {
         guard stream.send(event: "film", data: recording),
-            stream.send(event: "sample", data: JSONValue(encoding: self.demoItem.report).serialized())
+            stream.send(
+                event: "sample",
+                data: JSONValue(encoding: self.demoItem.report).serialized()
+            )
         else { return }
         self.viewers.add(stream, interval: min(max(interval, Self.intervalMin), Self.intervalMax))
         self.sleeper.wake()

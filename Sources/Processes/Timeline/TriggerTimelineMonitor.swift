@@ -33,16 +33,16 @@ public struct TriggerTimelineMonitor {
     public mutating func sampleTriggers(
         _ summary: ClusterReplicationSummary,
         now: UInt64
-    ) -> (metrics: [TimelineSample.Trigger], events: [TimelineEvent]) {
+    ) -> (metrics: [TimelineSample.TriggerState], events: [TimelineEvent]) {
         let heardAt = summary.regionStates.compactMap(\.lastResponseAt).max() ?? now
         let (before, known) = (self.taken, summary.triggers.sorted)
         self.taken = [:]
-        var metrics: [TimelineSample.Trigger] = []
+        var metrics: [TimelineSample.TriggerState] = []
         var events: [TimelineEvent] = []
         for trigger in known {
             let (id, definition) = (trigger.definition.id, trigger.definition)
             guard let region = self.regions.firstIndex(of: trigger.region) else { continue }
-            var metric = TimelineSample.Trigger(
+            var metric = TimelineSample.TriggerState(
                 id,
                 region: region,
                 table: definition.table,
@@ -67,15 +67,18 @@ public struct TriggerTimelineMonitor {
                 metric.processed = rates.reduce(0) { $0 + ($1 ?? 0) }
             }
             metrics.append(metric)
-            if let event = self.blockedOrResumedEvent(for: metric, trigger: trigger, now: now) { events.append(event) }
+            if let event = self.blockedOrResumedEvent(for: metric, trigger: trigger, now: now) {
+                events.append(event)
+            }
         }
-        self.blockages = self.blockages.filter { id, _ in known.contains { $0.definition.id == id } }
+        self.blockages = self.blockages.filter { id, _ in known.contains { $0.definition.id == id }
+        }
         return (metrics, events)
     }
 
     /// Returns an event if the trigger has become blocked or has resumed.
     private mutating func blockedOrResumedEvent(
-        for metric: TimelineSample.Trigger,
+        for metric: TimelineSample.TriggerState,
         trigger: ClusterTriggerSummary.Trigger,
         now: UInt64
     ) -> TimelineEvent? {

@@ -53,7 +53,7 @@ public struct HistoryOperation: Sendable {
 }
 
 /// A replica's decision to apply or skip a version, with its position in event order.
-@dynamicMemberLookup public struct AppliedRecord: Sendable {
+@dynamicMemberLookup public struct ReplicaApplyRecord: Sendable {
     private var application: ReplicaApplyEvent
     public var rank: UInt32
 
@@ -62,7 +62,8 @@ public struct HistoryOperation: Sendable {
         self.rank = rank
     }
 
-    public subscript<Value>(dynamicMember path: WritableKeyPath<ReplicaApplyEvent, Value>) -> Value {
+    public subscript<Value>(dynamicMember path: WritableKeyPath<ReplicaApplyEvent, Value>) -> Value
+    {
         get { self.application[keyPath: path] }
         set { self.application[keyPath: path] = newValue }
     }
@@ -78,7 +79,7 @@ public struct MalformedHistoryError: Error, Equatable, Sendable {
 /// Events are added one at a time, so that a file need not be in memory twice.
 public struct CheckerInput: Sendable {
     public internal(set) var operations: [HistoryOperation] = []
-    public internal(set) var applied: [AppliedRecord] = []
+    public internal(set) var applied: [ReplicaApplyRecord] = []
     public internal(set) var finalStates: [FinalReplicaState] = []
     var pages = QueryPageLog()
     /// The id of each transaction's first operation, in order of appearance.
@@ -110,60 +111,69 @@ public struct CheckerInput: Sendable {
         for event in history.events { try self.addEvent(event, names: history.names) }
     }
 
-    public mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable) throws(MalformedHistoryError) {
-        guard self.events < .max - 1 else { throw MalformedHistoryError(message: "too many events") }
+    public mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable)
+        throws(MalformedHistoryError)
+    {
+        guard self.events < .max - 1 else {
+            throw MalformedHistoryError(message: "too many events")
+        }
         switch event {
         case .invoke(let invocation):
-            self.countEvent(at: invocation.time)
+            self.updateEventCountAndTimes(at: invocation.time)
             try self.addInvocation(invocation)
         case .ok(let completion):
-            self.countEvent(at: completion.time)
+            self.updateEventCountAndTimes(at: completion.time)
             let index = try self.completeOperation(completion.id, at: completion.time)
             self.operations[index].outcome = .ok
             self.operations[index].timestamp = completion.timestamp
             self.operations[index].seen =
                 self.operations[index].kind.isWrite ? completion.previous : completion.write
         case .pageRequest(let request):
-            self.countEvent(at: request.time)
+            self.updateEventCountAndTimes(at: request.time)
             try self.pages.addRequest(request, at: self.events)
         case .row(let row): try self.pages.addRow(row)
         case .page(let end):
-            self.countEvent(at: end.time)
+            self.updateEventCountAndTimes(at: end.time)
             try self.pages.completePage(end, at: self.events)
         case .settled(let time):
-            self.countEvent(at: time)
+            self.updateEventCountAndTimes(at: time)
             self.pages.quiescentTimes.append((time, self.events))
         case .fail(let rejection):
-            self.countEvent(at: rejection.time)
+            self.updateEventCountAndTimes(at: rejection.time)
             if self.pages.abandonRequest(rejection.id) { return }
             let index = try self.completeOperation(rejection.id, at: rejection.time)
             let isCondition = self.isConditionFailed(rejection.error, names: names)
             self.operations[index].outcome = isCondition ? .conditionFailed : .failed
             self.operations[index].seen = rejection.previous
         case .info(let info):
-            self.countEvent(at: info.time)
+            self.updateEventCountAndTimes(at: info.time)
             if self.pages.abandonRequest(info.id) { return }
             guard self.open.removeValue(forKey: info.id) != nil else {
                 throw self.notInFlightError(info.id)
             }
         case .table(let creation):
-            self.countEvent(at: creation.time)
+            self.updateEventCountAndTimes(at: creation.time)
             self.creations.append((creation, self.events))
         case .disassociate(let request): self.disassociations.append(request)
         case .apply(let application):
-            if let time = application.time { self.countEvent(at: time) } else { self.events += 1 }
-            self.applied.append(AppliedRecord(application, rank: self.events))
+            if let time = application.time {
+                self.updateEventCountAndTimes(at: time)
+            } else {
+                self.events += 1
+            }
+            self.applied.append(ReplicaApplyRecord(application, rank: self.events))
         case .final(let state): self.finalStates.append(state)
         case .note(let note):
             let text = names.displayName(note.text)
             if text.hasPrefix(Self.missingFinalsPrefix) { self.missingFinalsReason = text }
-        case .responseDropped(let departure), .abandoned(let departure): self.markUnacknowledged(departure.id)
+        case .responseDropped(let departure), .abandoned(let departure):
+            self.markRequestUnacknowledged(departure.id)
         case .delivery, .fault, .heal: break
         }
     }
 
     /// Marks all operations of the request whose first operation has this id.
-    private mutating func markUnacknowledged(_ id: UInt64) {
+    private mutating func markRequestUnacknowledged(_ id: UInt64) {
         guard let start = self.open[id].map(Int.init) else { return }
         let first = self.operations[start]
         for index in start..<self.operations.count {
@@ -178,7 +188,7 @@ public struct CheckerInput: Sendable {
     /// The prefix of the note in which a gateway explains why there are no final states.
     private static let missingFinalsPrefix = "without final states: "
 
-    private mutating func countEvent(at time: HistoryTime) {
+    private mutating func updateEventCountAndTimes(at time: HistoryTime) {
         if self.events == 0 { self.startsAt = time }
         self.events += 1
         if time < self.latest { self.isOrdered = false }
@@ -186,7 +196,9 @@ public struct CheckerInput: Sendable {
         self.startsAt = min(self.startsAt, time)
     }
 
-    private mutating func addInvocation(_ invocation: Invocation) throws(MalformedHistoryError) {
+    private mutating func addInvocation(_ invocation: OperationInvocation)
+        throws(MalformedHistoryError)
+    {
         let index = UInt32(self.operations.count)
         guard self.open.updateValue(index, forKey: invocation.id) == nil else {
             throw MalformedHistoryError(message: "operation \(invocation.id) is invoked twice")
@@ -216,7 +228,9 @@ public struct CheckerInput: Sendable {
         return index
     }
 
-    private mutating func completeOperation(_ id: UInt64, at time: HistoryTime) throws(MalformedHistoryError) -> Int {
+    private mutating func completeOperation(_ id: UInt64, at time: HistoryTime)
+        throws(MalformedHistoryError) -> Int
+    {
         guard let index = self.open.removeValue(forKey: id) else { throw self.notInFlightError(id) }
         self.operations[Int(index)].returnedAt = time
         self.operations[Int(index)].returned = self.events
@@ -228,7 +242,9 @@ public struct CheckerInput: Sendable {
     }
 
     /// Returns whether the error is a failed condition, and caches the matching name.
-    private mutating func isConditionFailed(_ error: InternedString, names: HistoryStringTable) -> Bool {
+    private mutating func isConditionFailed(_ error: InternedString, names: HistoryStringTable)
+        -> Bool
+    {
         if let known = self.conditionFailed { return known == error }
         let isIt = names.bytes(of: error).elementsEqual(FailedOperation.conditionFailed.utf8)
         if isIt { self.conditionFailed = error }
@@ -297,14 +313,16 @@ public struct CheckerInput: Sendable {
         self.operations = merged + others[next...]
     }
 
-    private enum EventKind { case invoked, returned, applied, requested, responded, settled, created }
+    private enum EventKind {
+        case invoked, returned, applied, requested, responded, settled, created
+    }
     private typealias TimedEvent = (time: HistoryTime, rank: UInt32, index: Int, kind: EventKind)
 
     /// Gives each unnamed version the name of the write that has its timestamp.
     ///
     /// In a gateway's history timestamps always decide, because clients need not name their writes
     /// and an update may leave an older name in the item.
-    mutating func resolveWriteNames() {
+    mutating func inferWriteIDsByTimestamp() {
         let isLoose = self.allowsEarlierItems
         let isNeeded =
             isLoose || self.applied.contains { $0.write == .unknown }
@@ -321,7 +339,8 @@ public struct CheckerInput: Sendable {
             guard let write = makers[version] else { continue }
             self.applied[index].write = .write(write)
         }
-        for (index, state) in self.finalStates.enumerated() where isLoose || state.write == .unknown {
+        for (index, state) in self.finalStates.enumerated() where isLoose || state.write == .unknown
+        {
             guard let timestamp = state.timestamp,
                 let write = makers[ItemVersion(key: state.key, timestamp: timestamp)]
             else { continue }

@@ -26,11 +26,11 @@ public enum ConsistencyCheck: String, CaseIterable, Sendable {
 
     case staleness
 
-    public enum Group: String, CaseIterable, Sendable {
+    public enum Category: String, CaseIterable, Sendable {
         case linearizable, transactions, lww, sessions, pages, staleness
     }
 
-    public var group: Group {
+    public var group: Category {
         switch self {
         case .linearizability, .acrossRegions, .sameOrder: .linearizable
         case .transactions: .transactions
@@ -75,12 +75,14 @@ public enum ConsistencyCheck: String, CaseIterable, Sendable {
     }
 
     /// Whether the check depends on the replicas' final states.
-    var needsFinalStates: Bool { self == .convergence || self == .rightWinner || self == .nothingLost }
+    var needsFinalStates: Bool {
+        self == .convergence || self == .rightWinner || self == .nothingLost
+    }
 
     /// Whether the check verifies a guarantee that only MRSC tables give.
     var isStrongTableOnly: Bool { self == .acrossRegions || self == .sameOrder }
 
-    /// The unit that ``CheckResult/judged`` counts.
+    /// The unit that ``CheckResult/checkedCount`` counts.
     public var subject: String {
         switch self {
         // Each region's copy of a key is checked separately.
@@ -119,7 +121,7 @@ public struct CheckPlan: Sendable {
     public init(checks: [ConsistencyCheck]? = nil) { self.checks = checks }
 
     /// All checks of some groups.
-    public init(groups: [ConsistencyCheck.Group]) {
+    public init(groups: [ConsistencyCheck.Category]) {
         self.checks = ConsistencyCheck.allCases.filter { groups.contains($0.group) }
     }
 }

@@ -3,7 +3,8 @@ public import History
 /// Runs the checks of a plan over a history.
 public enum HistoryChecker {
     /// Checks a history, by default with every check that it has data for.
-    public static func runChecks(on history: History, plan: CheckPlan = CheckPlan()) -> CheckReport {
+    public static func runChecks(on history: History, plan: CheckPlan = CheckPlan()) -> CheckReport
+    {
         do throws(MalformedHistoryError) {
             return self.runChecks(on: try CheckerInput(history), names: history.names, plan: plan)
         } catch {
@@ -21,19 +22,23 @@ public enum HistoryChecker {
     ) -> CheckReport {
         let history = HistoryIndex(evidence, names)
         let wanted = plan.checks ?? ConsistencyCheck.allCases
-        let has = { (group: ConsistencyCheck.Group) in wanted.contains { $0.group == group } }
+        let has = { (group: ConsistencyCheck.Category) in wanted.contains { $0.group == group } }
         var results: [CheckResult] = []
         for kind in [ConsistencyCheck.linearizability, .acrossRegions] where wanted.contains(kind) {
             var check = LinearizabilityCheck(kind, history, plan)
             results.append(check.run())
         }
-        if wanted.contains(.sameOrder) { results.append(CrossRegionOrderCheck(history, plan).run()) }
+        if wanted.contains(.sameOrder) {
+            results.append(CrossRegionOrderCheck(history, plan).run())
+        }
         if has(.transactions) {
             var check = TransactionCheck(history, plan)
             results.append(check.run())
         }
         let lost = has(.lww) ? history.findLostWrites().writes : []
-        if has(.lww) { results += self.checkLastWriterWins(history) + [self.lostWritesResult(lost)] }
+        if has(.lww) {
+            results += self.checkLastWriterWins(history) + [self.lostWritesResult(lost)]
+        }
         if has(.sessions) {
             var check = SessionGuaranteeCheck(history, plan)
             results += check.run()
@@ -46,7 +51,12 @@ public enum HistoryChecker {
             var check = StalenessCheck(history, plan)
             results.append(check.run())
         }
-        var report = self.makeReport(from: results, wanted: wanted, evidence: evidence, isExplicit: plan.checks != nil)
+        var report = self.makeReport(
+            from: results,
+            wanted: wanted,
+            evidence: evidence,
+            isExplicit: plan.checks != nil
+        )
         if has(.lww), !evidence.applied.isEmpty {
             report.lostToConflicts = lost.count { $0.winner != nil }
         }
@@ -54,7 +64,9 @@ public enum HistoryChecker {
     }
 
     /// Checks that each key is linearizable across all regions, regardless of its table's mode.
-    public static func checkAcrossRegions(_ evidence: CheckerInput, names: HistoryStringTable) -> CheckResult {
+    public static func checkAcrossRegions(_ evidence: CheckerInput, names: HistoryStringTable)
+        -> CheckResult
+    {
         var plan = CheckPlan(checks: [.acrossRegions])
         plan.treatsAllAsStrong = true
         return self.runChecks(on: evidence, names: names, plan: plan).results[0]
@@ -79,7 +91,7 @@ public enum HistoryChecker {
         return result
     }
 
-    /// Builds the report in the order of `Check.allCases`, merging partial results of one check.
+    /// Builds the report in ``ConsistencyCheck`` order, merging partial results of one check.
     private static func makeReport(
         from parts: [CheckResult],
         wanted: [ConsistencyCheck],
@@ -106,7 +118,8 @@ public enum HistoryChecker {
             } else if result.checkedCount == 0, result.verdict.isValid {
                 // A requested group must have checked at least one subject.
                 let hasOthers = parts.contains {
-                    wanted.contains($0.check) && $0.check.group == check.group && $0.checkedCount > 0
+                    wanted.contains($0.check) && $0.check.group == check.group
+                        && $0.checkedCount > 0
                 }
                 // Requesting the entire group does not imply that there is an MRSC table.
                 let isIncidental = check.isStrongTableOnly && wanted.contains(.linearizability)

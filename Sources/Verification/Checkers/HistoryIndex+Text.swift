@@ -62,16 +62,18 @@ extension HistoryIndex {
                 operation.seen == .unknown ? "" : ", replaced \(self.describeValue(operation.seen))"
             return "ok\(replaced)\(timestamp)"
         case .conditionFailed:
-            let saw = operation.seen == .unknown ? "" : ", saw \(self.describeValue(operation.seen))"
+            let saw =
+                operation.seen == .unknown ? "" : ", saw \(self.describeValue(operation.seen))"
             return "condition failed\(saw)"
         case .failed: return "failed"
         case .open: return "unknown"
         }
     }
 
-    func describeApply(_ record: AppliedRecord) -> String {
+    func describeApply(_ record: ReplicaApplyRecord) -> String {
         let version =
-            record.isDelete ? "delete \(self.describeValue(record.write))" : self.describeValue(record.write)
+            record.isDelete
+            ? "delete \(self.describeValue(record.write))" : self.describeValue(record.write)
         let against = record.comparedWith.map { " against \(self.formatTimestamp($0))" } ?? ""
         return "\(self.names.displayName(record.node)) partition \(record.partition) sequence "
             + "\(record.sequence): \(version), timestamp \(self.formatTimestamp(record.timestamp)), "

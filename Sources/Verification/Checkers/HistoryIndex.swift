@@ -1,11 +1,11 @@
 public import History
 
 /// Row numbers by group, stored in two flat arrays that keep the order within each group.
-public struct GroupedRows: Sendable {
+public struct RowIndexesByGroup: Sendable {
     private var starts: [UInt32]
     private var rows: [UInt32]
 
-    /// Groups rows by the result of `group`, which must be less than `replicationGroups`.
+    /// Groups rows by the result of `group`, which must be less than `groups`.
     init(rows count: Int, groups: Int, group: (Int) -> Int) {
         var starts = [UInt32](repeating: 0, count: groups + 1)
         for row in 0..<count { starts[group(row) + 1] += 1 }
@@ -47,11 +47,11 @@ public struct HistoryIndex: Sendable {
     public let evidence: CheckerInput
     public let names: HistoryStringTable
     /// Rows of `evidence.operations`, in the order of their invocation.
-    public let operations: GroupedRows
+    public let operations: RowIndexesByGroup
     /// Rows of `evidence.applied`, in the order seen.
-    public let applied: GroupedRows
+    public let applied: RowIndexesByGroup
     /// Rows of `evidence.finals`.
-    let finalStates: GroupedRows
+    let finalStates: RowIndexesByGroup
     /// By write: the row of its operation, or `none`.
     private var writers: [UInt32]
     /// The first timestamp seen for each write.
@@ -77,7 +77,7 @@ public struct HistoryIndex: Sendable {
         var evidence = evidence
         var names = names
         evidence.sortByTime()
-        evidence.resolveWriteNames()
+        evidence.inferWriteIDsByTimestamp()
         evidence.separateTableIncarnations(&names)
         self.preloadedTables = PreloadedTables(&evidence, &names)
         self.groups = ReplicationGroups.makeByTable(from: evidence, regions: names.regions.count)
@@ -88,8 +88,10 @@ public struct HistoryIndex: Sendable {
         }
         self.evidence = evidence
         self.names = names
-        func groupByKey<Row>(_ rows: [Row], _ key: (Row) -> InternedKey) -> GroupedRows {
-            GroupedRows(rows: rows.count, groups: names.keyCount) { Int(key(rows[$0]).number) }
+        func groupByKey<Row>(_ rows: [Row], _ key: (Row) -> InternedKey) -> RowIndexesByGroup {
+            RowIndexesByGroup(rows: rows.count, groups: names.keyCount) {
+                Int(key(rows[$0]).number)
+            }
         }
         let operations = evidence.operations
         let applied = evidence.applied
@@ -101,9 +103,9 @@ public struct HistoryIndex: Sendable {
         self.writers = [UInt32](repeating: Self.none, count: names.writeCount)
         self.timestamps = [HistoryTimestamp?](repeating: nil, count: names.writeCount)
         self.isShared = [Bool](repeating: false, count: names.writeCount)
-        for (birth, _) in evidence.creations where birth.origin != nil {
-            self.isStrongByTable[birth.table.number] =
-                birth.isStrong && self.isStrongByTable[birth.table.number] ?? true
+        for (creation, _) in evidence.creations where creation.origin != nil {
+            self.isStrongByTable[creation.table.number] =
+                creation.isStrong && self.isStrongByTable[creation.table.number] ?? true
         }
         for write in self.preloadedTables.ambiguous { self.isShared[Int(write.number)] = true }
         for (row, operation) in operations.enumerated() {
@@ -126,17 +128,22 @@ public struct HistoryIndex: Sendable {
         }
     }
 
-    public func operationAtRow(_ row: UInt32) -> HistoryOperation { self.evidence.operations[Int(row)] }
-    public func appliedRecord(_ row: UInt32) -> AppliedRecord { self.evidence.applied[Int(row)] }
+    public func operationAtRow(_ row: UInt32) -> HistoryOperation {
+        self.evidence.operations[Int(row)]
+    }
+    public func appliedRecord(_ row: UInt32) -> ReplicaApplyRecord {
+        self.evidence.applied[Int(row)]
+    }
 
     /// Whether the key's table is strongly consistent over its regions.
-    public func isStrongTable(key: Int) -> Bool {
+    public func isInMRSCTable(key: Int) -> Bool {
         self.isStrongByTable[self.names.tableNumber(of: InternedKey(UInt32(key)))] ?? false
     }
 
     /// Returns nil unless a replica of the key's table was disassociated.
     public func replicationGroups(of key: Int) -> ReplicationGroups? {
-        self.groups.isEmpty ? nil : self.groups[self.names.tableNumber(of: InternedKey(UInt32(key)))]
+        self.groups.isEmpty
+            ? nil : self.groups[self.names.tableNumber(of: InternedKey(UInt32(key)))]
     }
 
     /// The operation that made a version; nil if the history has none.

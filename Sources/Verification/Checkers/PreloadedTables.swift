@@ -22,14 +22,14 @@ struct PreloadedTables: Sendable {
         }
         guard !self.creations.isEmpty else { return }
         var homes: [InternedWriteID: UInt32] = [:]
-        evidence.renameWrites { write, key in
+        evidence.remapWriteIDs { write, key in
             let table = names.tableNumber(of: key)
             if self.creations[table] == nil { homes[write] = table }
             return write
         }
         var copies: [CopiedWrite: InternedWriteID] = [:]
         let repeated = self.findReusedWriteIDs(in: evidence, names: names)
-        evidence.renameWrites { write, key in
+        evidence.remapWriteIDs { write, key in
             let table = names.tableNumber(of: key)
             if homes[write] == nil { homes[write] = table }
             guard self.creations[table] != nil, homes[write] != table else { return write }
@@ -47,7 +47,9 @@ struct PreloadedTables: Sendable {
     }
 
     /// Writes to such a table whose names were in use before it was made.
-    private func findReusedWriteIDs(in evidence: CheckerInput, names: HistoryStringTable) -> [CopiedWrite] {
+    private func findReusedWriteIDs(in evidence: CheckerInput, names: HistoryStringTable)
+        -> [CopiedWrite]
+    {
         var firstUses: [InternedWriteID: UInt32] = [:]
         return evidence.operations.compactMap { operation in
             guard let write = operation.write else { return nil }
@@ -58,30 +60,33 @@ struct PreloadedTables: Sendable {
             // The write found no existing item.
             if operation.condition == .exists(false), operation.outcome == .ok { return nil }
             let table = names.tableNumber(of: operation.key)
-            return first < self.creations[table] ?? 0 ? CopiedWrite(write: write, table: table) : nil
+            return first < self.creations[table] ?? 0
+                ? CopiedWrite(write: write, table: table) : nil
         }
     }
 }
 
 extension CheckerInput {
     /// Maps every reference to a write, given the write and its item's key.
-    fileprivate mutating func renameWrites(_ name: (InternedWriteID, InternedKey) -> InternedWriteID) {
-        func renameObserved(_ observed: ObservedValue, _ key: InternedKey) -> ObservedValue {
+    fileprivate mutating func remapWriteIDs(
+        _ name: (InternedWriteID, InternedKey) -> InternedWriteID
+    ) {
+        func remapObservedWriteID(_ observed: ObservedValue, _ key: InternedKey) -> ObservedValue {
             observed.name.map { .write(name($0, key)) } ?? observed
         }
         for (row, operation) in self.operations.enumerated() {
             self.operations[row].write = operation.write.map { name($0, operation.key) }
-            self.operations[row].seen = renameObserved(operation.seen, operation.key)
+            self.operations[row].seen = remapObservedWriteID(operation.seen, operation.key)
             if case .previous(let write) = operation.condition {
                 self.operations[row].condition = .previous(name(write, operation.key))
             }
         }
         for (row, record) in self.applied.enumerated() {
-            self.applied[row].write = renameObserved(record.write, record.key)
+            self.applied[row].write = remapObservedWriteID(record.write, record.key)
         }
         for (row, state) in self.finalStates.enumerated() {
-            self.finalStates[row].write = renameObserved(state.write, state.key)
+            self.finalStates[row].write = remapObservedWriteID(state.write, state.key)
         }
-        self.pages.renameWrites(renameObserved)
+        self.pages.remapWriteIDs(remapObservedWriteID)
     }
 }

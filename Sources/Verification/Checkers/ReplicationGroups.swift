@@ -17,7 +17,9 @@ public struct ReplicationGroups: Sendable {
     private var moves: [[GroupChange]]
 
     /// Returns the groups of the tables that had a disassociation, by table number.
-    static func makeByTable(from evidence: CheckerInput, regions: Int) -> [UInt32: ReplicationGroups] {
+    static func makeByTable(from evidence: CheckerInput, regions: Int) -> [UInt32:
+        ReplicationGroups]
+    {
         typealias Change = (table: UInt32, region: Int, time: HistoryTime, source: RegionRank?)
         var changes: [Change] = evidence.disassociations.map {
             ($0.table.number, Int($0.region), $0.time, nil)
@@ -25,13 +27,19 @@ public struct ReplicationGroups: Sendable {
         let tables = Set(changes.map(\.table))
         for (creation, _) in evidence.creations
         where creation.origin != nil && tables.contains(creation.table.number) {
-            changes.append((creation.table.number, Int(creation.region), creation.time, creation.origin))
+            changes.append(
+                (creation.table.number, Int(creation.region), creation.time, creation.origin)
+            )
         }
         let undivided = ReplicationGroups(moves: Array(repeating: [], count: regions))
         var all: [UInt32: ReplicationGroups] = [:]
         for (number, change) in changes.sorted(by: { $0.time < $1.time }).enumerated() {
             let joined = change.source.map { all[change.table]?.group(of: $0) ?? 0 }
-            let move = GroupChange(time: change.time, group: joined ?? number + 1, isNew: joined != nil)
+            let move = GroupChange(
+                time: change.time,
+                group: joined ?? number + 1,
+                isNew: joined != nil
+            )
             all[change.table, default: undivided].moves[change.region].append(move)
         }
         return all
@@ -60,7 +68,8 @@ public struct ReplicationGroups: Sendable {
     }
 
     /// Whether the replica that `source` had at `time` ends in the same group as `region`.
-    func sharesGroup(_ source: RegionRank, since time: HistoryTime, with region: RegionRank) -> Bool {
+    func sharesGroup(_ source: RegionRank, since time: HistoryTime, with region: RegionRank) -> Bool
+    {
         self.group(of: source) == self.group(of: region)
             && self.moves[Int(source)].last(where: \.isNew)?.time ?? 0 <= time
     }

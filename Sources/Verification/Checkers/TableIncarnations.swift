@@ -15,8 +15,11 @@ struct TableIncarnations {
     /// How many tables of a name there were.
     private var counts: [InternedTable: Int] = [:]
 
-    /// Numbers the incarnations, using `firstUseByTable` to detect tables older than any creation record.
-    init(_ creations: [(table: TableCreationEvent, rank: UInt32)], firstUses: [InternedTable: UInt32]) {
+    /// Numbers the incarnations, using `firstUses` to detect tables older than any creation record.
+    init(
+        _ creations: [(table: TableCreationEvent, rank: UInt32)],
+        firstUses: [InternedTable: UInt32]
+    ) {
         for (creation, rank) in creations {
             let incarnation: Int
             if let origin = creation.origin {
@@ -52,10 +55,16 @@ private struct TableIncarnationNames {
 
     init(_ names: HistoryStringTable) { self.names = names }
 
-    private static func formatName(_ table: String, incarnation: Int) -> String { "\(table) (\(incarnation + 1))" }
+    private static func formatName(_ table: String, incarnation: Int) -> String {
+        "\(table) (\(incarnation + 1))"
+    }
 
     mutating func renamedTable(_ table: InternedTable, incarnation: Int) -> InternedTable {
-        incarnation == 0 ? table : self.names.internTable(Self.formatName(self.names.displayName(table), incarnation: incarnation))
+        incarnation == 0
+            ? table
+            : self.names.internTable(
+                Self.formatName(self.names.displayName(table), incarnation: incarnation)
+            )
     }
 
     mutating func renamedKey(_ key: InternedKey, incarnation: Int) -> InternedKey {
@@ -79,17 +88,25 @@ extension CheckerInput {
         let tables = (0..<UInt32(names.keyCount)).map {
             InternedTable(names.tableNumber(of: InternedKey($0)))
         }
-        let incarnations = TableIncarnations(self.creations, firstUses: self.firstUseByTable(tables))
+        let incarnations = TableIncarnations(
+            self.creations,
+            firstUses: self.firstSuccessIndexByTable(tables)
+        )
         guard incarnations.hasReusedNames else { return }
         var made = TableIncarnationNames(names)
-        let homes = self.renameAppliedKeys(incarnations: incarnations, tables: tables, names: &made)
+        let homes = self.assignAppliesToIncarnations(
+            incarnations: incarnations,
+            tables: tables,
+            names: &made
+        )
         for (row, operation) in self.operations.enumerated() {
             // A response belongs to the incarnation current at its time. An open operation may be
             // in any.
             let rank = operation.outcome == .open ? operation.invoked : operation.returned
             let table = tables[Int(operation.key.number)]
             let home = operation.outcome == .open ? operation.write.flatMap { homes[$0] } : nil
-            let incarnation = home ?? incarnations.incarnation(of: table, in: operation.region, at: rank)
+            let incarnation =
+                home ?? incarnations.incarnation(of: table, in: operation.region, at: rank)
             self.operations[row].key = made.renamedKey(operation.key, incarnation: incarnation)
         }
         for (row, state) in self.finalStates.enumerated() {
@@ -100,26 +117,46 @@ extension CheckerInput {
         for (number, page) in self.pages.pages.enumerated() {
             let request = page.request
             let rank = page.isReceived ? page.responded : page.requested
-            let incarnation = incarnations.incarnation(of: request.table, in: request.region, at: rank)
+            let incarnation = incarnations.incarnation(
+                of: request.table,
+                in: request.region,
+                at: rank
+            )
             guard incarnation > 0 else { continue }
             let table = made.renamedTable(request.table, incarnation: incarnation)
-            self.pages.renameTableAndKeys(page: number, table: table) { made.renamedKey($0, incarnation: incarnation) }
+            self.pages.remapTableAndKeys(page: number, table: table) {
+                made.renamedKey($0, incarnation: incarnation)
+            }
         }
         for (row, request) in self.disassociations.enumerated() {
             let earlier = self.creations.partitionPoint { $0.table.time <= request.time }
             let rank = earlier == 0 ? 0 : self.creations[earlier - 1].rank
-            let incarnation = incarnations.incarnation(of: request.table, in: request.region, at: rank)
-            self.disassociations[row].table = made.renamedTable(request.table, incarnation: incarnation)
+            let incarnation = incarnations.incarnation(
+                of: request.table,
+                in: request.region,
+                at: rank
+            )
+            self.disassociations[row].table = made.renamedTable(
+                request.table,
+                incarnation: incarnation
+            )
         }
         for (row, (creation, rank)) in self.creations.enumerated() {
-            let incarnation = incarnations.incarnation(of: creation.table, in: creation.region, at: rank)
-            self.creations[row].table.table = made.renamedTable(creation.table, incarnation: incarnation)
+            let incarnation = incarnations.incarnation(
+                of: creation.table,
+                in: creation.region,
+                at: rank
+            )
+            self.creations[row].table.table = made.renamedTable(
+                creation.table,
+                incarnation: incarnation
+            )
         }
         names = made.names
     }
 
     /// Returns the position of each table's first successful use.
-    private func firstUseByTable(_ tables: [InternedTable]) -> [InternedTable: UInt32] {
+    private func firstSuccessIndexByTable(_ tables: [InternedTable]) -> [InternedTable: UInt32] {
         var first: [InternedTable: UInt32] = [:]
         for operation in self.operations where operation.outcome == .ok {
             let table = tables[Int(operation.key.number)]
@@ -134,7 +171,7 @@ extension CheckerInput {
     /// Assigns each apply record to the incarnation in which its partition first appeared.
     ///
     /// - Returns: The incarnation of each write, as applied in its own region.
-    private mutating func renameAppliedKeys(
+    private mutating func assignAppliesToIncarnations(
         incarnations: TableIncarnations,
         tables: [InternedTable],
         names made: inout TableIncarnationNames
@@ -149,7 +186,8 @@ extension CheckerInput {
             let partition = Partition(region: record.region, number: record.partition)
             let table = tables[Int(record.key.number)]
             let incarnation =
-                partitions[partition] ?? incarnations.incarnation(of: table, in: record.region, at: record.rank)
+                partitions[partition]
+                ?? incarnations.incarnation(of: table, in: record.region, at: record.rank)
             partitions[partition] = incarnation
             self.applied[row].key = made.renamedKey(record.key, incarnation: incarnation)
             if record.timestamp.region == record.region, let write = record.write.name {

@@ -83,7 +83,9 @@ public struct CheckResult: Equatable, Sendable {
 
     public init(_ check: ConsistencyCheck) { self.check = check }
 
-    public func metric(named name: String) -> UInt64? { self.metrics.first { $0.name == name }?.value }
+    public func metric(named name: String) -> UInt64? {
+        self.metrics.first { $0.name == name }?.value
+    }
 
     /// Counts a violation; the counterexample with the fewest lines is kept.
     mutating func recordViolation(_ summary: String, details lines: [String]) {
@@ -112,7 +114,9 @@ public struct CheckReport: Equatable, Sendable {
     /// The worst verdict of all checks.
     public var verdict: Verdict { self.results.reduce(.valid) { $0.combined(with: $1.verdict) } }
 
-    public subscript(check: ConsistencyCheck) -> CheckResult? { self.results.first { $0.check == check } }
+    public subscript(check: ConsistencyCheck) -> CheckResult? {
+        self.results.first { $0.check == check }
+    }
 
     /// Reports the writes lost to conflicts, which a passing verdict does not rule out.
     public var conflictSummary: String {
@@ -128,7 +132,8 @@ public struct CheckReport: Equatable, Sendable {
 
     /// A summary of the verdict that names any checks it does not cover.
     public var conclusion: String {
-        let names = { (checks: [ConsistencyCheck]) in checks.map(\.rawValue).joined(separator: ", ") }
+        let names = { (checks: [ConsistencyCheck]) in checks.map(\.rawValue).joined(separator: ", ")
+        }
         switch self.verdict {
         case .valid where self.skipped.isEmpty: return "all checks passed"
         case .valid:

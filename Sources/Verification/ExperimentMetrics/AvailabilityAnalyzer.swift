@@ -33,7 +33,9 @@ struct AvailabilityAnalyzer {
         var all = 0
         var failed = 0
 
-        var isFailing: Bool { !AvailabilityAnalyzer.meetsTarget(self.all - self.failed, of: self.all) }
+        var isFailing: Bool {
+            !AvailabilityAnalyzer.meetsAvailabilityTarget(self.all - self.failed, of: self.all)
+        }
         var isDown: Bool { self.failed * 2 > self.all }
     }
 
@@ -49,13 +51,13 @@ struct AvailabilityAnalyzer {
     }
 
     /// Returns whether at least 99% of requests were good.
-    static func meetsTarget(_ good: Int, of all: Int) -> Bool { good * 100 >= all * 99 }
+    static func meetsAvailabilityTarget(_ good: Int, of all: Int) -> Bool { good * 100 >= all * 99 }
 
     /// Returns the start of the next request if it continues this request's failure.
     ///
     /// A pause between two consecutive failures is retry backoff, and so part of the outage. Every
     /// other pause is idle time, including one that leads from an earlier fault into a new one.
-    func failedRetryStart(of index: Int, in attempts: [ClientAttempt]) -> HistoryTime? {
+    func nextFailedAttemptStart(of index: Int, in attempts: [ClientAttempt]) -> HistoryTime? {
         guard index + 1 < attempts.count else { return nil }
         let (attempt, next) = (attempts[index], attempts[index + 1])
         guard !attempt.isGood, !next.isGood, attempt.end < next.start,
@@ -89,7 +91,7 @@ struct AvailabilityAnalyzer {
     }
 
     /// Joins consecutive marked intervals.
-    func mergeMarkedIntervals(_ marks: [Bool]) -> [HistoryInterval] {
+    func intervalsOfFlaggedBins(_ marks: [Bool]) -> [HistoryInterval] {
         var windows: [HistoryInterval] = []
         for bin in marks.indices where marks[bin] {
             let from = self.span.from + HistoryTime(bin) * Self.bin
@@ -118,7 +120,7 @@ struct AvailabilityAnalyzer {
         for (index, attempt) in attempts.enumerated()
         where attempt.end >= self.span.from && attempt.start <= self.span.until {
             let first = bin(attempt.start)
-            let retry = self.failedRetryStart(of: index, in: attempts).map(bin) ?? 0
+            let retry = self.nextFailedAttemptStart(of: index, in: attempts).map(bin) ?? 0
             let end = attempt.isGood ? first + 1 : max(bin(attempt.end) + 1, retry)
             tallies[first].all += 1
             tallies[end].all -= 1
@@ -134,7 +136,9 @@ struct AvailabilityAnalyzer {
     }
 
     /// Returns the first time at which under 99 % of the last second's outcomes were good, if any.
-    static func detectionTime(_ attempts: some Sequence<ClientAttempt>, in span: HistoryInterval) -> HistoryTime? {
+    static func detectionTime(_ attempts: some Sequence<ClientAttempt>, in span: HistoryInterval)
+        -> HistoryTime?
+    {
         // Successes in the preceding second offset the first failures.
         let known = attempts.filter { $0.knownAt + 1_000_000_000 >= span.from }
             .map { (time: $0.knownAt, isGood: $0.isGood) }
@@ -149,7 +153,7 @@ struct AvailabilityAnalyzer {
                 first += 1
             }
             guard !response.isGood, response.time >= span.from else { continue }
-            if !self.meetsTarget(good, of: index - first + 1) { return response.time }
+            if !self.meetsAvailabilityTarget(good, of: index - first + 1) { return response.time }
         }
         return nil
     }

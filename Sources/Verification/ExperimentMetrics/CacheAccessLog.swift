@@ -14,8 +14,13 @@ public struct CacheAccessLog: Sendable {
         /// The name of the write that it made, or whose item it read; nil for no item.
         public var write: String?
 
-        public init(_ kind: Kind, _ span: HistoryInterval, in region: RegionRank, item: String, write: String?)
-        {
+        public init(
+            _ kind: Kind,
+            _ span: HistoryInterval,
+            in region: RegionRank,
+            item: String,
+            write: String?
+        ) {
             self.kind = kind
             self.span = span
             self.region = region

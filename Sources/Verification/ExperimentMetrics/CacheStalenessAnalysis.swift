@@ -51,9 +51,10 @@ struct CacheStalenessAnalysis: Sendable {
                 continue
             }
             let slot = RegionalItem(item: access.item, region: access.region)
-            let known = visibility[slot] ?? Self.visibilityTimes(of: made, in: access.region, history)
+            let known =
+                visibility[slot] ?? Self.writeVisibilityTimes(of: made, in: access.region, history)
             visibility[slot] = known
-            let since = known.earliest { timestamp in seen.map { timestamp <= $0 } ?? false }
+            let since = known.earliestTime { timestamp in seen.map { timestamp <= $0 } ?? false }
             if since < access.span.from { self.reads[self.reads.count - 1].staleSince = since }
         }
     }
@@ -63,7 +64,8 @@ struct CacheStalenessAnalysis: Sendable {
         var versions: [String: Version] = [:]
         var shared: [String] = []
         for operation in history.evidence.operations {
-            guard let write = operation.write, let timestamp = history.timestamp(of: operation) else {
+            guard let write = operation.write, let timestamp = history.timestamp(of: operation)
+            else {
                 continue
             }
             let name = history.names.displayName(write)
@@ -75,7 +77,7 @@ struct CacheStalenessAnalysis: Sendable {
     }
 
     /// When each write of an item was both acknowledged and in a region's table.
-    private static func visibilityTimes(
+    private static func writeVisibilityTimes(
         of writes: [(version: Version, acknowledged: HistoryTime)],
         in region: RegionRank,
         _ history: HistoryIndex
@@ -86,7 +88,7 @@ struct CacheStalenessAnalysis: Sendable {
         )
         return EarliestVersionTimes(
             writes.map { version, acknowledged in
-                (version.timestamp, max(acknowledged, held.earliest { $0 < version.timestamp }))
+                (version.timestamp, max(acknowledged, held.earliestTime { $0 < version.timestamp }))
             }
         )
     }
@@ -102,15 +104,19 @@ struct CacheStalenessAnalysis: Sendable {
         case .hits:
             let hits = reads.count { $0.access.kind == .hit }
             return .known(UInt64(hits) * 1_000_000 / UInt64(reads.count))
-        case .staleReads: return self.exactOrLowerBound(UInt64(reads.count { $0.staleSince != nil }))
-        case .staleness: return self.exactOrLowerBound(reads.map(\.staleness).max() ?? 0)
+        case .staleReads:
+            return self.makeMetricReading(UInt64(reads.count { $0.staleSince != nil }))
+        case .staleness: return self.makeMetricReading(reads.map(\.staleness).max() ?? 0)
         default: return self.stalenessAfterFailovers()
         }
     }
 
-    private func exactOrLowerBound(_ value: UInt64) -> MetricReading {
+    private func makeMetricReading(_ value: UInt64) -> MetricReading {
         guard self.unknownVersionCount > 0 else { return .known(value) }
-        return .atLeast(value, "the recording has no versions for \(self.unknownVersionCount) requests")
+        return .atLeast(
+            value,
+            "the recording has no versions for \(self.unknownVersionCount) requests"
+        )
     }
 
     /// Measures staleness after a failover, which ends once every stale item is refreshed or
@@ -136,7 +142,7 @@ struct CacheStalenessAnalysis: Sendable {
         guard open == 0 else {
             return .atLeast(longest, "\(open) stale items were still being served at the end")
         }
-        return self.exactOrLowerBound(longest)
+        return self.makeMetricReading(longest)
     }
 }
 
@@ -152,7 +158,7 @@ private struct EarliestVersionTimes {
     }
 
     /// Returns the earliest time of the versions that are not too old, or `.max` if there is none.
-    func earliest(excluding isTooOld: (HistoryTimestamp) -> Bool) -> HistoryTime {
+    func earliestTime(excluding isTooOld: (HistoryTimestamp) -> Bool) -> HistoryTime {
         let slot = self.entries.partitionPoint { isTooOld($0.timestamp) }
         return slot < self.entries.count ? self.entries[slot].time : .max
     }

@@ -14,7 +14,7 @@ struct ClientDowntimeEstimator {
     private let firstStart: HistoryTime
     private let faults: FaultPeriods
     private let end: HistoryTime
-    private let ending: RunObservation.EndReason
+    private let ending: RunEndAndProbeResults.EndReason
     private var downtime: Downtime
 
     /// The loss of a smaller share of the traffic drowns in the variation of the rest.
@@ -30,7 +30,7 @@ struct ClientDowntimeEstimator {
         _ attempts: [ClientAttempt],
         faults: FaultPeriods,
         end: HistoryTime,
-        ending: RunObservation.EndReason
+        ending: RunEndAndProbeResults.EndReason
     ) {
         let failed = attempts.filter { !$0.isGood && $0.end > faults.start }
         self.successes = attempts.filter { $0.outcome == .served && $0.end <= end }
@@ -50,11 +50,16 @@ struct ClientDowntimeEstimator {
     /// `errorWindow` returns the longest period in which a region failed most of these requests.
     consuming func measure(errorWindow: () -> HistoryTime) -> Downtime {
         let start = self.faults.start
-        guard let baseline = TrafficBaseline(self.successes.prefix { $0.end < start }, fault: start) else {
+        guard let baseline = TrafficBaseline(self.successes.prefix { $0.end < start }, fault: start)
+        else {
             self.addGapsBetweenSuccesses()
             self.addGapAfterLastSuccess()
             // Short gaps do not rule out that only a part of the program was served.
-            self.downtime.upperBound = max(self.downtime.upperBound, errorWindow(), self.longestDipBelowFinalRate)
+            self.downtime.upperBound = max(
+                self.downtime.upperBound,
+                errorWindow(),
+                self.longestDipBelowFinalRate
+            )
             return self.downtime
         }
         let parts = Set(self.failures.map(\.region)).map { region in
@@ -62,11 +67,14 @@ struct ClientDowntimeEstimator {
                 / Double(baseline.successes.count)
         }
         // The smallest part has the highest threshold, so the others cannot hide its outage.
-        self.addThroughputDips(below: baseline, share: parts.filter { $0 >= Self.partMin }.min() ?? 1)
+        self.addThroughputDips(
+            below: baseline,
+            share: parts.filter { $0 >= Self.partMin }.min() ?? 1
+        )
         self.addGapsBetweenSuccesses()
         let smallest = parts.filter { $0 >= Self.customerPartMin }.min() ?? 1
         self.downtime.raiseUpperBound(
-            to: self.longestSuspectedDip(below: baseline, part: smallest),
+            to: self.longestDipNearFailure(below: baseline, part: smallest),
             because: "a part of the program's \(self.downtime.source.rawValue) failed, and the "
                 + "rest are too irregular to tell when it recovered; add --probe URL, or use rto "
                 + "in REGION"
@@ -81,12 +89,17 @@ struct ClientDowntimeEstimator {
         8 * baseline.dispersion / (1 - Downtime.successThreshold(affectedShare: share))
     }
 
-    /// Follows the successes from the first fault on; a dip must be deeper than `noiseThreshold`.
+    /// Follows the successes from the first fault on; a dip must be deeper than `noise`.
     ///
     /// A client that waits for slower responses sends fewer requests, but it is served. The extra
     /// wait therefore does not count, unless a request fails meanwhile: in the same region, or with
     /// `isStrict` in any region.
-    private func makeSuccessCurve(of baseline: TrafficBaseline, share: Double, noise: Double, isStrict: Bool)
+    private func detectThroughputDips(
+        of baseline: TrafficBaseline,
+        share: Double,
+        noise: Double,
+        isStrict: Bool
+    )
         -> ThroughputDipDetector
     {
         let demand = Downtime.successThreshold(affectedShare: share) * baseline.rate
@@ -122,12 +135,17 @@ struct ClientDowntimeEstimator {
 
     private mutating func addThroughputDips(below baseline: TrafficBaseline, share: Double) {
         let noise = Self.noiseThreshold(of: baseline, share: share)
-        let curve = self.makeSuccessCurve(of: baseline, share: share, noise: noise, isStrict: share < 1)
-        for dip in curve.finishedDips.compactMap(self.faultRelatedPart) {
+        let curve = self.detectThroughputDips(
+            of: baseline,
+            share: share,
+            noise: noise,
+            isStrict: share < 1
+        )
+        for dip in curve.finishedDips.compactMap(self.faultRelatedInterval) {
             self.downtime.addPeriod(dip, slack: baseline.longestPause)
         }
-        if let dip = curve.openDip.flatMap(self.faultRelatedPart) {
-            self.addUnrecoveredDip(dip, slack: baseline.longestPause)
+        if let dip = curve.openDip.flatMap(self.faultRelatedInterval) {
+            self.addFinalThroughputDip(dip, slack: baseline.longestPause)
         } else if let gap = self.lastGap, self.failingInterval(in: gap) != nil,
             gap.length >= Downtime.periodMin || self.ending != .complete
         {
@@ -136,10 +154,11 @@ struct ClientDowntimeEstimator {
     }
 
     /// Returns the longest dip around a failure, even if noise could explain its depth.
-    private func longestSuspectedDip(below baseline: TrafficBaseline, part: Double) -> HistoryTime {
-        let curve = self.makeSuccessCurve(of: baseline, share: part, noise: 0, isStrict: true)
+    private func longestDipNearFailure(below baseline: TrafficBaseline, part: Double) -> HistoryTime
+    {
+        let curve = self.detectThroughputDips(of: baseline, share: part, noise: 0, isStrict: true)
         let dips = curve.finishedDips + [curve.openDip].compactMap { $0 }
-        return dips.compactMap(self.faults.partAfterFirstFault).filter { dip in
+        return dips.compactMap(self.faults.intervalAfterFirstFault).filter { dip in
             // Noise can delay the start of a dip until shortly after the failure.
             let from = dip.from - min(dip.from, Downtime.second)
             return self.failingInterval(in: HistoryInterval(from, dip.until)) != nil
@@ -150,21 +169,24 @@ struct ClientDowntimeEstimator {
     private var longestDipBelowFinalRate: HistoryTime {
         let since = max(self.faults.start, self.end - min(self.end, 2 * Downtime.second))
         let last = TrafficBaseline(self.successes.drop { $0.end < since }, fault: self.end)
-        return last.map { self.longestSuspectedDip(below: $0, part: 1) } ?? 0
+        return last.map { self.longestDipNearFailure(below: $0, part: 1) } ?? 0
     }
 
     /// Returns the part of a period after the first fault, or nil if it is an unrelated pause.
-    private func faultRelatedPart(of period: HistoryInterval) -> HistoryInterval? {
-        self.faults.partAfterFirstFault(period).flatMap {
+    private func faultRelatedInterval(of period: HistoryInterval) -> HistoryInterval? {
+        self.faults.intervalAfterFirstFault(period).flatMap {
             self.faults.isNearFault($0) || self.failingInterval(in: $0) != nil ? $0 : nil
         }
     }
 
     /// Decides whether the last dip was over, although its recovery is not confirmed.
-    private mutating func addUnrecoveredDip(_ dip: HistoryInterval, slack: HistoryTime) {
+    private mutating func addFinalThroughputDip(_ dip: HistoryInterval, slack: HistoryTime) {
         if self.ending == .programExited, self.failingInterval(in: dip) == nil {
             // The program may have finished this part of its work.
-            self.downtime.upperBound = max(self.downtime.upperBound, self.faults.overlap(dip)?.length ?? 0)
+            self.downtime.upperBound = max(
+                self.downtime.upperBound,
+                self.faults.intervalWithActiveFaults(dip)?.length ?? 0
+            )
             return
         }
         self.downtime.addPeriod(dip, slack: slack)
@@ -184,7 +206,9 @@ struct ClientDowntimeEstimator {
 
     /// The time from the last success until the end.
     private var lastGap: HistoryInterval? {
-        self.faultRelatedPart(of: HistoryInterval(self.successes.last?.end ?? self.firstStart, self.end))
+        self.faultRelatedInterval(
+            of: HistoryInterval(self.successes.last?.end ?? self.firstStart, self.end)
+        )
     }
 
     /// Returns the time from the first failure in a gap to the end of the last one.
@@ -203,10 +227,15 @@ struct ClientDowntimeEstimator {
         let (times, dips) = (self.successes.map(\.end), self.downtime.periods)
         for (from, until) in zip([self.firstStart] + times, times + [self.end])
         where HistoryInterval(from, until).length >= Downtime.periodMin {
-            guard let gap = self.faultRelatedPart(of: HistoryInterval(from, until)) else { continue }
+            guard let gap = self.faultRelatedInterval(of: HistoryInterval(from, until)) else {
+                continue
+            }
             guard let failed = self.failingInterval(in: gap) else {
                 // Without a failure or an active fault, silence is a pause.
-                self.downtime.upperBound = max(self.downtime.upperBound, self.faults.overlap(gap)?.length ?? 0)
+                self.downtime.upperBound = max(
+                    self.downtime.upperBound,
+                    self.faults.intervalWithActiveFaults(gap)?.length ?? 0
+                )
                 continue
             }
             self.downtime.upperBound = max(self.downtime.upperBound, gap.length)

@@ -37,14 +37,16 @@ struct CoordinatedOmissionWeights {
         let length = { (attempt: ClientAttempt) in
             HistoryInterval(attempt.start, min(attempt.end, span.until)).length
         }
-        let group = { (attempt: ClientAttempt) in Int(attempt.region) << 8 | Int(attempt.kind.rawValue) }
+        let group = { (attempt: ClientAttempt) in
+            Int(attempt.region) << 8 | Int(attempt.kind.rawValue)
+        }
         let medians = Dictionary(grouping: attempts, by: group).mapValues {
             $0.map(length).sorted()[($0.count - 1) / 2]
         }
         for (index, attempt) in attempts.enumerated() {
             let limit = max(Self.slowMin, 2 * medians[group(attempt), default: 0])
             let isStalled = !attempt.isGood || length(attempt) > limit
-            let retry = availability.failedRetryStart(of: index, in: attempts)
+            let retry = availability.nextFailedAttemptStart(of: index, in: attempts)
             let delay = isStalled ? retry.map { $0 - attempt.start } ?? length(attempt) : 0
             self.delays.append(delay)
             let until = attempt.start + delay
@@ -54,7 +56,10 @@ struct CoordinatedOmissionWeights {
                     requests: last.requests.lowerBound..<index + 1
                 )
             } else if isStalled {
-                let stall = Stall(span: HistoryInterval(attempt.start, until), requests: index..<index + 1)
+                let stall = Stall(
+                    span: HistoryInterval(attempt.start, until),
+                    requests: index..<index + 1
+                )
                 self.stalls.append(stall)
             }
         }
@@ -87,7 +92,9 @@ struct CoordinatedOmissionWeights {
     }
 
     /// Counts the requests outside stalls, and the time from each one to the next request.
-    private func trafficOutsideStalls(during periods: [HistoryInterval]) -> (count: Int, time: HistoryTime) {
+    private func trafficOutsideStalls(during periods: [HistoryInterval]) -> (
+        count: Int, time: HistoryTime
+    ) {
         var isInStall = [Bool](repeating: false, count: self.attempts.count)
         for index in self.stalls.lazy.flatMap(\.requests) { isInStall[index] = true }
         var (count, time) = (0, HistoryTime(0))

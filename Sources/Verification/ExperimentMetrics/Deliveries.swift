@@ -12,7 +12,8 @@ extension ExperimentRunLog {
     func countDuplicateDeliveries(since: HistoryTime, undelivered: String?) -> MetricReading {
         var counts: [DeliveredChange: Int] = [:]
         for delivery in self.deliveries where delivery.time >= since {
-            counts[DeliveredChange(key: delivery.key, timestamp: delivery.timestamp), default: 0] += 1
+            counts[DeliveredChange(key: delivery.key, timestamp: delivery.timestamp), default: 0] +=
+                1
         }
         guard !counts.isEmpty else { return .unknown("no trigger function received a change") }
         let repeated = UInt64(counts.values.count { $0 > 1 })

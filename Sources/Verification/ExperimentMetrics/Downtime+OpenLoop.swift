@@ -24,8 +24,10 @@ extension Downtime {
             level += (call.isSuccess ? 1 : 0) - threshold
         }
         curve.addPoint(level, at: last)
-        for dip in curve.finishedDips.compactMap(faults.partAfterFirstFault) { self.addPeriod(dip) }
-        guard let dip = curve.openDip.flatMap(faults.partAfterFirstFault) else { return }
+        for dip in curve.finishedDips.compactMap(faults.intervalAfterFirstFault) {
+            self.addPeriod(dip)
+        }
+        guard let dip = curve.openDip.flatMap(faults.intervalAfterFirstFault) else { return }
         self.addPeriod(dip)
         // If errors come at a low rate, one of the last requests can be one by chance.
         guard dip.length >= Self.periodMin, last - dip.until < Self.second else { return }
@@ -49,7 +51,10 @@ extension Downtime {
         let length = HistoryInterval(calls.first?.start ?? 0, calls.last?.start ?? 0).length
         let interval = length / HistoryTime(max(1, calls.count - 1))
         for (earlier, later) in zip(successes, successes.dropFirst()) {
-            guard var stall = faults.partAfterFirstFault(HistoryInterval(earlier + interval, later)),
+            guard
+                var stall = faults.intervalAfterFirstFault(
+                    HistoryInterval(earlier + interval, later)
+                ),
                 stall.length > Self.second
             else { continue }
             for dip in self.periods where dip.from < stall.until && stall.from < dip.until {

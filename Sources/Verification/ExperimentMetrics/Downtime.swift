@@ -28,7 +28,9 @@ public struct Downtime: Sendable {
     static let second: HistoryTime = 1_000_000_000
 
     /// Returns the threshold, as a share of all traffic, when only `part` of it can fail.
-    static func successThreshold(affectedShare part: Double) -> Double { 1 - part + self.threshold * part }
+    static func successThreshold(affectedShare part: Double) -> Double {
+        1 - part + self.threshold * part
+    }
 
     /// Adds a period of which `slack` may have been an ordinary pause.
     mutating func addPeriod(_ period: HistoryInterval, slack: HistoryTime = 0) {
@@ -62,8 +64,9 @@ struct FaultPeriods {
     }
 
     /// Returns the part of a period after the first fault, or nil if there is none.
-    func partAfterFirstFault(_ period: HistoryInterval) -> HistoryInterval? {
-        period.until > self.start ? HistoryInterval(max(period.from, self.start), period.until) : nil
+    func intervalAfterFirstFault(_ period: HistoryInterval) -> HistoryInterval? {
+        period.until > self.start
+            ? HistoryInterval(max(period.from, self.start), period.until) : nil
     }
 
     /// Returns whether a period of silence is close enough to a fault to be its doing.
@@ -74,7 +77,7 @@ struct FaultPeriods {
     }
 
     /// Returns the part of a period from its first to its last moment with an active fault.
-    func overlap(_ period: HistoryInterval) -> HistoryInterval? {
+    func intervalWithActiveFaults(_ period: HistoryInterval) -> HistoryInterval? {
         let parts = self.outages
             .map { HistoryInterval(max($0.from, period.from), min($0.until ?? .max, period.until)) }
             .filter { $0.length > 0 }

@@ -28,7 +28,8 @@ public struct Expectation: Equatable, Sendable {
     /// In the unit of the subject.
     public var limit: UInt64
 
-    public init(_ text: String, _ subject: MetricSelector, _ relation: Comparison, _ limit: UInt64) {
+    public init(_ text: String, _ subject: MetricSelector, _ relation: Comparison, _ limit: UInt64)
+    {
         self.text = text
         self.subject = subject
         self.relation = relation
@@ -40,12 +41,15 @@ public struct Expectation: Equatable, Sendable {
         switch reading {
         case .known(let value): return self.isSatisfied(value) ? .passed : .failed
         case .atLeast(let value, let why):
-            if self.relation.isUpperBound { return self.exceedsLimit(value) ? .failed : .inconclusive(why) }
+            if self.relation.isUpperBound {
+                return self.exceedsLimit(value) ? .failed : .inconclusive(why)
+            }
             return self.isSatisfied(value) ? .passed : .inconclusive(why)
         case .between(let low, let high, let why):
             if self.isSatisfied(low), self.isSatisfied(high) { return .passed }
             let isInside = self.relation == .equal && (low...high).contains(self.limit)
-            return self.isSatisfied(low) || self.isSatisfied(high) || isInside ? .inconclusive(why) : .failed
+            return self.isSatisfied(low) || self.isSatisfied(high) || isInside
+                ? .inconclusive(why) : .failed
         case .never: return self.relation.isUpperBound ? .failed : .passed
         case .unknown(let why): return .inconclusive(why)
         }
@@ -64,7 +68,9 @@ public struct Expectation: Equatable, Sendable {
         self.relation == .equal ? value > self.limit : !self.isSatisfied(value)
     }
 
-    private func isSatisfied(_ value: UInt64) -> Bool { self.relation.isSatisfied(value, limit: self.limit) }
+    private func isSatisfied(_ value: UInt64) -> Bool {
+        self.relation.isSatisfied(value, limit: self.limit)
+    }
 }
 
 /// The result of evaluating an expectation.

@@ -58,7 +58,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     public var units: [Unit] {
         switch self {
         case .availability, .hits: [.share]
-        case .unavailable, .detection, .lag, .converged, .latency, .partialVisibility, .alarm: [.time]
+        case .unavailable, .detection, .lag, .converged, .latency, .partialVisibility, .alarm:
+            [.time]
         case .spread, .restore, .replicasReady, .staleness, .staleAfterFailover: [.time]
         case .failover, .failoverDetection, .failoverDecision: [.time]
         case .failoverRedirection, .failoverRecovery, .rto, .degraded, .disassociation: [.time]
@@ -84,9 +85,10 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
 
     /// Whether only table steps produce the metric.
     public var isTableMetric: Bool {
-        [.spread, .restore, .replicasReady, .corruptItems, .differ, .tookEffect, .disassociation].contains(
-            self
-        )
+        [.spread, .restore, .replicasReady, .corruptItems, .differ, .tookEffect, .disassociation]
+            .contains(
+                self
+            )
     }
 
     /// Whether only cache clients produce the metric.
@@ -95,7 +97,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     }
 
     /// Whether the metric distinguishes MRSC from MREC tables.
-    public var isConsistencyMetric: Bool { [.anomalies, .staleStrongReads, .rejectedWrites].contains(self) }
+    public var isConsistencyMetric: Bool {
+        [.anomalies, .staleStrongReads, .rejectedWrites].contains(self)
+    }
     /// The phases that add up to ``failover``, in time order.
     public static let failoverParts: [ExperimentMetric] = [
         .failoverDetection, .failoverDecision, .failoverRedirection, .failoverRecovery,
@@ -116,7 +120,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         // Until the failover is over, a request in flight can be mistaken for its end.
         case .failover, .failoverDetection, .failoverDecision: false
         case .failoverRedirection, .failoverRecovery: false
-        case .availability, .late, .lag, .latency, .partialVisibility, .alarm, .spread, .corruptItems, .hits: false
+        case .availability, .late, .lag, .latency, .partialVisibility, .alarm, .spread,
+            .corruptItems, .hits:
+            false
         case .rpo: false
         // A later failure can turn degraded time into downtime.
         case .degraded: false
@@ -153,12 +159,14 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .latency:
             "time from the start of a request until its response, corrected for coordinated "
                 + "omission"
-        case .partialVisibility: "longest time that a transaction was only partly visible in another region"
+        case .partialVisibility:
+            "longest time that a transaction was only partly visible in another region"
         case .deliveredTwice:
             "changes delivered to trigger functions more than once, in one region or several"
         case .spread: "longest time that a corrupt write took to reach every region"
         case .restore: "time from the restore request until the new table is active"
-        case .replicasReady: "time from the restore request until the new table's replicas are active"
+        case .replicasReady:
+            "time from the restore request until the new table's replicas are active"
         case .corruptItems: "items that are still corrupt at the end, in the table that clients use"
         case .differ: "items that differed between two tables, in the worst comparison"
         case .disassociation: "time from a Disassociate request until the table stands alone"

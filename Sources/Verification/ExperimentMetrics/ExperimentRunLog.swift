@@ -55,7 +55,9 @@ public struct ExperimentRunLog: Sendable {
     /// The first id of operations that nodes start themselves, such as TTL deletes.
     private static let firstInternalID: UInt64 = 1 << 63
 
-    public mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable) throws(MalformedHistoryError) {
+    public mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable)
+        throws(MalformedHistoryError)
+    {
         try self.evidence.addEvent(event, names: names)
         let response = self.classifier.classify(event, names: names) ?? .none
         switch event {
@@ -72,7 +74,8 @@ public struct ExperimentRunLog: Sendable {
                 attempt.target = 1 << 63 | UInt64(request.prefix?.number ?? request.table.number)
             }
             self.attempts.append(attempt)
-        case .ok(let completion): self.completeAttempt(completion.id, outcome: response, at: completion.time)
+        case .ok(let completion):
+            self.completeAttempt(completion.id, outcome: response, at: completion.time)
         case .page(let page): self.completeAttempt(page.id, outcome: response, at: page.time)
         case .fail(let rejection):
             self.completeAttempt(rejection.id, outcome: response, at: rejection.time)
@@ -89,13 +92,13 @@ public struct ExperimentRunLog: Sendable {
             self.attempts[index].end = departure.time
             self.abandoned.insert(index)
         case .fault(let logEvent):
-            let note = FaultNote(parsing: names.displayName(logEvent.text))
+            let note = ParsedFaultEvent(parsing: names.displayName(logEvent.text))
             // A request fault's hit starts no outage of its own.
             guard self.isSimulated || !note.isHit else { break }
             let start = logEvent.time ?? self.end
             self.outages.append(Outage(name: note.name, text: note.detail, from: start))
         case .heal(let logEvent):
-            let name = FaultNote(parsing: names.displayName(logEvent.text)).name
+            let name = ParsedFaultEvent(parsing: names.displayName(logEvent.text)).name
             let index = self.outages.lastIndex { $0.name == name && $0.until == nil }
             if let index { self.outages[index].until = logEvent.time ?? self.end }
         case .apply(let application): self.end = max(self.end, application.time ?? 0)
@@ -107,7 +110,7 @@ public struct ExperimentRunLog: Sendable {
     }
 
     /// The operations of a batch, or of a transaction, are one request.
-    private mutating func beginAttempt(_ invocation: Invocation) {
+    private mutating func beginAttempt(_ invocation: OperationInvocation) {
         if let known = self.latest[invocation.client], self.attempts[known].end == .max,
             self.attempts[known].start == invocation.time
         {
@@ -130,7 +133,11 @@ public struct ExperimentRunLog: Sendable {
     }
 
     /// Completes an operation, giving its request the worst outcome of all its operations.
-    private mutating func completeAttempt(_ id: UInt64, outcome response: ClientAttempt.Outcome, at time: HistoryTime) {
+    private mutating func completeAttempt(
+        _ id: UInt64,
+        outcome response: ClientAttempt.Outcome,
+        at time: HistoryTime
+    ) {
         self.end = max(self.end, time)
         guard let index = self.open[id], !self.unacknowledged.contains(index) else { return }
         self.open[id] = nil

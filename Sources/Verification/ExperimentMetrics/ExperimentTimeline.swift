@@ -46,10 +46,17 @@ extension RunMeasurements {
         let step = steps.map { $0 * 100_000_000 }.first(where: fits) ?? span.length
         let count = Int(span.length / step) + 1
         let binIndex = { span.binIndex(of: $0, width: step) }
-        let traffic = self.names.regions.indices.compactMap { rank -> ExperimentTimeline.TrafficSeries? in
+        let traffic = self.names.regions.indices.compactMap {
+            rank -> ExperimentTimeline.TrafficSeries? in
             let attempts = Array(self.attempts(in: RegionRank(rank)))
             guard !attempts.isEmpty else { return nil }
-            return self.makeTrafficSeries(attempts, region: self.names.regions[rank], count: count, bin: binIndex, isGood: \.isGood)
+            return self.makeTrafficSeries(
+                attempts,
+                region: self.names.regions[rank],
+                count: count,
+                bin: binIndex,
+                isGood: \.isGood
+            )
         }
         let behind = self.arrivals.routes.map { route -> ExperimentTimeline.BacklogSeries in
             var cursor = ReplicationBacklogCursor(self.arrivals[route])
@@ -70,12 +77,20 @@ extension RunMeasurements {
             step: step,
             traffic: traffic,
             backlogs: behind,
-            caches: self.names.regions.indices.compactMap { self.makeCacheSeries(rank: $0, count: count, bin: binIndex) },
-            probe: self.observation.probe.map { self.makeProbeSeries($0, count: count, bin: binIndex) }
+            caches: self.names.regions.indices.compactMap {
+                self.makeCacheSeries(rank: $0, count: count, bin: binIndex)
+            },
+            probe: self.observation.probe.map {
+                self.makeProbeSeries($0, count: count, bin: binIndex)
+            }
         )
     }
 
-    private func makeProbeSeries(_ calls: [ProbeCall], count: Int, bin binIndex: (HistoryTime) -> Int)
+    private func makeProbeSeries(
+        _ calls: [ProbeCall],
+        count: Int,
+        bin binIndex: (HistoryTime) -> Int
+    )
         -> ExperimentTimeline.TrafficSeries
     {
         let attempts = calls.map { call in
@@ -86,10 +101,13 @@ extension RunMeasurements {
                 call.outcome == .succeeded ? .served : call.outcome == .failed ? .failed : .none
             return attempt
         }
-        return self.makeTrafficSeries(attempts, region: "probe", count: count, bin: binIndex) { $0.outcome == .served }
+        return self.makeTrafficSeries(attempts, region: "probe", count: count, bin: binIndex) {
+            $0.outcome == .served
+        }
     }
 
-    private func makeCacheSeries(rank: Int, count: Int, bin binIndex: (HistoryTime) -> Int) -> ExperimentTimeline.CacheSeries?
+    private func makeCacheSeries(rank: Int, count: Int, bin binIndex: (HistoryTime) -> Int)
+        -> ExperimentTimeline.CacheSeries?
     {
         let reads = self.cached.reads.filter { $0.access.region == rank }
         guard !reads.isEmpty else { return nil }

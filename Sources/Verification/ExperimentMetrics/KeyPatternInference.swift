@@ -1,12 +1,12 @@
 /// Derives a pattern such as `stock#*` from keys in a history's notation, `pk|sk`.
 ///
-/// Keys with the same ``groupingPrefixes(of:)`` belong together. Their pattern keeps the words that
-/// they share. Anything with a digit, such as a number, a UUID or a time, becomes a wildcard.
+/// Keys with the same ``keyAttributePrefixes(of:)`` belong together. Their pattern keeps the words
+/// that they share. Anything with a digit, such as a number, a UUID or a time, becomes a wildcard.
 public enum KeyPatternInference {
     private typealias Bytes = ArraySlice<UInt8>
 
     /// The leading word of each key attribute, as in `stock#` or `user-`; empty if it has none.
-    static func groupingPrefixes(of key: String) -> [[UInt8]] {
+    static func keyAttributePrefixes(of key: String) -> [[UInt8]] {
         self.splitKeyAttributes(of: key).map { value in
             let segments = self.splitSegments(of: value)
             if segments.count > 1 { return self.hasNoDigits(segments[0]) ? Array(segments[0]) : [] }

@@ -50,7 +50,13 @@ extension RunMeasurements {
                     let name = winner.write.name.map { self.names.displayName($0) }
                     return .overwritten(by: name, of: self.names.displayName(region: winner.region))
                 } ?? .vanished
-            var result = self.makeLostOrLateWrite(key: write.key, write: write.write, region: write.region, time: write.acknowledgedAt, outcome: outcome)
+            var result = self.makeLostOrLateWrite(
+                key: write.key,
+                write: write.write,
+                region: write.region,
+                time: write.acknowledgedAt,
+                outcome: outcome
+            )
             if index < detailedMax {
                 (result.value, result.winningValue) = self.lostAndWinningValues(of: write)
                 result.lostAt = self.lossTime(of: write)
@@ -58,10 +64,18 @@ extension RunMeasurements {
             return result
         }
         let abandoned = self.strandedWrites.compactMap { operation -> LostOrLateWrite? in
-            let outcome = LostOrLateWrite.Outcome.abandoned(for: self.tableStepResults.tableSwitch?.table ?? "")
+            let outcome = LostOrLateWrite.Outcome.abandoned(
+                for: self.tableStepResults.tableSwitch?.table ?? ""
+            )
             guard let write = operation.write else { return nil }
             let time = operation.returnedAt
-            var result = self.makeLostOrLateWrite(key: operation.key, write: write, region: operation.region, time: time, outcome: outcome)
+            var result = self.makeLostOrLateWrite(
+                key: operation.key,
+                write: write,
+                region: operation.region,
+                time: time,
+                outcome: outcome
+            )
             (result.value, result.lostAt) = (self.writtenValue(of: operation), time)
             return result
         }
@@ -113,7 +127,13 @@ extension RunMeasurements {
                 after: trace.hasArrived ? trace.arrived - trace.acknowledged : nil
             )
             return operation.write.map {
-                self.makeLostOrLateWrite(key: operation.key, write: $0, region: route.from, time: trace.acknowledged, outcome: outcome)
+                self.makeLostOrLateWrite(
+                    key: operation.key,
+                    write: $0,
+                    region: route.from,
+                    time: trace.acknowledged,
+                    outcome: outcome
+                )
             }
         }
     }

@@ -22,25 +22,32 @@ struct LostWriteExplainer {
     /// Returns the lost writes, and the writes whose condition also passed in another region.
     ///
     /// The latter need not be lost: the holder of a lock may have deleted it again.
-    func explainLosses(_ lost: [LostWrite], since: HistoryTime = 0) -> [(key: InternedKey, loss: ExplainedWriteLoss)] {
+    func explainLosses(_ lost: [LostWrite], since: HistoryTime = 0) -> [(
+        key: InternedKey, loss: ExplainedWriteLoss
+    )] {
         let names = self.history.names
         let lostByKey = Dictionary(grouping: lost, by: \.key)
         var replicated: Set<UInt32> = []
         for record in self.history.evidence.applied where record.region != record.timestamp.region {
             replicated.insert(names.tableNumber(of: record.key))
         }
-        return (0..<self.history.keyCount).flatMap { number -> [(key: InternedKey, loss: ExplainedWriteLoss)] in
+        return (0..<self.history.keyCount).flatMap {
+            number -> [(key: InternedKey, loss: ExplainedWriteLoss)] in
             let key = InternedKey(UInt32(number))
-            let origins = Set(self.history.applied[number].map { self.history.appliedRecord($0).timestamp.region })
+            let origins = Set(
+                self.history.applied[number].map { self.history.appliedRecord($0).timestamp.region }
+            )
             let mayRace =
-                origins.count > 1 && !self.history.isStrongTable(key: number)
+                origins.count > 1 && !self.history.isInMRSCTable(key: number)
                 && replicated.contains(names.tableNumber(of: key))
             guard mayRace || lostByKey[key] != nil else { return [] }
             let writes = self.acknowledgedWrites(of: number, lost: lostByKey[key] ?? [])
             let raced = mayRace ? self.findConditionRaces(writes) : []
             let byRegion = Dictionary(grouping: writes, by: \.timestamp.region)
             return writes.compactMap { write in
-                let kind = raced.contains(write.timestamp) ? .condition : self.classifyLoss(of: write, writesByRegion: byRegion)
+                let kind =
+                    raced.contains(write.timestamp)
+                    ? .condition : self.classifyLoss(of: write, writesByRegion: byRegion)
                 guard let kind, write.operation.returnedAt >= since else { return nil }
                 var loss = ExplainedWriteLoss(
                     table: names.displayName(tableOf: key),
@@ -67,13 +74,16 @@ struct LostWriteExplainer {
         }
         var afterRead: Set<UInt32> = []
         var wasRead: [RegionRank: Bool] = [:]
-        for row in self.history.operations[key] where self.history.operationAtRow(row).outcome == .ok {
+        for row in self.history.operations[key]
+        where self.history.operationAtRow(row).outcome == .ok {
             let operation = self.history.operationAtRow(row)
             if wasRead[operation.region] == true { afterRead.insert(row) }
             wasRead[operation.region] = operation.kind == .get
         }
         let lostByTime = Dictionary(grouping: lost, by: \.acknowledgedAt)
-        return AcknowledgedWrites(key, self.history).known.compactMap { row, timestamp -> AcknowledgedWrite? in
+        return AcknowledgedWrites(key, self.history).known.compactMap {
+            row,
+            timestamp -> AcknowledgedWrite? in
             let operation = self.history.operationAtRow(row)
             guard !operation.isUnacknowledged else { return nil }
             return AcknowledgedWrite(
@@ -88,7 +98,10 @@ struct LostWriteExplainer {
         }.sorted { $0.timestamp < $1.timestamp }
     }
 
-    private func classifyLoss(of write: AcknowledgedWrite, writesByRegion byRegion: [RegionRank: [AcknowledgedWrite]]) -> WriteLossReason.Kind? {
+    private func classifyLoss(
+        of write: AcknowledgedWrite,
+        writesByRegion byRegion: [RegionRank: [AcknowledgedWrite]]
+    ) -> WriteLossReason.Kind? {
         guard let loss = write.loss else { return nil }
         guard let winner = loss.winner else { return .vanished }
         let isDelete = write.operation.kind == .delete
@@ -96,7 +109,9 @@ struct LostWriteExplainer {
         let others = byRegion[winner.region] ?? []
         let next = others.partitionPoint { $0.timestamp <= write.timestamp }
         if next < others.count {
-            let base = others.partitionPoint { $0.timestamp < others[next].base ?? others[next].timestamp }
+            let base = others.partitionPoint {
+                $0.timestamp < others[next].base ?? others[next].timestamp
+            }
             let isBase = base < others.count && others[base].timestamp == others[next].base
             let twins = [others[next]] + (isBase ? [others[base]] : [])
             if isDelete, twins.contains(where: { $0.operation.kind == .delete }) {
@@ -117,7 +132,7 @@ struct LostWriteExplainer {
 
     // MARK: Conditions
 
-    private struct ConditionOnVersion: Hashable {
+    private struct ConditionAndBaseVersion: Hashable {
         var base: HistoryTimestamp?
         var condition: String
     }
@@ -125,11 +140,14 @@ struct LostWriteExplainer {
     /// Returns all but one of the writes that passed the same condition and version in several
     /// regions.
     private func findConditionRaces(_ writes: [AcknowledgedWrite]) -> Set<HistoryTimestamp> {
-        var passed: [ConditionOnVersion: [RegionRank: AcknowledgedWrite]] = [:]
+        var passed: [ConditionAndBaseVersion: [RegionRank: AcknowledgedWrite]] = [:]
         for write in writes {
-            guard let condition = self.conditionExpression(of: write), Self.admitsOnlyOneWriter(condition, for: write)
+            guard let condition = self.conditionExpression(of: write),
+                Self.isExclusiveCondition(condition, for: write)
             else { continue }
-            passed[ConditionOnVersion(base: write.base, condition: condition), default: [:]][write.timestamp.region] =
+            passed[ConditionAndBaseVersion(base: write.base, condition: condition), default: [:]][
+                write.timestamp.region
+            ] =
                 write
         }
         let raced = passed.values.flatMap { rivals in
@@ -156,7 +174,9 @@ struct LostWriteExplainer {
     ///
     /// A test that the item exists is not, unless it guards a delete. Neither is a bound on a
     /// counter, such as `qty >= :n`.
-    private static func admitsOnlyOneWriter(_ condition: String, for write: AcknowledgedWrite) -> Bool {
+    private static func isExclusiveCondition(_ condition: String, for write: AcknowledgedWrite)
+        -> Bool
+    {
         if write.operation.kind == .delete { return true }
         let words = condition.split { $0 == " " || $0 == "(" }
         let isNegated = words.contains { $0 == "attribute_not_exists" || $0.uppercased() == "NOT" }
@@ -172,7 +192,9 @@ extension RunMeasurements {
     /// The causes of the writes that were overwritten or vanished.
     public func lossCauses() -> [WriteLossCause] {
         let recorded = LostWriteExplainer(history: self.history, requests: self.requests)
-        return WriteLossCause.groupLosses(recorded.explainLosses(self.lost, since: self.span.from).map(\.loss))
+        return WriteLossCause.groupLosses(
+            recorded.explainLosses(self.lost, since: self.span.from).map(\.loss)
+        )
     }
 }
 
@@ -194,10 +216,14 @@ extension ExperimentRunLog {
         var tables: [UInt32: String] = [:]
         for number in 0..<history.keyCount {
             let key = InternedKey(UInt32(number))
-            guard let candidates = byKey[parts(history.names.displayName(key: key))] else { continue }
+            guard let candidates = byKey[parts(history.names.displayName(key: key))] else {
+                continue
+            }
             let timestamps = Set<HistoryTimestamp?>(
                 AcknowledgedWrites(number, history).known
-                    .filter { !history.operationAtRow($0.row).isUnacknowledged }.map { $0.timestamp }
+                    .filter { !history.operationAtRow($0.row).isUnacknowledged }.map {
+                        $0.timestamp
+                    }
             )
             // A table that was created again has a suffix in the history, as in `shop (2)`.
             let table = String(history.names.displayName(tableOf: key).prefix { $0 != " " })
@@ -210,13 +236,15 @@ extension ExperimentRunLog {
         }
         // A write without a winner is still being replicated.
         let lost = history.findLostWrites().writes.filter { $0.winner != nil }
-        let recorded = LostWriteExplainer(history: history, requests: self.requests).explainLosses(lost)
-            .compactMap { key, loss -> ExplainedWriteLoss? in
-                guard let table = tables[history.names.tableNumber(of: key)] else { return nil }
-                var loss = loss
-                (loss.table, loss.conflict) = (table, examples[key]?.conflict)
-                return loss
-            }
+        let recorded = LostWriteExplainer(history: history, requests: self.requests).explainLosses(
+            lost
+        )
+        .compactMap { key, loss -> ExplainedWriteLoss? in
+            guard let table = tables[history.names.tableNumber(of: key)] else { return nil }
+            var loss = loss
+            (loss.table, loss.conflict) = (table, examples[key]?.conflict)
+            return loss
+        }
         return (recorded, conflicts.indices.filter { !matched.contains($0) }.map { conflicts[$0] })
     }
 }

@@ -47,11 +47,13 @@ struct ReplicationArrivalTimes: Sendable {
             self.unmatchedWrites += writes.unmatched.map { history.operationAtRow($0).returnedAt }
             let keyArrivals = VersionArrivalTimes(key, history, regionCount)
             let groups = history.replicationGroups(of: key)
-            for (row, timestamp) in writes.known where !history.operationAtRow(row).isUnacknowledged {
+            for (row, timestamp) in writes.known where !history.operationAtRow(row).isUnacknowledged
+            {
                 let operation = history.operationAtRow(row)
                 let from = operation.region
                 for to in 0..<regionCount where to != Int(from) {
-                    guard homes.hasReplica(operation.key, in: to, since: operation.returnedAt) else {
+                    guard homes.hasReplica(operation.key, in: to, since: operation.returnedAt)
+                    else {
                         continue
                     }
                     let route = ReplicationRoute(from: from, to: RegionRank(to))
@@ -59,12 +61,18 @@ struct ReplicationArrivalTimes: Sendable {
                         row: row,
                         acknowledged: operation.returnedAt,
                         // A replica may apply the write before the client gets its response.
-                        arrived: max(keyArrivals.arrivalTime(of: timestamp, route: route), operation.returnedAt)
+                        arrived: max(
+                            keyArrivals.arrivalTime(of: timestamp, route: route),
+                            operation.returnedAt
+                        )
                     )
                     // A disassociation ends replication, so some writes are not meant to arrive.
-                    let isOwed = groups?.mustReplicate(to: route.to, from: from, at: trace.acknowledged) ?? true
+                    let isOwed =
+                        groups?.mustReplicate(to: route.to, from: from, at: trace.acknowledged)
+                        ?? true
                     guard isOwed || trace.hasArrived else { continue }
-                    guard trace.hasArrived ? trace.arrived >= since : trace.acknowledged >= since else {
+                    guard trace.hasArrived ? trace.arrived >= since : trace.acknowledged >= since
+                    else {
                         if !trace.hasArrived { self.stranded.insert(route) }
                         continue
                     }
@@ -119,22 +127,32 @@ private struct VersionArrivalTimes {
     /// then: it counts as arrived once both regions hold something newer. A newer write of the
     /// destination's own says nothing of what arrived there.
     func arrivalTime(of timestamp: HistoryTimestamp, route: ReplicationRoute) -> HistoryTime {
-        let direct = self.firstArrival(after: timestamp, in: route.to, from: route.from, orSame: true)
+        let direct = self.firstArrivalTime(
+            after: timestamp,
+            in: route.to,
+            from: route.from,
+            orSame: true
+        )
         let others = (0..<self.regionCount).filter { $0 != Int(route.from) }.map { RegionRank($0) }
-        let replaced = others.map { self.firstArrival(after: timestamp, in: route.from, from: $0) }.min()
+        let replaced = others.map {
+            self.firstArrivalTime(after: timestamp, in: route.from, from: $0)
+        }.min()
         guard let replaced, replaced < direct else { return direct }
-        let newer = others.map { self.firstArrival(after: timestamp, in: route.to, from: $0) }.min()
+        let newer = others.map { self.firstArrivalTime(after: timestamp, in: route.to, from: $0) }
+            .min()
         return min(direct, max(replaced, newer ?? .max))
     }
 
-    private func firstArrival(
+    private func firstArrivalTime(
         after timestamp: HistoryTimestamp,
         in region: RegionRank,
         from origin: RegionRank,
         orSame: Bool = false
     ) -> HistoryTime {
         let known = self.arrivals[Int(region) * self.regionCount + Int(origin)]
-        let index = known.partitionPoint { orSame ? $0.timestamp < timestamp : $0.timestamp <= timestamp }
+        let index = known.partitionPoint {
+            orSame ? $0.timestamp < timestamp : $0.timestamp <= timestamp
+        }
         return index < known.count ? known[index].time : .max
     }
 }
@@ -147,17 +165,34 @@ private struct ReplicaCreationTimes {
     init(_ history: HistoryIndex, _ regionCount: Int) {
         self.names = history.names
         for (creation, _) in history.evidence.creations {
-            self.recordCreation(table: creation.table.number, region: Int(creation.region), time: creation.time, regionCount: regionCount)
+            self.recordCreation(
+                table: creation.table.number,
+                region: Int(creation.region),
+                time: creation.time,
+                regionCount: regionCount
+            )
         }
         // Without a creation record, the region had the table when the history began.
         for record in history.evidence.applied {
             let table = history.names.tableNumber(of: record.key)
             let isKnown = self.since[table].map { $0[Int(record.region)] != .max } ?? false
-            if !isKnown { self.recordCreation(table: table, region: Int(record.region), time: 0, regionCount: regionCount) }
+            if !isKnown {
+                self.recordCreation(
+                    table: table,
+                    region: Int(record.region),
+                    time: 0,
+                    regionCount: regionCount
+                )
+            }
         }
     }
 
-    private mutating func recordCreation(table: UInt32, region: Int, time: HistoryTime, regionCount: Int) {
+    private mutating func recordCreation(
+        table: UInt32,
+        region: Int,
+        time: HistoryTime,
+        regionCount: Int
+    ) {
         var times = self.since[table] ?? [HistoryTime](repeating: .max, count: regionCount)
         times[region] = min(times[region], time)
         self.since[table] = times

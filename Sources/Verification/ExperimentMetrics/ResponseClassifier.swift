@@ -17,17 +17,22 @@ public struct ResponseClassifier: Sendable {
     /// Consumes the next client event, which must arrive in order.
     ///
     /// - Returns: The classification, if the event completes an operation or a page.
-    public mutating func classify(_ event: HistoryEvent, names: HistoryStringTable) -> ClientAttempt.Outcome? {
+    public mutating func classify(_ event: HistoryEvent, names: HistoryStringTable) -> ClientAttempt
+        .Outcome?
+    {
         switch event {
         case .invoke(let invocation):
             self.open[invocation.id] = (names.tableNumber(of: invocation.key), invocation.region)
-        case .pageRequest(let invocation): self.open[invocation.id] = (invocation.table.number, invocation.region)
+        case .pageRequest(let invocation):
+            self.open[invocation.id] = (invocation.table.number, invocation.region)
         case .table(let creation): self.lastSeenRegions[creation.table.number] = creation.region
         case .ok(let completion): return self.recordSuccess(completion.id)
         case .page(let page): return self.recordSuccess(page.id)
-        case .fail(let rejection): return self.classifyError(rejection.error, id: rejection.id, names: names)
+        case .fail(let rejection):
+            return self.classifyError(rejection.error, id: rejection.id, names: names)
         case .info(let info): return self.classifyError(info.error, id: info.id, names: names)
-        case .row, .responseDropped, .abandoned, .disassociate, .apply, .delivery, .final, .settled, .fault,
+        case .row, .responseDropped, .abandoned, .disassociate, .apply, .delivery, .final, .settled,
+            .fault,
             .heal, .note:
             break
         }
@@ -35,7 +40,9 @@ public struct ResponseClassifier: Sendable {
     }
 
     private mutating func recordSuccess(_ id: UInt64) -> ClientAttempt.Outcome {
-        if let (table, region) = self.open.removeValue(forKey: id) { self.lastSeenRegions[table] = region }
+        if let (table, region) = self.open.removeValue(forKey: id) {
+            self.lastSeenRegions[table] = region
+        }
         return .served
     }
 
@@ -53,7 +60,9 @@ public struct ResponseClassifier: Sendable {
         guard Self.notFoundErrors.contains(text) else {
             return Self.noResponseErrors.contains(text) ? .none : .failed
         }
-        guard let (table, region) = query, let home = self.lastSeenRegions[table] else { return .absent }
+        guard let (table, region) = query, let home = self.lastSeenRegions[table] else {
+            return .absent
+        }
         guard home == region else { return .failed }
         self.lastSeenRegions[table] = nil
         return .absent
@@ -76,8 +85,12 @@ public struct ResponseClassifier: Sendable {
         "ValidationException", "SerializationException", "ValidationError",
     ]
 
-    private static let notFoundErrors: Set<String> = ["ResourceNotFoundException", "ResourceNotFound"]
+    private static let notFoundErrors: Set<String> = [
+        "ResourceNotFoundException", "ResourceNotFound",
+    ]
 
     /// The error texts recorded when no response reached the client.
-    private static let noResponseErrors: Set<String> = ["the client has gone", "Timeout", "Abandoned"]
+    private static let noResponseErrors: Set<String> = [
+        "the client has gone", "Timeout", "Abandoned",
+    ]
 }

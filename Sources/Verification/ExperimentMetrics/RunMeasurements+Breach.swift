@@ -4,7 +4,7 @@ public import History
 extension RunMeasurements {
     /// Returns when a metric that only grows first exceeded its limit, or nil if there is no such
     /// time.
-    public func firstBreach(of expectation: Expectation) -> HistoryTime? {
+    public func firstViolationTime(of expectation: Expectation) -> HistoryTime? {
         let subject = expectation.subject
         guard expectation.relation.isUpperBound else { return nil }
         let allowed =
@@ -13,10 +13,11 @@ extension RunMeasurements {
         case .lost:
             let times =
                 self.lost.map(\.winner?.time) + self.strandedWrites.map { Optional($0.returnedAt) }
-            return self.timeOfLoss(number: allowed, among: times)
+            return self.timeWhenLossesExceed(number: allowed, among: times)
         case .overwritten:
-            return self.timeOfLoss(number: allowed, among: self.lost.map(\.winner?.time))
-        case .unavailable, .degraded: return self.budgetExhaustionTime(limit: expectation.limit, for: subject)
+            return self.timeWhenLossesExceed(number: allowed, among: self.lost.map(\.winner?.time))
+        case .unavailable, .degraded:
+            return self.budgetExhaustionTime(limit: expectation.limit, for: subject)
         case .rto, .errorWindow:
             let periods =
                 subject.metric == .rto
@@ -28,13 +29,15 @@ extension RunMeasurements {
     }
 
     /// Returns the time of the first loss beyond `number`.
-    private func timeOfLoss(number: UInt64, among times: [HistoryTime?]) -> HistoryTime? {
+    private func timeWhenLossesExceed(number: UInt64, among times: [HistoryTime?]) -> HistoryTime? {
         let known = times.compactMap { $0 }.sorted()
         return number < known.count ? known[Int(number)] : nil
     }
 
     /// Returns the time at which the accumulated periods reach the limit.
-    private func budgetExhaustionTime(limit: HistoryTime, for subject: MetricSelector) -> HistoryTime? {
+    private func budgetExhaustionTime(limit: HistoryTime, for subject: MetricSelector)
+        -> HistoryTime?
+    {
         let regions: [RegionRank?] = subject.isOverall ? [nil] : self.selectedRegions(subject)
         let all = regions.map { self.impairedPeriods(subject.metric, in: $0) }
         return all.compactMap { windows -> HistoryTime? in

@@ -26,7 +26,8 @@ extension RunMeasurements {
         let regions = self.selectedRegions(subject)
         let attempts = self.attempts.filter { regions.contains($0.region) }
         guard !self.isOpenLoop else { return attempts.map { ($0, 1) } }
-        let weights = CoordinatedOmissionWeights(attempts, self.availabilityAnalyzer).requestWeights(during: periods)
+        let weights = CoordinatedOmissionWeights(attempts, self.availabilityAnalyzer)
+            .requestWeights(during: periods)
         return zip(attempts, weights).map { ($0, $1) }
     }
 
@@ -65,14 +66,17 @@ extension RunMeasurements {
         if let calls = self.probeCalls(for: subject) {
             return Self.latencyPercentile(subject.percentile, of: calls.map(\.latencySample))
         }
-        let waits: [(wait: LatencySample, weight: Double)] = self.weightedAttempts(subject, during: [self.span])
-            .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
-            .map { attempt, weight in
-                // A client that gave up knows only a lower bound.
-                let length = min(attempt.end, self.span.until) - attempt.start
-                return ((length, attempt.outcome != .none), weight)
-            }
-            .sorted { Self.isLatency($0.wait, below: $1.wait) }
+        let waits: [(wait: LatencySample, weight: Double)] = self.weightedAttempts(
+            subject,
+            during: [self.span]
+        )
+        .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
+        .map { attempt, weight in
+            // A client that gave up knows only a lower bound.
+            let length = min(attempt.end, self.span.until) - attempt.start
+            return ((length, attempt.outcome != .none), weight)
+        }
+        .sorted { Self.isShorterLatency($0.wait, than: $1.wait) }
         guard var found = waits.last?.wait else { return .unknown("no such request was made") }
         // Counting from the slowest request keeps the maximum exact despite rounding.
         let total = waits.reduce(0) { $0 + $1.weight }
@@ -89,13 +93,13 @@ extension RunMeasurements {
     typealias LatencySample = (length: HistoryTime, isOver: Bool)
 
     /// Orders waits by length; of two equal waits, the unfinished one is longer.
-    private static func isLatency(_ one: LatencySample, below other: LatencySample) -> Bool {
+    private static func isShorterLatency(_ one: LatencySample, than other: LatencySample) -> Bool {
         (one.length, one.isOver ? 0 : 1) < (other.length, other.isOver ? 0 : 1)
     }
 
     /// Returns a percentile, given in thousandths, or nil if there are no waits.
     static func percentile(_ percentile: Int, of waits: [LatencySample]) -> LatencySample? {
-        let sorted = waits.sorted(by: self.isLatency)
+        let sorted = waits.sorted(by: self.isShorterLatency)
         return self.percentileIndex(percentile, of: sorted.count).map { sorted[$0] }
     }
 

@@ -30,7 +30,10 @@ extension RunMeasurements {
     ///
     /// Without strong reads nearly every history passes, so zero is then inconclusive.
     func countNonLinearizableItems() -> MetricReading {
-        let result = HistoryChecker.checkAcrossRegions(self.rawHistory.evidence, names: self.rawHistory.names)
+        let result = HistoryChecker.checkAcrossRegions(
+            self.rawHistory.evidence,
+            names: self.rawHistory.names
+        )
         if case .unknown(let why) = result.verdict { return .unknown(why) }
         guard result.violations > 0 || self.strongReadCount > 0 else {
             return .unknown(Self.noReadsReason)
@@ -48,7 +51,9 @@ extension RunMeasurements {
     /// Uses only client times, not version timestamps: the value read was acknowledged before the
     /// missed write began.
     public func staleStrongReads() -> [StaleStrongRead] {
-        (0..<self.history.keyCount).flatMap(self.staleStrongReads).sorted { $0.read.from < $1.read.from }
+        (0..<self.history.keyCount).flatMap(self.staleStrongReads).sorted {
+            $0.read.from < $1.read.from
+        }
     }
 
     private func staleStrongReads(of key: Int) -> [StaleStrongRead] {
@@ -94,7 +99,9 @@ extension RunMeasurements {
             .filter { $0.kind.isRead == isRead && $0.outcome == .served }
         let isFailoverRegion = served.allSatisfy { $0.end >= self.faultSpan.from }
         let waits: [LatencySample] =
-            served.filter { isFailoverRegion || self.isFaultFree(HistoryInterval($0.start, $0.end)) }
+            served.filter {
+                isFailoverRegion || self.isFaultFree(HistoryInterval($0.start, $0.end))
+            }
             .map { ($0.end - $0.start, true) }
         return Self.percentile(500, of: waits).map { .known($0.length) }
             ?? .unknown("no such request was served outside a fault")

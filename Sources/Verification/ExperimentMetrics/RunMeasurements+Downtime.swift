@@ -3,7 +3,9 @@ public import History
 /// Downtime and degraded time, for one region or for all requests together.
 extension RunMeasurements {
     /// Returns the periods in which a region was down.
-    public func downtimePeriods(in region: RegionRank) -> [HistoryInterval] { self.impairedPeriods(.unavailable, in: region) }
+    public func downtimePeriods(in region: RegionRank) -> [HistoryInterval] {
+        self.impairedPeriods(.unavailable, in: region)
+    }
 
     /// Returns the periods of `.unavailable` or `.degraded`; for all regions if `region` is nil.
     func impairedPeriods(_ metric: ExperimentMetric, in region: RegionRank?) -> [HistoryInterval] {
@@ -11,8 +13,10 @@ extension RunMeasurements {
         let impaired = self.availabilityAnalyzer.impairedIntervals(attempts)
         // A program that fails over is not impaired, although the region that it left is down.
         let regions = region.map { [$0] } ?? self.names.regions.indices.map { RegionRank($0) }
-        let down = regions.map { self.availabilityAnalyzer.downIntervals(Array(self.attempts(in: $0))) }
-        return self.availabilityAnalyzer.mergeMarkedIntervals(
+        let down = regions.map {
+            self.availabilityAnalyzer.downIntervals(Array(self.attempts(in: $0)))
+        }
+        return self.availabilityAnalyzer.intervalsOfFlaggedBins(
             impaired.indices.map { bin in
                 impaired[bin] && down.contains { $0[bin] } == (metric == .unavailable)
             }
@@ -20,7 +24,11 @@ extension RunMeasurements {
     }
 
     /// The periods in which all requests together were down or degraded.
-    var impairments: [HistoryInterval] { self.availabilityAnalyzer.mergeMarkedIntervals(self.availabilityAnalyzer.impairedIntervals(self.attempts)) }
+    var impairments: [HistoryInterval] {
+        self.availabilityAnalyzer.intervalsOfFlaggedBins(
+            self.availabilityAnalyzer.impairedIntervals(self.attempts)
+        )
+    }
 
     /// Returns the total of `.unavailable` or `.degraded`; a lower bound if failures continue.
     func totalImpairedTime(_ subject: MetricSelector) -> MetricReading {

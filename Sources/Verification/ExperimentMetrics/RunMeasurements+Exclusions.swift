@@ -11,7 +11,8 @@ extension RunMeasurements {
         let own = all.filter { $0.isRead == (source == .reads) }
         guard !self.isOpenLoop, !own.isEmpty, own.count < all.count else { return nil }
         let before = HistoryInterval(self.span.from, self.faultSpan.from)
-        let startupEnd = before.length < TrafficBaseline.lengthMin ? 0 : before.from + before.length / 2
+        let startupEnd =
+            before.length < TrafficBaseline.lengthMin ? 0 : before.from + before.length / 2
         if own.allSatisfy({ $0.end <= startupEnd }) {
             return "The RTO ignores \(source.rawValue): the program sent them only at its start."
         }

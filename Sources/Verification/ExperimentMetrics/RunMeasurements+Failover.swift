@@ -35,11 +35,14 @@ extension RunMeasurements {
     func failoverTime(_ metric: ExperimentMetric) -> MetricReading {
         guard let routes = self.routes else { return .unknown("there was no global endpoint") }
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
-        guard !routes.contains(where: { $0.kind == .logTruncated && $0.time >= self.faultSpan.from })
+        guard
+            !routes.contains(where: { $0.kind == .logTruncated && $0.time >= self.faultSpan.from })
         else { return .unknown("the global endpoint's event log is incomplete since the fault") }
         let milestones = self.failoverMilestones(routes.filter { $0.time >= self.faultSpan.from })
         let (from, until) =
-            ExperimentMetric.failoverParts.firstIndex(of: metric).map { (milestones[$0], milestones[$0 + 1]) }
+            ExperimentMetric.failoverParts.firstIndex(of: metric).map {
+                (milestones[$0], milestones[$0 + 1])
+            }
             ?? (milestones[0], milestones[4])
         guard let start = from.value else { return from }
         switch until {
@@ -61,7 +64,10 @@ extension RunMeasurements {
         let noticed = latest ?? first(.detected, 0)
         let redirected = first(.redirected, dnsChanged)
         // If health checks detected nothing, the operator acted on the clients' failures.
-        let alarm = AvailabilityAnalyzer.detectionTime(self.attempts, in: HistoryInterval(self.faultSpan.from, self.span.until))
+        let alarm = AvailabilityAnalyzer.detectionTime(
+            self.attempts,
+            in: HistoryInterval(self.faultSpan.from, self.span.until)
+        )
         let known = [noticed, alarm].compactMap { $0 }.first { $0 <= dnsChanged ?? .max }
         // The earliest fault that is still active started the failover.
         let detectedAt = known ?? dnsChanged ?? self.faultSpan.from
@@ -85,12 +91,17 @@ extension RunMeasurements {
 
     /// Returns when clients were served again, which must be before the heal to count as a
     /// failover.
-    private func recoveryMilestone(after redirected: HistoryTime, in faultSpan: HistoryInterval) -> FailoverMilestone {
+    private func recoveryMilestone(after redirected: HistoryTime, in faultSpan: HistoryInterval)
+        -> FailoverMilestone
+    {
         guard redirected < faultSpan.until else {
             return .unknown("the fault ended before clients failed over")
         }
         let windows = self.impairments
-        guard let last = windows.last(where: { $0.from < faultSpan.until && $0.until > faultSpan.from })
+        guard
+            let last = windows.last(where: {
+                $0.from < faultSpan.until && $0.until > faultSpan.from
+            })
         else { return .unknown("clients saw no failures") }
         let end = max(redirected, min(last.until, faultSpan.until))
         let isServed = self.attempts.contains {

@@ -46,7 +46,11 @@ extension RunMeasurements {
     ///
     /// The search runs backward and ends at a second of absence. Retries that reach the region just
     /// after the heal therefore do not count as a return.
-    private static func trafficReturnTime(to region: RegionRank, share: Double, in served: [ClientAttempt])
+    private static func trafficReturnTime(
+        to region: RegionRank,
+        share: Double,
+        in served: [ClientAttempt]
+    )
         -> HistoryTime?
     {
         // A difference of this many requests is taken to be more than chance.
@@ -92,7 +96,10 @@ extension RunMeasurements {
             .map { (name: $0.name, span: HistoryInterval($0.time, min($1, end))) }
             .filter { $0.span.length > 0 }
         let (losses, conflicts) = (self.lossTimes, self.conflictTimes)
-        let totals = (self.measureMetric(MetricSelector(.lost)), self.measureMetric(MetricSelector(.conflicts)))
+        let totals = (
+            self.measureMetric(MetricSelector(.lost)),
+            self.measureMetric(MetricSelector(.conflicts))
+        )
         return spans.enumerated().map { index, phase in
             // The outer phases take all earlier and later times, so that the counts add up.
             let from = index == 0 ? 0 : phase.span.from
@@ -103,7 +110,7 @@ extension RunMeasurements {
                 span: phase.span,
                 requests: requests.count,
                 failed: requests.count { !$0.isSuccess },
-                downtime: Self.coveredDuration(of: phase.span, by: downtime),
+                downtime: Self.overlapDuration(of: phase.span, with: downtime),
                 medianLatency: Self.latencyPercentile(500, of: requests.map(\.wait)),
                 latency99: Self.latencyPercentile(990, of: requests.map(\.wait)),
                 lost: totals.0.replacingValue(UInt64(losses.count { range.contains($0) })),
@@ -112,7 +119,9 @@ extension RunMeasurements {
         }
     }
 
-    private func requests(startingIn range: Range<HistoryTime>) -> [(wait: LatencySample, isSuccess: Bool)] {
+    private func requests(startingIn range: Range<HistoryTime>) -> [(
+        wait: LatencySample, isSuccess: Bool
+    )] {
         if let probe = self.observation.probe {
             return probe.filter { range.contains($0.span.from) }
                 .map { ($0.latencySample, $0.outcome == .succeeded) }
@@ -124,7 +133,9 @@ extension RunMeasurements {
     }
 
     /// The time within a span that at least one of the periods covers.
-    private static func coveredDuration(of span: HistoryInterval, by periods: [HistoryInterval]) -> HistoryTime {
+    private static func overlapDuration(of span: HistoryInterval, with periods: [HistoryInterval])
+        -> HistoryTime
+    {
         var (total, covered): (HistoryTime, HistoryTime) = (0, span.from)
         for period in periods.sorted(by: { $0.from < $1.from }) {
             let part = HistoryInterval(max(period.from, covered), min(period.until, span.until))
@@ -141,7 +152,9 @@ extension RunMeasurements {
     /// Replicas discard the write only when they meet, which would blame every loss on the heal. A
     /// write without a winner is lost when its region fails.
     func lossTime(of write: LostWrite) -> HistoryTime {
-        guard let winner = write.winner else { return max(write.acknowledgedAt, self.faultSpan.from) }
+        guard let winner = write.winner else {
+            return max(write.acknowledgedAt, self.faultSpan.from)
+        }
         return self.firstWriteTime(of: write.key, in: winner.region, since: write.acknowledgedAt)
     }
 
@@ -150,7 +163,9 @@ extension RunMeasurements {
         -> HistoryTime
     {
         let rows = self.history.operations[Int(key.number)]
-        let later = rows[rows.partitionPoint { self.history.operationAtRow($0).invokedAt < time }...]
+        let later = rows[
+            rows.partitionPoint { self.history.operationAtRow($0).invokedAt < time }...
+        ]
         return later.lazy.map(self.history.operationAtRow).first {
             $0.kind.isWrite && $0.region == region && $0.outcome == .ok
         }?.returnedAt ?? time

@@ -29,5 +29,7 @@ extension RunMeasurements {
 }
 
 extension ProbeCall {
-    var latencySample: RunMeasurements.LatencySample { (self.span.length, self.outcome != .timedOut) }
+    var latencySample: RunMeasurements.LatencySample {
+        (self.span.length, self.outcome != .timedOut)
+    }
 }

@@ -13,9 +13,9 @@ extension RunMeasurements {
     /// replica has applied it yet, so it counts only if it was in fact lost.
     func recoveryPoint(_ subject: MetricSelector) -> MetricReading {
         let lost = Set(self.lost.map(\.write))
-        return self.unreplicatedAtFailure(subject) { trace in
+        return self.backlogAtRegionFailure(subject) { trace in
             let operation = self.history.operationAtRow(trace.row)
-            return !self.history.isStrongTable(key: Int(operation.key.number))
+            return !self.history.isInMRSCTable(key: Int(operation.key.number))
                 || operation.write.map(lost.contains) == true
         }
     }
@@ -24,7 +24,11 @@ extension RunMeasurements {
     func longestErrorWindow(_ subject: MetricSelector) -> MetricReading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         let longest = self.errorWindows(subject).map(\.length).max() ?? 0
-        let total = MetricSelector(.unavailable, region: subject.region, isOverall: subject.region == nil)
+        let total = MetricSelector(
+            .unavailable,
+            region: subject.region,
+            isOverall: subject.region == nil
+        )
         return self.totalImpairedTime(total).replacingValue(longest)
     }
 
@@ -32,7 +36,8 @@ extension RunMeasurements {
     func errorWindows(_ subject: MetricSelector) -> [HistoryInterval] {
         let windows =
             subject.region == nil
-            ? self.impairedPeriods(.unavailable, in: nil) : self.selectedRegions(subject).flatMap(self.downtimePeriods(in:))
+            ? self.impairedPeriods(.unavailable, in: nil)
+            : self.selectedRegions(subject).flatMap(self.downtimePeriods(in:))
         return windows.filter { $0.until > self.faultSpan.from }
     }
 
@@ -56,7 +61,8 @@ extension RunMeasurements {
             let why = "\(open.source.noun) were not seen to recover before the run ended"
             return .atLeast(low, open.inconclusiveReason.map { "\(why); \($0)" } ?? why)
         }
-        guard worst.upperBound - low > max(Downtime.precision, worst.upperBound / 10), let reason = worst.inconclusiveReason
+        guard worst.upperBound - low > max(Downtime.precision, worst.upperBound / 10),
+            let reason = worst.inconclusiveReason
         else { return .known(downtimes.allSatisfy(\.periods.isEmpty) ? 0 : worst.upperBound) }
         return .between(low, worst.upperBound, reason)
     }
@@ -81,7 +87,9 @@ extension RunMeasurements {
         return [Downtime.TrafficSource.reads, .writes].compactMap { source in
             let own = attempts.filter { $0.isRead == (source == .reads) }
             guard !own.isEmpty, self.rtoExclusionReason(of: source) == nil else { return nil }
-            guard !self.isOpenLoop else { return Self.openLoopDowntime(source, scheduled: own, faults: faults) }
+            guard !self.isOpenLoop else {
+                return Self.openLoopDowntime(source, scheduled: own, faults: faults)
+            }
             let program = ClientDowntimeEstimator(
                 source,
                 own,
@@ -91,9 +99,11 @@ extension RunMeasurements {
             )
             return program.measure {
                 let windows = Set(own.map(\.region)).flatMap { region in
-                    self.availabilityAnalyzer.mergeMarkedIntervals(self.availabilityAnalyzer.downIntervals(own.filter { $0.region == region }))
+                    self.availabilityAnalyzer.intervalsOfFlaggedBins(
+                        self.availabilityAnalyzer.downIntervals(own.filter { $0.region == region })
+                    )
                 }
-                return windows.compactMap(faults.partAfterFirstFault).map(\.length).max() ?? 0
+                return windows.compactMap(faults.intervalAfterFirstFault).map(\.length).max() ?? 0
             }
         }
     }
@@ -127,11 +137,13 @@ extension RunMeasurements {
             return [Downtime.TrafficSource.reads, .writes].compactMap(self.rtoExclusionReason)
         }
         let probed = self.measureDowntimes().map(\.upperBound).max() ?? 0
-        return self.readAndWriteDowntimes(MetricSelector(.rto)).filter { $0.lowerBound > 2 * probed + Downtime.second }
-            .map {
-                "DynamoDB \($0.source.rawValue) were down for at least \($0.lowerBound / Downtime.second) "
-                    + "s, much longer than the probe. Check that the probe depends on them."
-            }
+        return self.readAndWriteDowntimes(MetricSelector(.rto)).filter {
+            $0.lowerBound > 2 * probed + Downtime.second
+        }
+        .map {
+            "DynamoDB \($0.source.rawValue) were down for at least \($0.lowerBound / Downtime.second) "
+                + "s, much longer than the probe. Check that the probe depends on them."
+        }
     }
 }
 

@@ -3,7 +3,8 @@ public import History
 
 /// Replication metrics.
 extension RunMeasurements {
-    private static let unreplicatedReason = "writes were still unreplicated when the recording ended"
+    private static let unreplicatedReason =
+        "writes were still unreplicated when the recording ended"
     private static let noGlobalTableReason =
         "no write went to a global table; add replicas with UpdateTable"
     private static let unusedRouteReason = "no write was replicated between those regions"
@@ -18,19 +19,26 @@ extension RunMeasurements {
         return subject.region ?? from == from && subject.destination ?? to == to
     }
 
-    private func unknownIfNoData(on routes: [ReplicationRoute]) -> MetricReading? {
+    private func missingDataReading(on routes: [ReplicationRoute]) -> MetricReading? {
         if let lack = self.noWritesReason { return .unknown(lack) }
         guard routes.isEmpty else { return nil }
-        return .unknown(self.arrivals.routes.isEmpty ? Self.noGlobalTableReason : Self.unusedRouteReason)
+        return .unknown(
+            self.arrivals.routes.isEmpty ? Self.noGlobalTableReason : Self.unusedRouteReason
+        )
     }
 
     /// The worst route's percentile.
     func replicationLag(_ subject: MetricSelector) -> MetricReading {
         let routes = self.selectedRoutes(subject)
-        if let lack = self.unknownIfNoData(on: routes) { return lack }
+        if let lack = self.missingDataReading(on: routes) { return lack }
         let waits = routes.compactMap { route in
             let spans = self.arrivals[route].filter { $0.arrived >= self.span.from }
-                .map { (length: min($0.arrived, self.span.until) - $0.acknowledged, isOver: $0.hasArrived) }
+                .map {
+                    (
+                        length: min($0.arrived, self.span.until) - $0.acknowledged,
+                        isOver: $0.hasArrived
+                    )
+                }
             return Self.percentile(subject.percentile, of: spans)
         }
         guard let worst = waits.map(\.length).max() else { return .unknown(Self.unusedRouteReason) }
@@ -42,11 +50,14 @@ extension RunMeasurements {
     func corruptionSpreadTime() -> MetricReading {
         let traces = self.arrivals.routes.flatMap { self.arrivals[$0] }.filter { trace in
             let write = self.history.operationAtRow(trace.row).write
-            return write.map { self.names.displayName($0).hasPrefix(TableStepResults.corruptWritePrefix) } ?? false
+            return write.map {
+                self.names.displayName($0).hasPrefix(TableOperationResults.corruptWritePrefix)
+            } ?? false
         }
         guard let longest = traces.map({ min($0.arrived, self.span.until) - $0.acknowledged }).max()
         else { return .unknown("no corrupt write was made to a global table") }
-        return traces.allSatisfy(\.hasArrived) ? .known(longest) : .atLeast(longest, Self.unreplicatedReason)
+        return traces.allSatisfy(\.hasArrived)
+            ? .known(longest) : .atLeast(longest, Self.unreplicatedReason)
     }
 
     /// Returns the arrival time and replication lag of each write to one or all tables, by arrival.
@@ -64,9 +75,12 @@ extension RunMeasurements {
     }
 
     /// Returns the worst route's backlog when its source region failed, as an age or a count.
-    func unreplicatedAtFailure(_ subject: MetricSelector, counting counts: (ReplicationTrace) -> Bool = { _ in true }) -> MetricReading {
+    func backlogAtRegionFailure(
+        _ subject: MetricSelector,
+        counting counts: (ReplicationTrace) -> Bool = { _ in true }
+    ) -> MetricReading {
         let routes = self.selectedRoutes(subject)
-        if let lack = self.unknownIfNoData(on: routes) { return lack }
+        if let lack = self.missingDataReading(on: routes) { return lack }
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         var worst: UInt64 = 0
         for route in routes {
@@ -78,7 +92,8 @@ extension RunMeasurements {
         }
         // Until they arrive, these writes look like writes to a table deleted long ago.
         let isStranded = self.arrivals.stranded.contains { self.isRouteSelected($0, by: subject) }
-        return self.healedAt == nil && isStranded ? .atLeast(worst, Self.unreplicatedReason) : .known(worst)
+        return self.healedAt == nil && isStranded
+            ? .atLeast(worst, Self.unreplicatedReason) : .known(worst)
     }
 
     /// Returns the start times of the faults that name a region, or of all faults if none names
@@ -96,12 +111,15 @@ extension RunMeasurements {
             return .unknown("\(region) never came back")
         }
         guard let healedAt = self.healedAt else { return .unknown("a fault is still active") }
-        if let lack = self.unknownIfNoData(on: self.arrivals.routes) { return lack }
+        if let lack = self.missingDataReading(on: self.arrivals.routes) { return lack }
         var last = healedAt
         for route in self.arrivals.routes {
             for trace in self.arrivals[route] where trace.acknowledged <= healedAt {
                 guard trace.hasArrived else {
-                    return .atLeast(self.span.until - min(healedAt, self.span.until), Self.unreplicatedReason)
+                    return .atLeast(
+                        self.span.until - min(healedAt, self.span.until),
+                        Self.unreplicatedReason
+                    )
                 }
                 last = max(last, trace.arrived)
             }
@@ -112,7 +130,7 @@ extension RunMeasurements {
     /// The longest time that a region had some writes of a transaction and not all.
     func partialVisibilityTime() -> MetricReading {
         let routes = self.arrivals.routes
-        if let lack = self.unknownIfNoData(on: routes) { return lack }
+        if let lack = self.missingDataReading(on: routes) { return lack }
         var longest: HistoryTime?
         var isOver = true
         for route in routes {
@@ -121,7 +139,10 @@ extension RunMeasurements {
                 let number = self.history.operationAtRow(trace.row).transaction
                 guard number != .max else { continue }
                 let known = arrivals[number] ?? HistoryInterval(trace.arrived, trace.arrived)
-                let span = HistoryInterval(min(known.from, trace.arrived), max(known.until, trace.arrived))
+                let span = HistoryInterval(
+                    min(known.from, trace.arrived),
+                    max(known.until, trace.arrived)
+                )
                 arrivals[number] = span
             }
             for span in arrivals.values where span.from != .max {
@@ -160,9 +181,12 @@ struct ReplicationBacklogCursor {
         while self.arrivedCount < self.arrivals.count, self.arrivals[self.arrivedCount] <= time {
             self.arrivedCount += 1
         }
-        guard self.oldest < self.traces.endIndex, self.traces[self.oldest].acknowledged <= time else {
+        guard self.oldest < self.traces.endIndex, self.traces[self.oldest].acknowledged <= time
+        else {
             return (0, 0)
         }
-        return (time - self.traces[self.oldest].acknowledged, self.acknowledgedCount - self.arrivedCount)
+        return (
+            time - self.traces[self.oldest].acknowledged, self.acknowledgedCount - self.arrivedCount
+        )
     }
 }

@@ -17,7 +17,7 @@ public struct RunMeasurements: Sendable {
     public let lost: [LostWrite]
     /// The regions that lost all their disks or never come back, and when.
     public let wipes: [RegionWipe]
-    public let observation: RunObservation
+    public let observation: RunEndAndProbeResults
     /// The end of the time in which silence can be downtime.
     let observedUntil: HistoryTime
     let availabilityAnalyzer: AvailabilityAnalyzer
@@ -28,7 +28,7 @@ public struct RunMeasurements: Sendable {
     let rawHistory: (evidence: CheckerInput, names: HistoryStringTable)
     let requests: [UInt64: WriteRequest]
     let arrivals: ReplicationArrivalTimes
-    let tableStepResults: TableStepResults
+    let tableStepResults: TableOperationResults
     let cached: CacheStalenessAnalysis
     /// The global endpoint's events in time order, or nil without one.
     public let routes: [RouteChange]?
@@ -59,10 +59,10 @@ public struct RunMeasurements: Sendable {
         isOpenLoop: Bool = false,
         outages: [Outage]? = nil,
         undelivered: String? = nil,
-        tableStepResults: TableStepResults = TableStepResults(),
+        tableStepResults: TableOperationResults = TableOperationResults(),
         caches: CacheAccessLog = CacheAccessLog(),
         routes: [RouteChange]? = nil,
-        observation: RunObservation = RunObservation(),
+        observation: RunEndAndProbeResults = RunEndAndProbeResults(),
         since: HistoryTime = 0
     ) {
         let attempts = (attempts ?? log.attempts).filter { $0.end >= since }
@@ -77,7 +77,10 @@ public struct RunMeasurements: Sendable {
         self.attempts = attempts.sorted { $0.start < $1.start }
         self.outages = outages
         self.span = HistoryInterval(start, end)
-        self.faultSpan = HistoryInterval(outages.map(\.from).min() ?? start, min(healing ?? end, end))
+        self.faultSpan = HistoryInterval(
+            outages.map(\.from).min() ?? start,
+            min(healing ?? end, end)
+        )
         self.healedAt = healing == .max ? nil : healing ?? start
         self.availabilityAnalyzer = AvailabilityAnalyzer(self.span, outages)
         self.isOpenLoop = isOpenLoop || log.isSimulated
@@ -95,7 +98,9 @@ public struct RunMeasurements: Sendable {
         self.arrivals = ReplicationArrivalTimes(history, since: min(start, self.faultSpan.from))
         let losses = history.findLostWrites(after: self.wipes)
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
-        let left = tableStepResults.tableSwitch.map { WritesLeftInOldTable($0, log.evidence, names) }
+        let left = tableStepResults.tableSwitch.map {
+            WritesLeftInOldTable($0, log.evidence, names)
+        }
         let counted = Set(losses.writes.map(\.write))
         self.tableStepResults = tableStepResults
         self.routes = routes
@@ -108,7 +113,9 @@ public struct RunMeasurements: Sendable {
         self.conflicts = history.conflicts(since: since).filter { !$0.isSkew }
         self.deliveredTwice = log.countDuplicateDeliveries(since: since, undelivered: undelivered)
         // Computed once, because every metric needs it.
-        self.inconclusiveReason = self.findInconclusiveReason(arrived: routes == nil ? [] : log.attempts)
+        self.inconclusiveReason = self.findInconclusiveReason(
+            arrived: routes == nil ? [] : log.attempts
+        )
     }
 
     /// Returns why the experiment is inconclusive, if it is.
@@ -117,7 +124,7 @@ public struct RunMeasurements: Sendable {
     /// reached.
     private func findInconclusiveReason(arrived: [ClientAttempt]) -> String? {
         guard !self.attempts.isEmpty else { return "no request was made" }
-        if let mistake = self.programError { return mistake }
+        if let error = self.programError { return error }
         for outage in self.outages {
             let met = (self.attempts + arrived).filter {
                 $0.start <= outage.until ?? .max && $0.end >= outage.from
@@ -145,7 +152,9 @@ public struct RunMeasurements: Sendable {
     }
 
     /// The measured span, and any silence after it that the run watched.
-    public var watchedSpan: HistoryInterval { HistoryInterval(self.span.from, max(self.span.until, self.observedUntil)) }
+    public var watchedSpan: HistoryInterval {
+        HistoryInterval(self.span.from, max(self.span.until, self.observedUntil))
+    }
 
     /// The number of acknowledged writes that have not reached every surviving region.
     public var unreplicatedCount: Int { self.arrivals.inFlightCount(after: self.wipes) }
@@ -191,7 +200,7 @@ public struct RunMeasurements: Sendable {
         case .unavailable, .degraded: return self.totalImpairedTime(subject)
         case .detection: return self.detectionTime(subject)
         case .latency: return self.measureLatency(subject)
-        case .late: return self.unreplicatedAtFailure(subject)
+        case .late: return self.backlogAtRegionFailure(subject)
         case .rpo: return self.recoveryPoint(subject)
         case .rto: return self.recoveryTime(subject)
         case .errorWindow: return self.longestErrorWindow(subject)
@@ -199,8 +208,9 @@ public struct RunMeasurements: Sendable {
         case .converged: return self.convergenceTime()
         case .partialVisibility: return self.partialVisibilityTime()
         case .lost: return self.allLosses
-        case .overwritten: return self.lostWriteReading(count: self.lost.count { $0.winner != nil })
-        case .conflicts: return self.exactOrLowerBound(count: self.conflicts.count)
+        case .overwritten:
+            return self.lostWriteCountMetric(count: self.lost.count { $0.winner != nil })
+        case .conflicts: return self.writeCountMetric(count: self.conflicts.count)
         case .anomalies: return self.countNonLinearizableItems()
         case .staleStrongReads: return self.staleStrongReadCount()
         case .rejectedWrites:
@@ -211,12 +221,15 @@ public struct RunMeasurements: Sendable {
         case .tookEffect: return self.tableStepResults.watched
         case .restore: return self.tableStepResults[.restore] ?? .unknown("no table was restored")
         case .replicasReady:
-            return self.tableStepResults[.replicasReady] ?? .unknown("no restored table got replicas")
+            return self.tableStepResults[.replicasReady]
+                ?? .unknown("no restored table got replicas")
         case .corruptItems:
-            return self.tableStepResults[.corruptItems] ?? .unknown("no corrupted table was read at the end")
+            return self.tableStepResults[.corruptItems]
+                ?? .unknown("no corrupted table was read at the end")
         case .differ: return self.tableStepResults[.differ] ?? .unknown("no tables were compared")
         case .disassociation:
-            return self.tableStepResults[.disassociation] ?? .unknown("no replica was disassociated")
+            return self.tableStepResults[.disassociation]
+                ?? .unknown("no replica was disassociated")
         case .hits, .staleReads, .staleness, .staleAfterFailover:
             return self.cached.measureMetric(subject.metric, in: self.selectedRegions(subject))
         case .failover, .failoverDetection, .failoverDecision, .failoverRedirection,
@@ -240,13 +253,15 @@ public struct RunMeasurements: Sendable {
     }
 
     private var allLosses: MetricReading {
-        let reading = self.lostWriteReading(count: self.lost.count + self.strandedWrites.count)
-        guard case .known(let value) = reading, let caveat = self.strandedCaveat else { return reading }
+        let reading = self.lostWriteCountMetric(count: self.lost.count + self.strandedWrites.count)
+        guard case .known(let value) = reading, let caveat = self.strandedCaveat else {
+            return reading
+        }
         return .atLeast(value, caveat)
     }
 
-    private func lostWriteReading(count value: Int) -> MetricReading {
-        let reading = self.exactOrLowerBound(count: value)
+    private func lostWriteCountMetric(count value: Int) -> MetricReading {
+        let reading = self.writeCountMetric(count: value)
         guard case .known(let value) = reading, self.unattributedLosses > 0 else { return reading }
         return .atLeast(
             value,
@@ -255,7 +270,7 @@ public struct RunMeasurements: Sendable {
         )
     }
 
-    private func exactOrLowerBound(count value: Int) -> MetricReading {
+    private func writeCountMetric(count value: Int) -> MetricReading {
         if let lack = self.noWritesReason { return .unknown(lack) }
         // A write that is still replicating may yet win or lose a conflict.
         let open = self.unreplicatedCount

@@ -77,7 +77,7 @@ public struct WriteLossCause: Sendable {
         var indexes: [GroupingKey: Int] = [:]
         var groups: [[ExplainedWriteLoss]] = []
         for loss in losses {
-            let family = KeyPatternInference.groupingPrefixes(of: loss.key)
+            let family = KeyPatternInference.keyAttributePrefixes(of: loss.key)
             let group = GroupingKey(table: loss.table, family: family, reason: loss.reason)
             let index = indexes[group] ?? groups.count
             if index == groups.count {
@@ -118,7 +118,8 @@ public struct WriteLossCause: Sendable {
         case .write:
             guard !self.attributes.isEmpty else { return self.describeLosses(noun: "write") }
             let names = self.attributes.prefix(3) + (self.attributes.count > 3 ? ["…"] : [])
-            return self.describeLosses(noun: "write") + " that differed in " + names.joined(separator: ", ")
+            return self.describeLosses(noun: "write") + " that differed in "
+                + names.joined(separator: ", ")
         case .equalItems:
             return "both regions wrote equal items \(times), which is harmless unless the writes "
                 + "were increments or conditional"

@@ -11,10 +11,14 @@ struct WritesLeftInOldTable: Sendable {
     /// The reason why the list may be incomplete, or nil if it is complete.
     private(set) var inconclusiveReason: String?
 
-    private let tableSwitch: TableStepResults.TableCutover
+    private let tableSwitch: TableOperationResults.TableCutover
     private let names: HistoryStringTable
 
-    init(_ tableSwitch: TableStepResults.TableCutover, _ evidence: CheckerInput, _ names: HistoryStringTable) {
+    init(
+        _ tableSwitch: TableOperationResults.TableCutover,
+        _ evidence: CheckerInput,
+        _ names: HistoryStringTable
+    ) {
         self.tableSwitch = tableSwitch
         self.names = names
         guard let held = tableSwitch.held else {
@@ -29,7 +33,7 @@ struct WritesLeftInOldTable: Sendable {
         }
         var unnamed = 0
         for writes in items.values {
-            guard let missing = self.missingWrites(among: writes, held: held) else {
+            guard let missing = self.writesMissingFromNewTable(among: writes, held: held) else {
                 unnamed += 1
                 continue
             }
@@ -51,13 +55,15 @@ struct WritesLeftInOldTable: Sendable {
     }
 
     /// Returns one item's stranded writes, or nil if they cannot be identified.
-    private func missingWrites(among writes: [HistoryOperation], held: Set<String>) -> [HistoryOperation]? {
+    private func writesMissingFromNewTable(among writes: [HistoryOperation], held: Set<String>)
+        -> [HistoryOperation]?
+    {
         let writes = writes.sorted { ($0.invokedAt, $0.id) < ($1.invokedAt, $1.id) }
         let done = writes.filter { $0.outcome == .ok }
         let here = done.filter { self.tableName(of: $0) == self.tableSwitch.table }
         var elsewhere = done.filter { write in
             !here.contains { $0.write == write.write }
-                && !self.writeID(of: write).hasPrefix(TableStepResults.corruptWritePrefix)
+                && !self.writeID(of: write).hasPrefix(TableOperationResults.corruptWritePrefix)
         }
         guard !elsewhere.isEmpty else { return [] }
         // A delete has no attributes, so its client cannot name it.
@@ -80,7 +86,9 @@ struct WritesLeftInOldTable: Sendable {
         return isGoneAnyway ? [] : Array(elsewhere[first...])
     }
 
-    private static func isWrite(_ write: HistoryOperation, newerThan other: HistoryOperation) -> Bool {
+    private static func isWrite(_ write: HistoryOperation, newerThan other: HistoryOperation)
+        -> Bool
+    {
         guard write.write != other.write else { return false }
         if let mine = write.timestamp, let theirs = other.timestamp { return mine > theirs }
         return write.invokedAt > other.invokedAt

@@ -24,7 +24,7 @@ public struct History: Sendable {
     public init(parsing bytes: [UInt8]) throws(HistoryError) {
         var reader = HistoryReader()
         var events: [HistoryEvent] = []
-        try reader.feed(bytes) { (event, _) throws(HistoryError) in events.append(event) }
+        try reader.parseChunk(bytes) { (event, _) throws(HistoryError) in events.append(event) }
         try reader.finish { (event, _) throws(HistoryError) in events.append(event) }
         self.header = reader.header
         self.names = reader.names

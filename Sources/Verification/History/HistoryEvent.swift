@@ -7,9 +7,9 @@ public typealias HistoryTime = UInt64
 /// One line of a history after its header.
 public enum HistoryEvent: Equatable, Sendable {
     /// A client sends a request.
-    case invoke(Invocation)
+    case invoke(OperationInvocation)
     /// The client received a success response.
-    case ok(Completion)
+    case ok(SuccessfulOperation)
     /// The client learned that the operation certainly did not happen.
     case fail(FailedOperation)
     /// The outcome is unknown: the operation may take effect at any later time, or never.
@@ -37,11 +37,11 @@ public enum HistoryEvent: Equatable, Sendable {
     /// All earlier writes have reached every replica and every index.
     case settled(HistoryTime)
     /// A fault was injected.
-    case fault(HistoryNote)
+    case fault(HistoryAnnotation)
     /// A fault was healed.
-    case heal(HistoryNote)
+    case heal(HistoryAnnotation)
     /// A free-form message.
-    case note(HistoryNote)
+    case note(HistoryAnnotation)
 }
 
 /// A last-writer-wins timestamp, ordered by time and then by region rank.
@@ -89,7 +89,7 @@ public enum WriteCondition: Hashable, Sendable {
 }
 
 /// How an update builds on the value that it finds.
-public enum UpdateEffect: String, CaseIterable, Sendable {
+public enum RelativeUpdateKind: String, CaseIterable, Sendable {
     /// The update adds to a number, or subtracts from it.
     case increment
     /// The update adds elements to a list or a set.
@@ -103,7 +103,7 @@ public struct WriteRequest: Equatable, Sendable {
     /// Expressions have their names resolved, and keep their value placeholders.
     public var update: InternedString?
     public var condition: InternedString?
-    public var effect: UpdateEffect?
+    public var effect: RelativeUpdateKind?
     /// A hash of the written values; nil if repeating the write would change the item again.
     public var digest: UInt64?
     /// The item of a put, or the expression of an update with its values, shortened for people.
@@ -115,7 +115,7 @@ public struct WriteRequest: Equatable, Sendable {
 /// A request as a client sent it, or one part of a transaction.
 ///
 /// A transaction's reads, and its condition checks, are strongly consistent reads.
-public struct Invocation: Equatable, Sendable {
+public struct OperationInvocation: Equatable, Sendable {
     /// Unique in the history.
     public var id: UInt64
     public var time: HistoryTime
@@ -160,7 +160,7 @@ public struct Invocation: Equatable, Sendable {
 }
 
 /// An operation that succeeded.
-public struct Completion: Equatable, Sendable {
+public struct SuccessfulOperation: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
     /// The timestamp of the version written or read.
@@ -196,7 +196,12 @@ public struct FailedOperation: Equatable, Sendable {
     /// The item that the condition saw, if it was returned.
     public var previous: ObservedValue
 
-    public init(id: UInt64, error: InternedString, previous: ObservedValue = .unknown, time: HistoryTime) {
+    public init(
+        id: UInt64,
+        error: InternedString,
+        previous: ObservedValue = .unknown,
+        time: HistoryTime
+    ) {
         self.id = id
         self.time = time
         self.error = error
@@ -367,7 +372,7 @@ public struct FinalReplicaState: Equatable, Sendable {
 }
 
 /// A human-readable message in a history.
-public struct HistoryNote: Equatable, Sendable {
+public struct HistoryAnnotation: Equatable, Sendable {
     public var text: InternedString
     public var time: HistoryTime?
 

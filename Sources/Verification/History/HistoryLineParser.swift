@@ -43,14 +43,14 @@ enum HistoryField: UInt8, CaseIterable {
 
     /// Names by their first eight bytes and their lengths, which tell them apart.
     static let known: [(head: UInt64, length: Int, field: HistoryField)] = Self.allCases.map {
-        (EightBytePrefix.pack($0.name), $0.name.count, $0)
+        (PackedStringPrefix.pack($0.name), $0.name.count, $0)
     }
 
     func isNamed(_ text: ArraySlice<UInt8>) -> Bool { text.elementsEqual(self.name) }
 }
 
 /// The first eight bytes of a text as one number, by which short texts compare at once.
-enum EightBytePrefix {
+enum PackedStringPrefix {
     static func pack(_ text: some Collection<UInt8>) -> UInt64 {
         var head: UInt64 = 0
         for byte in text.prefix(8) { head = head << 8 | UInt64(byte) }
@@ -132,7 +132,7 @@ struct HistoryLineParser {
     }
 
     private func field(named name: Range<Int>) -> HistoryField? {
-        let head = EightBytePrefix.pack(self.text[name])
+        let head = PackedStringPrefix.pack(self.text[name])
         for entry in self.fields where entry.head == head && entry.length == name.count {
             // Longer names may agree in their beginnings.
             return name.count <= 8 || entry.field.isNamed(self.text[name]) ? entry.field : nil
@@ -140,7 +140,9 @@ struct HistoryLineParser {
         return nil
     }
 
-    private mutating func parseValue(of field: HistoryField) throws(HistoryLineError) -> HistoryFieldValue {
+    private mutating func parseValue(of field: HistoryField) throws(HistoryLineError)
+        -> HistoryFieldValue
+    {
         self.skipWhitespace()
         if self.peek() == UInt8(ascii: "n"), field.valueType.mayBeNull {
             try self.expectLiteral("null")
@@ -229,7 +231,10 @@ struct HistoryLineParser {
     /// Whether a comma follows rather than the end.
     private mutating func consumeSeparator(orEnd end: UInt8) throws(HistoryLineError) -> Bool {
         if self.consumeIfPresent(UInt8(ascii: ",")) { return true }
-        try self.expectByte(end, description: end == UInt8(ascii: "}") ? "\",\" or \"}\"" : "\",\" or \"]\"")
+        try self.expectByte(
+            end,
+            description: end == UInt8(ascii: "}") ? "\",\" or \"}\"" : "\",\" or \"]\""
+        )
         return false
     }
 
@@ -242,7 +247,9 @@ struct HistoryLineParser {
         self.offset += word.utf8CodeUnitCount
     }
 
-    private mutating func parseBool(_ what: @autoclosure () -> String) throws(HistoryLineError) -> Bool {
+    private mutating func parseBool(_ what: @autoclosure () -> String) throws(HistoryLineError)
+        -> Bool
+    {
         self.skipWhitespace()
         switch self.peek() {
         case UInt8(ascii: "t"):
@@ -256,7 +263,9 @@ struct HistoryLineParser {
     }
 
     /// A whole number without sign, fraction or exponent.
-    private mutating func parseNumber(_ what: @autoclosure () -> String) throws(HistoryLineError) -> UInt64 {
+    private mutating func parseNumber(_ what: @autoclosure () -> String) throws(HistoryLineError)
+        -> UInt64
+    {
         self.skipWhitespace()
         let start = self.offset
         var value: UInt64 = 0
@@ -270,7 +279,9 @@ struct HistoryLineParser {
             self.offset += 1
         }
         let digits = self.offset - start
-        guard digits > 0 else { throw self.makeSyntaxError(expected: "\(what()) as a whole number") }
+        guard digits > 0 else {
+            throw self.makeSyntaxError(expected: "\(what()) as a whole number")
+        }
         guard digits == 1 || self.line[start] != 0x30 else {
             throw HistoryLineError("\(what()) starts with a zero")
         }
@@ -297,10 +308,14 @@ struct HistoryLineParser {
                 return start..<self.text.count
             case UInt8(ascii: "\\"): try self.parseEscape()
             case ..<0x20:
-                throw HistoryLineError("a string contains the control byte \(byte); write it as \\u00xx")
+                throw HistoryLineError(
+                    "a string contains the control byte \(byte); write it as \\u00xx"
+                )
             case ..<0x80:
                 let start = self.offset
-                repeat { self.offset += 1 } while self.peek().map(HistoryWriter.needsNoEscape) == true
+                repeat {
+                    self.offset += 1
+                } while self.peek().map(HistoryWriter.needsNoEscape) == true
                 self.text.append(contentsOf: self.line[start..<self.offset])
             default:
                 let length = UTF8Sequence.length(in: self.line, at: self.offset)
@@ -433,7 +448,9 @@ struct HistoryLineParser {
     }
 
     private func makeSyntaxError(expected what: String) -> HistoryLineError {
-        HistoryLineError("expected \(what) at byte \(self.offset + 1), found \(self.describeNextByte())")
+        HistoryLineError(
+            "expected \(what) at byte \(self.offset + 1), found \(self.describeNextByte())"
+        )
     }
 
     private func describeNextByte() -> String {

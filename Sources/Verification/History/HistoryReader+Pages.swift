@@ -1,10 +1,14 @@
 /// Lines of queries and scans.
 extension HistoryReader {
-    private static let relations = HistoryKeyword.makeKeywords(for: SortKeyRangeCondition.Comparison.self)
+    private static let relations = HistoryKeyword.makeKeywords(
+        for: SortKeyRangeCondition.Comparison.self
+    )
 
     mutating func readPageRequest() throws(HistoryLineError) -> PageRequest {
         let name = try self.readTableName()
-        guard let order = self.internOptionalField(.order) else { throw self.missingFieldError(.order) }
+        guard let order = self.internOptionalField(.order) else {
+            throw self.missingFieldError(.order)
+        }
         var request = PageRequest(
             id: try self.readNumber(.id),
             client: try self.readClientID(),
@@ -32,7 +36,9 @@ extension HistoryReader {
         guard case .name = self.parser[.where] else { return nil }
         let allowed = "<, <=, >, >=, between or begins"
         let relation = try self.readKeyword(.where, among: Self.relations, allowed: allowed)
-        guard let from = self.internOptionalField(.from) else { throw self.missingFieldError(.from) }
+        guard let from = self.internOptionalField(.from) else {
+            throw self.missingFieldError(.from)
+        }
         let to = self.internOptionalField(.to)
         guard relation != .between || to != nil else { throw self.missingFieldError(.to) }
         return SortKeyRangeCondition(relation, from, to: to)

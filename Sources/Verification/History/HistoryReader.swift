@@ -36,7 +36,7 @@ public struct HistoryReader {
     /// `visit` takes each event, and the number of its line.
     ///
     /// - Throws: the first line that is wrong; the reader cannot go on after it.
-    public mutating func feed(
+    public mutating func parseChunk(
         _ bytes: [UInt8],
         _ visit: (HistoryEvent, Int) throws(HistoryError) -> Void
     ) throws(HistoryError) {
@@ -135,7 +135,9 @@ public struct HistoryReader {
         }
         let host = String(decoding: self.parser.text[try self.byteRange(of: .host)], as: UTF8.self)
         guard let host = HistoryRecorderKind(rawValue: host) else {
-            throw HistoryLineError("\"host\" must be \"simulation\" or \"gateway\", not \"\(host)\"")
+            throw HistoryLineError(
+                "\"host\" must be \"simulation\" or \"gateway\", not \"\(host)\""
+            )
         }
         guard self.parser[.regions] == .names else {
             throw HistoryLineError("\"regions\" is missing: list the region names in rank order")
@@ -178,7 +180,9 @@ public struct HistoryReader {
         case settled, fault, heal, note, disassociate
     }
 
-    private mutating func readEvent(type text: ArraySlice<UInt8>) throws(HistoryLineError) -> HistoryEvent {
+    private mutating func readEvent(type text: ArraySlice<UInt8>) throws(HistoryLineError)
+        -> HistoryEvent
+    {
         guard let type = Self.types.first(where: { $0.bytes.elementsEqual(text) })?.value else {
             let word = String(decoding: text, as: UTF8.self)
             if word == "history" { throw HistoryLineError("a second header") }
@@ -199,7 +203,9 @@ public struct HistoryReader {
             )
         case .info:
             let (id, error) = (try self.readNumber(.id), self.internField(.error))
-            return .info(IndeterminateOperation(id: id, error: error, time: try self.readRequiredTime()))
+            return .info(
+                IndeterminateOperation(id: id, error: error, time: try self.readRequiredTime())
+            )
         case .unheard: return .responseDropped(try self.readAbandonedOperation())
         case .left: return .abandoned(try self.readAbandonedOperation())
         case .ask: return .pageRequest(try self.readPageRequest())
@@ -221,7 +227,12 @@ public struct HistoryReader {
             let region = try self.readRegion()
             var origin: RegionRank?
             if case .name = self.parser[.from] { origin = try self.readRegion(.from) }
-            var creation = TableCreationEvent(name, in: region, from: origin, time: try self.readRequiredTime())
+            var creation = TableCreationEvent(
+                name,
+                in: region,
+                from: origin,
+                time: try self.readRequiredTime()
+            )
             creation.isPreloaded = self.readBool(.loaded)
             creation.isStrong = self.readBool(.strong)
             return .table(creation)
@@ -231,9 +242,9 @@ public struct HistoryReader {
         case .apply: return .apply(try self.readApplyEvent())
         case .delivery: return .delivery(try self.readTriggerDelivery())
         case .final: return .final(try self.readFinalState())
-        case .fault: return .fault(HistoryNote(self.internField(.text), time: self.time))
-        case .heal: return .heal(HistoryNote(self.internField(.text), time: self.time))
-        case .note: return .note(HistoryNote(self.internField(.text), time: self.time))
+        case .fault: return .fault(HistoryAnnotation(self.internField(.text), time: self.time))
+        case .heal: return .heal(HistoryAnnotation(self.internField(.text), time: self.time))
+        case .note: return .note(HistoryAnnotation(self.internField(.text), time: self.time))
         }
     }
 
@@ -241,8 +252,8 @@ public struct HistoryReader {
         AbandonedOperation(id: try self.readNumber(.id), time: try self.readRequiredTime())
     }
 
-    private mutating func readCompletion() throws(HistoryLineError) -> Completion {
-        Completion(
+    private mutating func readCompletion() throws(HistoryLineError) -> SuccessfulOperation {
+        SuccessfulOperation(
             id: try self.readNumber(.id),
             write: self.readObservedValue(.write),
             previous: self.readObservedValue(.previous),
@@ -253,10 +264,10 @@ public struct HistoryReader {
 
     private static let types = HistoryKeyword.makeKeywords(for: LineType.self)
     private static let operations = HistoryKeyword.makeKeywords(for: OperationKind.self)
-    private static let effects = HistoryKeyword.makeKeywords(for: UpdateEffect.self)
+    private static let effects = HistoryKeyword.makeKeywords(for: RelativeUpdateKind.self)
     private static let decisions = HistoryKeyword.makeKeywords(for: ApplyDecision.self)
 
-    private mutating func readInvocation() throws(HistoryLineError) -> Invocation {
+    private mutating func readInvocation() throws(HistoryLineError) -> OperationInvocation {
         let allowed = "put, update, delete or get"
         let operation = try self.readKeyword(.operation, among: Self.operations, allowed: allowed)
         var write: InternedWriteID?
@@ -268,7 +279,7 @@ public struct HistoryReader {
         }
         var transaction: UInt64?
         if case .number(let first) = self.parser[.transaction] { transaction = first }
-        var invocation = Invocation(
+        var invocation = OperationInvocation(
             id: try self.readNumber(.id),
             client: try self.readClientID(),
             region: try self.readRegion(),
@@ -290,7 +301,11 @@ public struct HistoryReader {
         request.update = self.internOptionalField(.updateExpression)
         request.condition = self.internOptionalField(.conditionExpression)
         if case .name = self.parser[.effect] {
-            request.effect = try self.readKeyword(.effect, among: Self.effects, allowed: "increment or append")
+            request.effect = try self.readKeyword(
+                .effect,
+                among: Self.effects,
+                allowed: "increment or append"
+            )
         }
         if case .number(let digest) = self.parser[.digest] { request.digest = digest }
         request.value = self.internOptionalField(.value)
@@ -298,8 +313,14 @@ public struct HistoryReader {
     }
 
     private mutating func readApplyEvent() throws(HistoryLineError) -> ReplicaApplyEvent {
-        let decision = try self.readKeyword(.decision, among: Self.decisions, allowed: "applied, older or same")
-        guard let timestamp = try self.readTimestamp(.stamp) else { throw self.missingFieldError(.stamp) }
+        let decision = try self.readKeyword(
+            .decision,
+            among: Self.decisions,
+            allowed: "applied, older or same"
+        )
+        guard let timestamp = try self.readTimestamp(.stamp) else {
+            throw self.missingFieldError(.stamp)
+        }
         return ReplicaApplyEvent(
             node: try self.readNodeName(),
             region: try self.readRegion(),
@@ -316,7 +337,9 @@ public struct HistoryReader {
     }
 
     private mutating func readTriggerDelivery() throws(HistoryLineError) -> TriggerDeliveryEvent {
-        guard let timestamp = try self.readTimestamp(.stamp) else { throw self.missingFieldError(.stamp) }
+        guard let timestamp = try self.readTimestamp(.stamp) else {
+            throw self.missingFieldError(.stamp)
+        }
         return TriggerDeliveryEvent(
             of: timestamp,
             key: try self.readKey(),
@@ -344,7 +367,9 @@ public struct HistoryReader {
     }
 
     func byteRange(of field: HistoryField) throws(HistoryLineError) -> Range<Int> {
-        guard case .name(let range) = self.parser[field] else { throw self.missingFieldError(field) }
+        guard case .name(let range) = self.parser[field] else {
+            throw self.missingFieldError(field)
+        }
         return range
     }
 
@@ -366,13 +391,16 @@ public struct HistoryReader {
     }
 
     func readNumber(_ field: HistoryField) throws(HistoryLineError) -> UInt64 {
-        guard case .number(let number) = self.parser[field] else { throw self.missingFieldError(field) }
+        guard case .number(let number) = self.parser[field] else {
+            throw self.missingFieldError(field)
+        }
         return number
     }
 
     func readBool(_ field: HistoryField) -> Bool { self.parser[field] == .flag(true) }
 
-    private func readTimestamp(_ field: HistoryField) throws(HistoryLineError) -> HistoryTimestamp? {
+    private func readTimestamp(_ field: HistoryField) throws(HistoryLineError) -> HistoryTimestamp?
+    {
         guard case .timestamp(let timestamp) = self.parser[field] else { return nil }
         guard Int(timestamp.region) < self.header.regions.count else {
             throw HistoryLineError(
@@ -405,7 +433,9 @@ public struct HistoryReader {
     func readRegion(_ field: HistoryField = .region) throws(HistoryLineError) -> RegionRank {
         let name = self.parser.text[try self.byteRange(of: field)]
         guard let rank = self.regions.firstIndex(where: { $0.elementsEqual(name) }) else {
-            throw HistoryLineError("the header has no region \"\(String(decoding: name, as: UTF8.self))\"")
+            throw HistoryLineError(
+                "the header has no region \"\(String(decoding: name, as: UTF8.self))\""
+            )
         }
         return RegionRank(rank)
     }

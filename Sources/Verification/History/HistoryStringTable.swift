@@ -69,7 +69,9 @@ public struct HistoryStringTable: Sendable {
         return InternedKey(self.scratch.withUnsafeBytes { self.keys.intern($0) })
     }
 
-    public mutating func internWrite(_ text: String) -> InternedWriteID { self.internWrite(Array(text.utf8)) }
+    public mutating func internWrite(_ text: String) -> InternedWriteID {
+        self.internWrite(Array(text.utf8))
+    }
 
     public mutating func internWrite(_ text: [UInt8]) -> InternedWriteID {
         text.withUnsafeBytes { self.internWrite($0) }
@@ -135,12 +137,22 @@ public struct HistoryStringTable: Sendable {
 
     // Display names replace bytes that are not valid UTF-8.
 
-    public func displayName(_ name: InternedWriteID) -> String { Self.decodeUTF8(self.byteSlice(name)) }
-    public func displayName(_ name: InternedNode) -> String { Self.decodeUTF8(self.byteSlice(name)) }
-    public func displayName(_ name: InternedString) -> String { Self.decodeUTF8(self.byteSlice(name)) }
-    public func displayName(_ name: InternedTable) -> String { Self.decodeUTF8(self.byteSlice(name)) }
+    public func displayName(_ name: InternedWriteID) -> String {
+        Self.decodeUTF8(self.byteSlice(name))
+    }
+    public func displayName(_ name: InternedNode) -> String {
+        Self.decodeUTF8(self.byteSlice(name))
+    }
+    public func displayName(_ name: InternedString) -> String {
+        Self.decodeUTF8(self.byteSlice(name))
+    }
+    public func displayName(_ name: InternedTable) -> String {
+        Self.decodeUTF8(self.byteSlice(name))
+    }
     public func displayName(key: InternedKey) -> String { Self.decodeUTF8(self.byteSlice(key)) }
-    public func displayName(tableOf key: InternedKey) -> String { Self.decodeUTF8(self.tableNameSlice(key)) }
+    public func displayName(tableOf key: InternedKey) -> String {
+        Self.decodeUTF8(self.tableNameSlice(key))
+    }
     /// `table/key`.
     public func displayName(_ name: InternedKey) -> String {
         self.displayName(tableOf: name) + "/" + self.displayName(key: name)
@@ -176,7 +188,9 @@ struct StringInterner: Sendable {
         var slot = Int(hash) & mask
         while self.slots[slot] != 0 {
             let number = self.slots[slot] - 1
-            if self.hashes[Int(number)] == hash, self.isEntry(number, equalTo: text) { return number }
+            if self.hashes[Int(number)] == hash, self.internedStringEquals(number, equalTo: text) {
+                return number
+            }
             slot = (slot + 1) & mask
         }
         let number = UInt32(self.ends.count)
@@ -188,7 +202,9 @@ struct StringInterner: Sendable {
         return number
     }
 
-    private func isEntry(_ number: UInt32, equalTo text: UnsafeRawBufferPointer) -> Bool {
+    private func internedStringEquals(_ number: UInt32, equalTo text: UnsafeRawBufferPointer)
+        -> Bool
+    {
         let index = Int(number)
         let start = index == 0 ? 0 : self.ends[index - 1]
         guard self.ends[index] - start == text.count else { return false }

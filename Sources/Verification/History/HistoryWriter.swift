@@ -20,7 +20,9 @@ public struct HistoryWriter: Sendable {
             ("host", header.host.rawValue), ("seed", header.seed),
             ("recording", header.recording), ("topology", header.topology),
         ]
-        for case (let name, let text?) in texts { self.appendField(name, text: ArraySlice(text.utf8)) }
+        for case (let name, let text?) in texts {
+            self.appendField(name, text: ArraySlice(text.utf8))
+        }
         self.appendRaw(",\"regions\":[")
         for (rank, region) in header.regions.enumerated() {
             if rank > 0 { self.bytes.append(UInt8(ascii: ",")) }
@@ -64,7 +66,9 @@ public struct HistoryWriter: Sendable {
             self.appendField("id", row.id)
             self.appendTableAndKey(row.key, names: names)
             self.appendField("write", value: row.write, names: names)
-            if let indexKey = row.indexKey { self.appendField("place", text: names.byteSlice(indexKey)) }
+            if let indexKey = row.indexKey {
+                self.appendField("place", text: names.byteSlice(indexKey))
+            }
         case .page(let end):
             self.appendRaw("{\"type\":\"page\"")
             self.appendField("id", end.id)
@@ -77,7 +81,9 @@ public struct HistoryWriter: Sendable {
             self.appendRaw("{\"type\":\"table\"")
             self.appendField("region", text: self.regionName(creation.region))
             self.appendField("table", text: names.byteSlice(creation.table))
-            if let origin = creation.origin { self.appendField("from", text: self.regionName(origin)) }
+            if let origin = creation.origin {
+                self.appendField("from", text: self.regionName(origin))
+            }
             if creation.isPreloaded { self.appendRaw(",\"loaded\":true") }
             if creation.isStrong { self.appendRaw(",\"strong\":true") }
             self.appendField(self.clock, creation.time)
@@ -102,7 +108,10 @@ public struct HistoryWriter: Sendable {
         self.appendRaw("}\n")
     }
 
-    private mutating func appendInvocation(_ invocation: Invocation, names: HistoryStringTable) {
+    private mutating func appendInvocation(
+        _ invocation: OperationInvocation,
+        names: HistoryStringTable
+    ) {
         self.appendRaw("{\"type\":\"invoke\"")
         self.appendField("id", invocation.id)
         self.appendField("client", UInt64(invocation.client))
@@ -128,7 +137,9 @@ public struct HistoryWriter: Sendable {
 
     private mutating func appendWriteRequest(_ request: WriteRequest, names: HistoryStringTable) {
         self.appendField("api", text: names.byteSlice(request.api))
-        if let text = request.update { self.appendField("updateExpression", text: names.byteSlice(text)) }
+        if let text = request.update {
+            self.appendField("updateExpression", text: names.byteSlice(text))
+        }
         if let text = request.condition {
             self.appendField("conditionExpression", text: names.byteSlice(text))
         }
@@ -164,7 +175,10 @@ public struct HistoryWriter: Sendable {
         self.appendField(self.clock, request.time)
     }
 
-    private mutating func appendCompletion(_ completion: Completion, names: HistoryStringTable) {
+    private mutating func appendCompletion(
+        _ completion: SuccessfulOperation,
+        names: HistoryStringTable
+    ) {
         self.appendRaw("{\"type\":\"ok\"")
         self.appendField("id", completion.id)
         self.appendField("write", value: completion.write, names: names)
@@ -173,7 +187,10 @@ public struct HistoryWriter: Sendable {
         self.appendField(self.clock, completion.time)
     }
 
-    private mutating func appendApplyEvent(_ application: ReplicaApplyEvent, names: HistoryStringTable) {
+    private mutating func appendApplyEvent(
+        _ application: ReplicaApplyEvent,
+        names: HistoryStringTable
+    ) {
         self.appendRaw("{\"type\":\"apply\"")
         self.appendField("node", text: names.byteSlice(application.node))
         self.appendField("region", text: self.regionName(application.region))
@@ -198,7 +215,11 @@ public struct HistoryWriter: Sendable {
         self.appendRaw(state.isDelete ? ",\"delete\":true" : ",\"delete\":false")
     }
 
-    private mutating func appendNote(type: StaticString, _ note: HistoryNote, names: HistoryStringTable) {
+    private mutating func appendNote(
+        type: StaticString,
+        _ note: HistoryAnnotation,
+        names: HistoryStringTable
+    ) {
         self.appendRaw("{\"type\":\"")
         self.appendRaw(type)
         self.appendRaw("\"")
@@ -243,7 +264,11 @@ public struct HistoryWriter: Sendable {
         self.appendRaw("\"")
     }
 
-    private mutating func appendField(_ name: StaticString, value observed: ObservedValue, names: HistoryStringTable) {
+    private mutating func appendField(
+        _ name: StaticString,
+        value observed: ObservedValue,
+        names: HistoryStringTable
+    ) {
         switch observed {
         case .unknown: break
         case .nothing:

@@ -26,7 +26,7 @@ public struct PageRequest: Hashable, Sendable {
     /// A filter leaves out rows, and the history does not tell which.
     public var isPartial = false
     public var isConsistent = false
-    /// The ``PageEnd/last`` after which the page begins.
+    /// The ``PageCompletion/last`` after which the page begins.
     public var after: InternedString?
 
     public init(
@@ -58,7 +58,7 @@ public struct SortKeyRangeCondition: Hashable, Sendable {
 
     public var relation: Comparison
     public var from: InternedString
-    /// The upper end of ``Relation/between``.
+    /// The upper end of ``Comparison/between``.
     public var to: InternedString?
 
     public init(_ relation: Comparison, _ from: InternedString, to: InternedString? = nil) {
@@ -91,7 +91,8 @@ public struct PageRow: Equatable, Sendable {
     /// The values of an index's key attributes; nil in a page of the table itself.
     public var indexKey: InternedString?
 
-    public init(id: UInt64, key: InternedKey, write: ObservedValue, indexKey: InternedString? = nil) {
+    public init(id: UInt64, key: InternedKey, write: ObservedValue, indexKey: InternedString? = nil)
+    {
         self.id = id
         self.key = key
         self.write = write

@@ -6,13 +6,17 @@ extension ScriptedCluster {
     public var machines: [SimulatedMachine] { self.world.machines }
 
     /// Delivers an event to a node, as its host would.
-    public func deliverEvent(_ event: Event, to node: Int) {
+    public func deliverEvent(_ event: NodeEvent, to node: Int) {
         self.world.enqueue(event, to: self.world.machines[node])
     }
 
     /// Passes every function call to the handler, which may respond with ``deliverEvent(_:to:)``.
-    public func interceptFunctionCalls(_ handler: @escaping (_ call: LambdaInvocation, _ node: Int) -> Void) {
-        self.world.functionCallHandler = { [unowned self] call, node in self.schedule(after: .zero) { handler(call, node) } }
+    public func interceptFunctionCalls(
+        _ handler: @escaping (_ call: LambdaInvocation, _ node: Int) -> Void
+    ) {
+        self.world.functionCallHandler = { [unowned self] call, node in
+            self.schedule(after: .zero) { handler(call, node) }
+        }
     }
 
     // MARK: Processes
@@ -46,13 +50,17 @@ extension ScriptedCluster {
 
     // MARK: Nodes that come and go
 
-    public func changeMembership(_ change: NodeMembershipChange) { self.world.membership.beginChange(change) }
+    public func changeMembership(_ change: NodeMembershipChange) {
+        self.world.membership.beginChange(change)
+    }
 
     /// Cancels a node removal.
-    public func cancelNodeRemoval(_ change: NodeMembershipChange) { self.world.membership.cancelRemoval(change) }
+    public func cancelNodeRemoval(_ change: NodeMembershipChange) {
+        self.world.membership.cancelRemoval(change)
+    }
 
     /// The first deviation from the latest layout, if any.
-    public var ringViolation: String? { self.world.findRingViolation(noTablesDeleted: true) }
+    public var ringViolation: String? { self.world.findPlacementViolation(noTablesDeleted: true) }
 
     // MARK: Streams
 
@@ -83,7 +91,7 @@ extension ScriptedCluster {
 
 extension ScriptedCluster {
     /// Passes the effects that confirm stale reads and deliveries to the handler.
-    public func observeFaultEffects(_ handler: @escaping (Effect) -> Void) {
+    public func observeFaultEffects(_ handler: @escaping (NodeSideEffect) -> Void) {
         self.world.onFaultEffect = handler
     }
 }

@@ -22,7 +22,7 @@ public final class ScriptedCluster: SimulationObserver {
     private struct Request {
         var machine: Int
         var operation: DynamoAPI.Operation
-        var stale: RequestEffect?
+        var stale: RequestFaultEffect?
         var done: (Reply) -> Void
     }
 
@@ -124,7 +124,7 @@ public final class ScriptedCluster: SimulationObserver {
     public func send(
         _ operation: DynamoAPI.Operation,
         toNode node: Int,
-        as stale: RequestEffect? = nil,
+        as stale: RequestFaultEffect? = nil,
         timeout: Nanoseconds = .seconds(30)
     ) -> Reply {
         var reply: Reply?
@@ -141,7 +141,7 @@ public final class ScriptedCluster: SimulationObserver {
     public func send(
         _ operation: DynamoAPI.Operation,
         toNode node: Int,
-        as stale: RequestEffect? = nil,
+        as stale: RequestFaultEffect? = nil,
         then done: @escaping (Reply) -> Void
     ) {
         let id = self.nextNumber
@@ -157,8 +157,11 @@ public final class ScriptedCluster: SimulationObserver {
         guard let request = self.requests[id] else { return }
         let machine = self.world.machines[request.machine]
         guard machine.isAlive else { return self.finishRequest(id, reply: .lost) }
-        let stale = request.stale.map { Event.staleRead(request.operation, RequestID(id), $0) }
-        self.world.enqueue(stale ?? .operation(request.operation, .client(RequestID(id))), to: machine)
+        let stale = request.stale.map { NodeEvent.staleRead(request.operation, RequestID(id), $0) }
+        self.world.enqueue(
+            stale ?? .operation(request.operation, .client(RequestID(id))),
+            to: machine
+        )
     }
 
     private func finishRequest(_ id: UInt64, reply: Reply) {
@@ -204,13 +207,15 @@ public final class ScriptedCluster: SimulationObserver {
     // MARK: Views
 
     /// The invariant violations so far, among replicas and in nodes' messages and responses.
-    public var broken: [String] { self.checks.violations + self.world.rejections + self.responseViolations }
+    public var broken: [String] {
+        self.checks.violations + self.world.rejections + self.responseViolations
+    }
 
     /// The node that leads each partition of a table in a region, by position, as nodes see it.
     public func leaders(of table: String, in region: Int) -> [Int: Int] {
         var found: [Int: Int] = [:]
         for machine in self.world.machines(in: region) {
-            for digest in machine.process?.loop.node.reporter.digests(of: table) ?? []
+            for digest in machine.process?.loop.node.reporter.partitionDigests(of: table) ?? []
             where digest.isLeader { found[digest.position] = machine.index }
         }
         return found
@@ -237,11 +242,13 @@ public final class ScriptedCluster: SimulationObserver {
     }
 
     /// Whether an operator may take a node's disk: see `atoll fault restart NODE --wipe`.
-    public func canSafelyWipe(node: Int) -> Bool { self.world.canSafelyWipe(node: node, alreadyLost: []) }
+    public func canSafelyWipe(node: Int) -> Bool {
+        self.world.canSafelyWipe(node: node, alreadyLost: [])
+    }
 
     /// Returns and resets a node's usage counters.
     public func takeUsageCounters(of node: Int) -> [UsageCounters] {
-        self.machines[node].process?.loop.node.takeUsage(withKeys: false).cells ?? []
+        self.machines[node].process?.loop.node.takeUsageMetrics(withKeys: false).cells ?? []
     }
 
     /// The trace of all events so far, whose hash identifies the run.
@@ -258,7 +265,9 @@ public final class ScriptedCluster: SimulationObserver {
     }
 
     func didRespond(_ id: RequestID, by machine: SimulatedMachine, _ response: OperationOutcome) {
-        if self.requests[id.number] == nil { self.responseViolations.append("\(id) got two responses") }
+        if self.requests[id.number] == nil {
+            self.responseViolations.append("\(id) got two responses")
+        }
         self.finishRequest(id.number, reply: .answered(response))
     }
 
@@ -266,14 +275,18 @@ public final class ScriptedCluster: SimulationObserver {
 
     func didCommitTurn(_ machine: SimulatedMachine) {}
 
-    func didFinishTurn(_ machine: SimulatedMachine) { self.checks.checkInvariants(on: machine, in: self.world) }
+    func didFinishTurn(_ machine: SimulatedMachine) {
+        self.checks.checkInvariants(on: machine, in: self.world)
+    }
 
     func takeSample() {}
 
     func processDied(_ machine: SimulatedMachine) {
         self.checks.forgetReplicas(on: machine)
         if machine.hasFailed {
-            self.responseViolations.append("\(self.world.nodeName(machine.index)) cannot read its store")
+            self.responseViolations.append(
+                "\(self.world.nodeName(machine.index)) cannot read its store"
+            )
         }
         for id in self.requests.keys.sorted() where self.requests[id]?.machine == machine.index {
             self.finishRequest(id, reply: .lost)

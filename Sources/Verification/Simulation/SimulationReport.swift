@@ -186,7 +186,14 @@ public enum Simulator {
         report.generatedCount = run.clients.generator.count
         report.history = run.clients.history
         report.isHistoryChecked = options.keepsHistory && run.failures.isEmpty
-        if report.isHistoryChecked { SimulationHistoryChecks.runChecks(on: &report, scenario: scenario, chosen: options.checks, caches: run.caches) }
+        if report.isHistoryChecked {
+            SimulationHistoryChecks.runChecks(
+                on: &report,
+                scenario: scenario,
+                chosen: options.checks,
+                caches: run.caches
+            )
+        }
         if report.isHistoryChecked, let reads = run.clients.requestFaults?.staleReads,
             let text = report.history?.findNeverAppliedVersion(among: reads)
         {

@@ -7,7 +7,11 @@ import Primitives
 /// Records the nodes' actions in the history.
 extension SimulationRun {
     private func checkTTLDelete(_ record: AppliedWriteRecord, in region: RegionID) {
-        let (operation, fault) = self.sweeps.checkAppliedVersion(record, in: region, expiries: self.clients.expiries)
+        let (operation, fault) = self.sweeps.checkAppliedVersion(
+            record,
+            in: region,
+            expiries: self.clients.expiries
+        )
         if let operation { self.clients.completeTTLDelete(operation, timestamp: record.timestamp) }
         if let fault, self.options.checksInvariants { self.recordFailure(.invariant, fault) }
     }
@@ -15,7 +19,7 @@ extension SimulationRun {
     func recordAppliedVersions(on machine: SimulatedMachine) {
         guard let process = machine.process else { return }
         let expires = self.scenario.workload.table.timeToLive != nil
-        for record in process.loop.node.takeApplyRecords() {
+        for record in process.loop.node.takeAppliedWriteRecords() {
             self.recordForBackupCheck(record, in: machine.region)
             guard record.table == WorkloadRequestBuilder.table else { continue }
             if expires { self.checkTTLDelete(record, in: machine.region) }
@@ -45,7 +49,8 @@ extension SimulationRun {
 
     func recordTriggerDeliveries(on machine: SimulatedMachine) {
         guard let process = machine.process else { return }
-        for record in process.loop.node.takeDeliveries() where record.table == WorkloadRequestBuilder.table {
+        for record in process.loop.node.takeTriggerDeliveries()
+        where record.table == WorkloadRequestBuilder.table {
             let delivery = TriggerDeliveryEvent(
                 of: HistoryTimestamp(record.timestamp),
                 key: self.clients.internKey(stored: record.key),

@@ -17,7 +17,8 @@ extension SimulationRun {
             if self.strong == nil { self.sendUntilSuccess(.table(.update(request)), in: 0) }
             let complaint = "region \(region) does not join the table"
             let isThere = self.waitOrFail(within: .seconds(60), message: complaint) {
-                self.world.isTableActive(table, in: 0) && self.world.isTableActive(table, in: region)
+                self.world.isTableActive(table, in: 0)
+                    && self.world.isTableActive(table, in: region)
             }
             guard isThere else { return }
         }
@@ -28,9 +29,14 @@ extension SimulationRun {
         self.setUpBankWorkload()
         self.createVectorTable()
         if self.scenario.churn?.keepsReceipts == true {
-            for region in regions { self.sendUntilSuccess(TransactionAtomicityMonitor.setup, in: region) }
+            for region in regions {
+                self.sendUntilSuccess(TransactionAtomicityMonitor.setup, in: region)
+            }
         }
-        self.waitOrFail(within: .seconds(30), message: "not every partition has a leader after the setup") {
+        self.waitOrFail(
+            within: .seconds(30),
+            message: "not every partition has a leader after the setup"
+        ) {
             holders.allSatisfy { self.world.isTableAvailable(table, in: $0) }
         }
     }
@@ -38,9 +44,13 @@ extension SimulationRun {
     private func setUpBankWorkload() {
         guard let bank = self.bank, let region = self.scenario.bank?.region else { return }
         for operation in bank.setup { self.sendUntilSuccess(operation, in: region) }
-        let isMade = self.waitOrFail(within: .seconds(30), message: "the bank's tables were not created") {
+        let isMade = self.waitOrFail(
+            within: .seconds(30),
+            message: "the bank's tables were not created"
+        ) {
             BankWorkload.tables.allSatisfy {
-                self.world.isTableActive($0, in: region) && self.world.isTableAvailable($0, in: region)
+                self.world.isTableActive($0, in: region)
+                    && self.world.isTableAvailable($0, in: region)
             }
         }
         guard isMade else { return }

@@ -8,7 +8,7 @@ import RaftGroups
 
 /// Sets up, changes and checks the table's indexes, streams and TTL.
 extension SimulationRun {
-    private var table: TablePlan { self.scenario.workload.table }
+    private var table: SimulatedTableConfig { self.scenario.workload.table }
 
     /// Time since clients began, as the plan counts it.
     private var elapsed: Nanoseconds {
@@ -18,9 +18,14 @@ extension SimulationRun {
     // MARK: Setup
 
     func createTable() {
-        var request = CreateTableRequest(onDemand: WorkloadRequestBuilder.table, schema: self.table.schema)
+        var request = CreateTableRequest(
+            onDemand: WorkloadRequestBuilder.table,
+            schema: self.table.schema
+        )
         request.locals = self.table.indexes.filter(\.kind.isLocal).map(\.definition)
-        request.globals = self.table.globalIndexes(at: 0).map { IndexRecord(definition: $0.definition) }
+        request.globals = self.table.globalIndexes(at: 0).map {
+            IndexRecord(definition: $0.definition)
+        }
         request.stream = self.table.stream.map { $0.hasOldImages ? .newAndOldImages : .newImage }
         self.sendUntilSuccess(.table(.create(request)), in: 0)
         let isMade = self.waitOrFail(within: .seconds(30), message: "the table was not created") {
@@ -29,7 +34,7 @@ extension SimulationRun {
         guard isMade, self.table.timeToLive != nil else { return }
         let expiry = TableOptionOperation.updateTimeToLive(
             table: WorkloadRequestBuilder.table,
-            attribute: TablePlan.AttributeNames.expiry,
+            attribute: SimulatedTableConfig.AttributeNames.expiry,
             isEnabled: true
         )
         self.sendUntilSuccess(.table(.option(expiry)), in: 0)
@@ -39,19 +44,26 @@ extension SimulationRun {
     func createTrigger(in region: Int) {
         guard self.table.stream != nil, !self.hasFailed else { return }
         let machine = self.world.machines(in: region)[0]
-        guard let stream = machine.process?.loop.node.reporter.stream(of: WorkloadRequestBuilder.table) else {
+        guard
+            let stream = machine.process?.loop.node.reporter.streamARN(
+                of: WorkloadRequestBuilder.table
+            )
+        else {
             return self.recordFailure(.liveness, "region \(region) has no stream")
         }
         // Use a separate generator, so that no other draw is shifted.
         var random = SplitMix64(seed: self.scenario.seed ^ UInt64(region) ^ 0x7819_6E55)
-        let reports = random.chance(1, outOf: 2)
+        let reports = random.randomBool(1, outOf: 2)
         var changes: [TriggerChange] = [
             .function(reports ? SimulatedTriggerFunctions.reportsItemFailures : "function"),
             .batchSize(Int(10 + random.next(below: 100))),
-            .parallelization(Int(1 + random.next(below: 3))), .bisects(random.chance(1, outOf: 2)),
+            .parallelization(Int(1 + random.next(below: 3))),
+            .bisects(random.randomBool(1, outOf: 2)),
             .reportsFailures(reports),
         ]
-        if self.world.functions.isFiltered { changes += FilteredTriggerFixture.makeTriggerSettings(for: stream) }
+        if self.world.functions.isFiltered {
+            changes += FilteredTriggerFixture.makeTriggerSettings(for: stream)
+        }
         self.sendUntilSuccess(.table(.trigger(.create(stream, .trimHorizon, changes))), in: region)
     }
 
@@ -59,7 +71,9 @@ extension SimulationRun {
     func scheduleIndexChanges() {
         let times = self.table.indexes.flatMap { [$0.createdAt, $0.droppedAt] }.compactMap { $0 }
         for time in Set(times).sorted() {
-            self.world.schedule(at: self.clientsBegan + time) { [unowned self] in self.reconcileIndexes() }
+            self.world.schedule(at: self.clientsBegan + time) { [unowned self] in
+                self.reconcileIndexes()
+            }
         }
     }
 
@@ -97,7 +111,8 @@ extension SimulationRun {
         let order = self.random.pick(from: orders)
         var request = UpdateTableRequest(table: WorkloadRequestBuilder.table)
         request.indexUpdates = [order.update]
-        self.clients.sendAdminRequest(.table(.update(request)), at: order.machine) { [unowned self] _ in
+        self.clients.sendAdminRequest(.table(.update(request)), at: order.machine) {
+            [unowned self] _ in
             self.isChangingIndexes = false
             self.reconcileIndexesLater()
         }
@@ -118,20 +133,35 @@ extension SimulationRun {
             return fault == nil
         }
         guard !isGood, let fault else { return }
-        self.recordFailure(.index, "\(fault), \(self.scenario.livenessTimeout.seconds) after the faults ended")
+        self.recordFailure(
+            .index,
+            "\(fault), \(self.scenario.livenessTimeout.seconds) after the faults ended"
+        )
     }
 
     func findIndexViolation(in regions: [Int]) -> String? {
         for region in regions {
             for machine in self.world.machines(in: region) {
                 let fault =
-                    self.world.checkLocalIndexes(plan: self.table, builder: self.clients.builder, on: machine)
-                    ?? self.world.findStreamViolation(plan: self.table, builder: self.clients.builder, on: machine)
+                    self.world.checkLocalIndexes(
+                        plan: self.table,
+                        builder: self.clients.builder,
+                        on: machine
+                    )
+                    ?? self.world.findStreamViolation(
+                        plan: self.table,
+                        builder: self.clients.builder,
+                        on: machine
+                    )
                     ?? self.world.findTriggerViolation(builder: self.clients.builder, on: machine)
                     ?? self.world.findKinesisViolation(on: machine)
                 if let fault { return fault }
             }
-            let fault = self.world.checkGlobalIndexes(plan: self.table, builder: self.clients.builder, region: region)
+            let fault = self.world.checkGlobalIndexes(
+                plan: self.table,
+                builder: self.clients.builder,
+                region: region
+            )
             if let fault { return fault }
         }
         return nil
@@ -151,14 +181,22 @@ extension SimulationRun {
     /// Checks that a machine's streams contain everything that it has applied.
     func checkStreams(on machine: SimulatedMachine) {
         guard self.table.stream != nil, !machine.isSyncing else { return }
-        let fault = self.world.findStreamViolation(plan: self.table, builder: self.clients.builder, on: machine)
+        let fault = self.world.findStreamViolation(
+            plan: self.table,
+            builder: self.clients.builder,
+            on: machine
+        )
         if let fault { self.recordFailure(.stream, fault) }
     }
 
     /// Checks that a machine's local indexes match its items.
     func checkLocalIndexes(on machine: SimulatedMachine) {
         guard self.table.hasLocalIndexes, !machine.isSyncing else { return }
-        let fault = self.world.checkLocalIndexes(plan: self.table, builder: self.clients.builder, on: machine)
+        let fault = self.world.checkLocalIndexes(
+            plan: self.table,
+            builder: self.clients.builder,
+            on: machine
+        )
         if let fault { self.recordFailure(.index, fault) }
     }
 

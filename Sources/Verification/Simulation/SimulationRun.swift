@@ -45,7 +45,7 @@ final class SimulationRun: SimulationObserver {
     private(set) var backups: BackupWorkload?
     private(set) var caches: SimulatedCacheLayer?
     private(set) var timeoutProbe: SimulatedTimeoutProbe?
-    @exclusivity(unchecked) private(set) var strong: StrongTableAdmin?
+    @exclusivity(unchecked) private(set) var strong: MRSCTableAdmin?
     private(set) var disassociator: DisassociationWorkload?
     /// Nil unless the scenario has a targeted fault.
     private(set) var targeted: TargetedFaultInjector?
@@ -57,7 +57,11 @@ final class SimulationRun: SimulationObserver {
         self.options = options
         let seeds = scenario.seeds
         self.random = SplitMix64(seed: seeds.run)
-        let world = SimulatedCluster(scenario.plan, seed: seeds.world, losesPower: scenario.losesPower) {
+        let world = SimulatedCluster(
+            scenario.plan,
+            seed: seeds.world,
+            losesPower: scenario.losesPower
+        ) {
             scenario.configureNodeSettings(&$0, options: options)
         }
         var history: History?
@@ -74,7 +78,12 @@ final class SimulationRun: SimulationObserver {
         self.nodeNames = scenario.plan.layout.members.map { member in
             history?.names.internNode(member.name) ?? InternedNode(UInt32(member.id.index))
         }
-        let clients = SimulatedClients(world, scenario.workload, seed: seeds.workload, history: history)
+        let clients = SimulatedClients(
+            world,
+            scenario.workload,
+            seed: seeds.workload,
+            history: history
+        )
         self.world = world
         self.clients = clients
         self.injector = SimulatedFaultInjector(world, scenario.faults)
@@ -104,14 +113,21 @@ final class SimulationRun: SimulationObserver {
             }
         }
         self.caches = scenario.caches.map { plan in
-            SimulatedCacheLayer(plan, self.clients, seed: seeds.run, bug: options.bug) { [unowned self] in
+            SimulatedCacheLayer(plan, self.clients, seed: seeds.run, bug: options.bug) {
+                [unowned self] in
                 if options.keepsHistory { self.recordFailure(.cache, $0) }
             }
         }
-        self.timeoutProbe = scenario.timeoutProbe.map { SimulatedTimeoutProbe($0, clients, seed: seeds.run) }
-        self.strong = scenario.strong.map { StrongTableAdmin($0, self.clients, seed: seeds.run) }
+        self.timeoutProbe = scenario.timeoutProbe.map {
+            SimulatedTimeoutProbe($0, clients, seed: seeds.run)
+        }
+        self.strong = scenario.strong.map { MRSCTableAdmin($0, self.clients, seed: seeds.run) }
         if !scenario.disassociations.isEmpty {
-            self.disassociator = DisassociationWorkload(scenario.disassociations, clients, seed: seeds.run)
+            self.disassociator = DisassociationWorkload(
+                scenario.disassociations,
+                clients,
+                seed: seeds.run
+            )
         }
         if scenario.faults.contains(where: { FaultKind.targeted.contains($0.fault.kind) }) {
             self.targeted = TargetedFaultInjector(clients, seed: seeds.run)
@@ -150,7 +166,7 @@ final class SimulationRun: SimulationObserver {
         self.clientsBegan = self.world.now
         self.world.scheduleHealthCheck()
         if self.scenario.losesPower { self.scheduleFlushes() }
-        if let capacity = self.scenario.capacity { self.world.set(capacity: capacity) }
+        if let capacity = self.scenario.capacity { self.world.setCapacityScale(capacity) }
         self.clients.globalEndpoint = self.scenario.globalEndpoint.map {
             SimulatedGlobalEndpoint($0, self.clients, seed: self.scenario.seeds.run)
         }
@@ -164,7 +180,7 @@ final class SimulationRun: SimulationObserver {
         self.backups?.start()
         self.timeoutProbe?.start()
         self.disassociator?.start()
-        self.strong?.start(for: self.scenario.duration)
+        self.strong?.scheduleReplicaRemoval(for: self.scenario.duration)
         self.advanceTime(by: self.scenario.duration)
         while let timeoutProbe, timeoutProbe.result == nil, !self.hasFailed {
             self.advanceTime(by: LongTimeoutProbe.pause)
@@ -215,9 +231,11 @@ final class SimulationRun: SimulationObserver {
             }
         case .permit(let region):
             self.world.machines(in: region).forEach(self.injector.sendReplicationPermission)
-        case .endpoint(let region, let problem): self.clients.setEndpointFault(of: region, to: problem)
+        case .endpoint(let region, let problem):
+            self.clients.setEndpointFault(of: region, to: problem)
         case .caches(let faults): self.caches?.applyFaults(faults)
-        case .targeted(let fault, let faultIndex, true): self.targeted?.activateFault(fault, at: faultIndex)
+        case .targeted(let fault, let faultIndex, true):
+            self.targeted?.activateFault(fault, at: faultIndex)
         case .targeted(_, let faultIndex, false): self.targeted?.deactivateFault(at: faultIndex)
         case .leave(let region):
             self.leaves[region] += 1
@@ -234,7 +252,10 @@ final class SimulationRun: SimulationObserver {
             let key = try? ItemKey(builder.plan.schema, keyAttributes: builder.keys[number])
         else { return nil }
         return self.world.machines(in: region).first { machine in
-            let replicas = machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
+            let replicas =
+                machine.process?.loop.node.reporter.servingReplicas(
+                    of: WorkloadRequestBuilder.table
+                ) ?? []
             return !machine.isPaused
                 && replicas.contains { $0.isLeader && $0.range.contains(key.bytes) }
         }?.index
@@ -290,7 +311,7 @@ final class SimulationRun: SimulationObserver {
     private func runLivenessPhase() {
         self.phase = .liveness
         self.clients.generator.skipsNone = true
-        if self.scenario.capacity != nil { self.world.set(capacity: nil) }
+        if self.scenario.capacity != nil { self.world.setCapacityScale(nil) }
         self.injector.stopInjecting()
         self.churn?.stop()
         self.bank?.stop()
@@ -314,9 +335,13 @@ final class SimulationRun: SimulationObserver {
         let serves = self.waitOrFail(within: timeout, every: step, message: message) {
             let unserved = active.filter { self.clients.servedAt[$0] <= began }
             // At a low rate, a region's clients may send nothing before the timeout.
-            if self.world.now.since(began) > .seconds(10) { unserved.forEach(self.clients.sendLivenessProbe) }
+            if self.world.now.since(began) > .seconds(10) {
+                unserved.forEach(self.clients.sendLivenessProbe)
+            }
             return unserved.isEmpty
-                && holders.allSatisfy { self.world.isTableAvailable(WorkloadRequestBuilder.table, in: $0) }
+                && holders.allSatisfy {
+                    self.world.isTableAvailable(WorkloadRequestBuilder.table, in: $0)
+                }
         }
         guard serves else { return }
         // Rebuilds must finish under load, without depending on a quiet period.
@@ -340,8 +365,8 @@ final class SimulationRun: SimulationObserver {
     /// Picks all regions half of the time, or else a random subset that includes one with clients.
     private func chooseRegionsToHeal() -> [Int] {
         let all = Array(self.world.plan.regions.indices)
-        guard all.count > 1, self.random.chance(1, outOf: 2) else { return all }
-        var core = all.filter { _ in self.random.chance(2, outOf: 3) }
+        guard all.count > 1, self.random.randomBool(1, outOf: 2) else { return all }
+        var core = all.filter { _ in self.random.randomBool(2, outOf: 3) }
         let active = self.scenario.workload.regions
         if !core.contains(where: active.contains) {
             core.append(self.random.pick(from: active))
@@ -363,13 +388,19 @@ final class SimulationRun: SimulationObserver {
         self.waitForIdleCaches()
         if let disassociator, !self.hasFailed {
             let message = "a disassociation did not complete after the faults were healed"
-            self.waitOrFail(within: self.scenario.livenessTimeout, message: message) { disassociator.isComplete }
+            self.waitOrFail(within: self.scenario.livenessTimeout, message: message) {
+                disassociator.isComplete
+            }
         }
         let groups = [all] + (self.disassociator?.departing.map { [$0] } ?? [])
         guard !self.hasFailed, groups.allSatisfy(self.waitForConvergence) else { return }
         for machine in self.world.machines { self.checkDiskContents(machine) }
-        if let text = self.churn?.receipts?.findViolation(in: self.world) { return self.recordFailure(.tables, text) }
-        if let bank = self.bank, !self.wait(self.scenario.livenessTimeout, until: bank.pollFinalAudit) {
+        if let text = self.churn?.receipts?.findViolation(in: self.world) {
+            return self.recordFailure(.tables, text)
+        }
+        if let bank = self.bank,
+            !self.wait(self.scenario.livenessTimeout, until: bank.pollFinalAudit)
+        {
             return self.recordFailure(.liveness, "the accounts cannot be read in one transaction")
         }
         self.verifyVectorIndexes()
@@ -392,7 +423,9 @@ final class SimulationRun: SimulationObserver {
                 self.reconcileReplica(region)
             }
             return !self.isChanging.contains(true) && self.clients.delayedWrites.isEmpty
-                && all.allSatisfy { self.world.isTableAvailable(WorkloadRequestBuilder.table, in: $0) }
+                && all.allSatisfy {
+                    self.world.isTableAvailable(WorkloadRequestBuilder.table, in: $0)
+                }
                 && self.world.plan.regions.indices.allSatisfy(self.world.isFullyReplicated)
                 && self.strong?.violation == nil
                 && self.world.replicationBacklog(among: all) == 0
@@ -408,7 +441,7 @@ final class SimulationRun: SimulationObserver {
     }
 
     private var ringViolation: String? {
-        self.world.findRingViolation(
+        self.world.findPlacementViolation(
             noTablesDeleted: self.churn == nil && self.backups == nil && self.vectors == nil
                 && self.scenario.workload.table.indexes.isEmpty
                 && self.scenario.strong?.dissolvesAt == nil
@@ -423,7 +456,9 @@ final class SimulationRun: SimulationObserver {
             let name = self.world.plan.regions[region].name
             if !self.world.isFullyReplicated(region) { parts.append("\(name) lacks replicas") }
             guard regions.contains(region) else { continue }
-            if !self.world.isTableAvailable(table, in: region) { parts.append("\(name) is unavailable") }
+            if !self.world.isTableAvailable(table, in: region) {
+                parts.append("\(name) is unavailable")
+            }
             if self.isChanging[region] {
                 parts.append(
                     "\(name) still \(self.leaves[region] == 0 ? "joins" : "leaves") the table"
@@ -435,7 +470,9 @@ final class SimulationRun: SimulationObserver {
         }
         let backlog = self.world.replicationBacklog(among: regions)
         if backlog > 0 { parts.append("\(backlog) changes are not acknowledged") }
-        if let fault = self.findTableViolation(in: regions) ?? self.churn?.violation { parts.append(fault) }
+        if let fault = self.findTableViolation(in: regions) ?? self.churn?.violation {
+            parts.append(fault)
+        }
         if let fault = self.ringViolation ?? self.strong?.violation { parts.append(fault) }
         if !self.world.transactionStatesMatch(in: regions) {
             parts.append("replicas disagree about transactions")
@@ -443,7 +480,8 @@ final class SimulationRun: SimulationObserver {
         if let text = self.world.unfinishedRepartition(in: regions) { parts.append(text) }
         if parts.isEmpty { parts.append("regions hold different items") }
         parts += self.world.describeDivergentKeys(in: regions, max: 3)
-        return "no convergence within \(self.scenario.livenessTimeout.seconds) after all faults were "
+        return
+            "no convergence within \(self.scenario.livenessTimeout.seconds) after all faults were "
             + "healed: " + parts.joined(separator: "; ")
     }
 
@@ -480,7 +518,9 @@ final class SimulationRun: SimulationObserver {
         if let text = self.checks.violations.first ?? self.world.rejections.first {
             return self.recordFailure(.invariant, text)
         }
-        if let text = self.churn?.checkInvariants(on: machine) { return self.recordFailure(.tables, text) }
+        if let text = self.churn?.checkInvariants(on: machine) {
+            return self.recordFailure(.tables, text)
+        }
         if let text = self.strong?.quorum.checkCommitsDurable(on: machine, in: self.world) {
             return self.recordFailure(.invariant, text)
         }
@@ -494,7 +534,7 @@ final class SimulationRun: SimulationObserver {
         let broken = process.loop.withNode { [turns = self.turnsChecked] node in
             turns % 64 == 0
                 ? node.reporter.checkInvariants(sampleDigests: isSample, sample: turns / 512)
-                : node.checkTurn(checkedCatalog: checked)
+                : node.checkChangedGroupInvariants(checkedCatalog: checked)
         }
         if let text = broken.first {
             self.recordFailure(.invariant, "\(self.world.nodeName(machine.index)): \(text)")
@@ -503,12 +543,14 @@ final class SimulationRun: SimulationObserver {
 
     /// Records a turn's decisions before it sends or persists anything, as the real host does.
     func willCommitTurn(_ machine: SimulatedMachine) {
-        if self.options.checksInvariants, let text = self.clocks.checkTimestampDrift(of: machine, in: self.world) {
+        if self.options.checksInvariants,
+            let text = self.clocks.checkTimestampDrift(of: machine, in: self.world)
+        {
             self.recordFailure(.invariant, text)
         }
         guard let process = machine.process, self.options.keepsHistory else { return }
         self.recordTriggerDeliveries(on: machine)
-        for record in process.loop.node.takeSweepRecords() {
+        for record in process.loop.node.takeTTLDeletions() {
             let number = self.clients.recordTTLDelete(record, in: machine.region)
             self.sweeps.recordTTLDelete(record, operation: number)
         }
@@ -536,7 +578,7 @@ final class SimulationRun: SimulationObserver {
     /// Checks everything on a machine's disk, after each start and at the end.
     private func checkDiskContents(_ machine: SimulatedMachine) {
         guard self.options.checksInvariants, let process = machine.process else { return }
-        let broken = process.loop.node.reporter.checkStored()
+        let broken = process.loop.node.reporter.checkStorageInvariants()
         guard let text = broken.first else { return }
         self.recordFailure(.invariant, "\(self.world.nodeName(machine.index)): \(text)")
     }
@@ -560,7 +602,7 @@ final class SimulationRun: SimulationObserver {
         }
         guard self.clients.history != nil else { return }
         let name = self.clients.history!.names.internString(text)
-        let note = HistoryNote(name, time: self.world.now.nanoseconds)
+        let note = HistoryAnnotation(name, time: self.world.now.nanoseconds)
         self.clients.history!.append(isHeal ? .heal(note) : .fault(note))
     }
 

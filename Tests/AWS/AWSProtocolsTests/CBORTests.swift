@@ -23,7 +23,7 @@ func bytes(hex: String) -> [UInt8] {
         ("c11a514b67b0", .tagged(1, .integer(1_363_896_240))),
         ("4401020304", .bytes([1, 2, 3, 4])),
         ("62c3bc", .text("ü")), ("80", .array([])),
-        ("a1616182 02 03", .map([CBOR.Entry(.text("a"), .array([.integer(2), .integer(3)]))])),
+        ("a1616182 02 03", .map([CBOR.MapEntry(.text("a"), .array([.integer(2), .integer(3)]))])),
     ]
 
     @Test(arguments: shortest) func isReadAndWritten(hex: String, item: CBOR) throws {
@@ -37,7 +37,7 @@ func bytes(hex: String) -> [UInt8] {
         ("fa47c35000", .float(100_000)), ("f7", .null),
         ("7f657374726561646d696e67ff", .text("streaming")),
         ("9f019f02ffff", .array([.integer(1), .array([.integer(2)])])),
-        ("bf616101ff", .map([CBOR.Entry(.text("a"), .integer(1))])),
+        ("bf616101ff", .map([CBOR.MapEntry(.text("a"), .integer(1))])),
     ]
 
     @Test(arguments: others) func isRead(hex: String, item: CBOR) throws {

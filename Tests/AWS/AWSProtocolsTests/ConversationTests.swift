@@ -3,7 +3,7 @@ import JSON
 import Testing
 
 @Suite("Conversations") struct ConversationTests {
-    private static let model = ServiceModel(
+    private static let model = ServiceWireSchema(
         namespace: "com.example",
         xmlNamespace: "urn:x",
         timestampMembers: ["Times"],
@@ -11,13 +11,17 @@ import Testing
         errorShapes: ["Old": "NewException"]
     )
 
-    private func query(_ form: String) -> MultiProtocolCall {
-        MultiProtocolCall(ServiceCall(region: "r", body: Array(form.utf8)), Self.model)
+    private func query(_ form: String) -> MultiProtocolRequest {
+        MultiProtocolRequest(AWSServiceRequest(region: "r", body: Array(form.utf8)), Self.model)
     }
 
-    private func cbor(_ hex: String) -> MultiProtocolCall {
-        let call = ServiceCall(region: "r", path: "/service/S/operation/Get", body: bytes(hex: hex))
-        return MultiProtocolCall(call, Self.model)
+    private func cbor(_ hex: String) -> MultiProtocolRequest {
+        let call = AWSServiceRequest(
+            region: "r",
+            path: "/service/S/operation/Get",
+            body: bytes(hex: hex)
+        )
+        return MultiProtocolRequest(call, Self.model)
     }
 
     @Test func aFormIsATreeWithListsInTheOrderOfTheirNumbers() {
@@ -28,7 +32,7 @@ import Testing
     }
 
     @Test func xmlHasTimesMapsAndEscapes() {
-        let output: JSONValue = ["Times": [60], "Map": ["p99": .real(2)], "Text": "<a&b>"]
+        let output: JSONValue = ["Times": [60], "Map": ["p99": .floatingPoint(2)], "Text": "<a&b>"]
         let body = self.query("Action=Get").makeReply(output, requestID: "1").body
         #expect(
             String(decoding: body, as: UTF8.self)
@@ -41,7 +45,10 @@ import Testing
 
     /// Typed SDKs refuse an integer where the model has a double, and a time without its tag.
     @Test func cborKeepsIntegersDoublesAndTimesApart() {
-        let body = self.cbor("").makeReply(["n": 2, "x": .real(2), "Times": [60]], requestID: "1").body
+        let body = self.cbor("").makeReply(
+            ["n": 2, "x": .floatingPoint(2), "Times": [60]],
+            requestID: "1"
+        ).body
         #expect(body == bytes(hex: "a3 616e 02 6178 fb4000000000000000 6554696d6573 81 c1183c"))
     }
 
@@ -53,10 +60,10 @@ import Testing
     }
 
     @Test func anErrorHasItsShapeAndItsOldCode() {
-        let talk = MultiProtocolCall(ServiceCall(region: "r", target: "S.Get"), Self.model)
+        let talk = MultiProtocolRequest(AWSServiceRequest(region: "r", target: "S.Get"), Self.model)
         let reply = talk.makeErrorReply(ServiceFailure("Old", "no"), requestID: "1")
         #expect(reply.json == ["__type": "com.example#NewException", "message": "no"])
-        #expect(reply.headers == [ServiceCall.Parameter("x-amzn-query-error", "Old;Sender")])
+        #expect(reply.headers == [AWSServiceRequest.Parameter("x-amzn-query-error", "Old;Sender")])
     }
 
     static let times: [(String, Double?)] = [
@@ -69,6 +76,8 @@ import Testing
 
     @Test(arguments: times) func timesAreRead(text: String, seconds: Double?) {
         #expect(CivilTime.parseISO8601(text) == seconds)
-        if let seconds { #expect(CivilTime.parseISO8601(CivilTime.formatISO8601(seconds)) == seconds) }
+        if let seconds {
+            #expect(CivilTime.parseISO8601(CivilTime.formatISO8601(seconds)) == seconds)
+        }
     }
 }

@@ -48,7 +48,9 @@ import Testing
 
     @Test("the values of an export's filter are not kept") func control() throws {
         let json = try Scene.json(#"{"FilterSpecification":{$VALUES:{":a":{"S":"hidden"}}}}"#)
-        #expect(Scene.text(AuditRedactor.redactManagementEvent(json)) == #"{"filterSpecification":{}}"#)
+        #expect(
+            Scene.text(AuditRedactor.redactManagementEvent(json)) == #"{"filterSpecification":{}}"#
+        )
     }
 
     static func record(_ request: String, status: Int = 200, response: String = "{}") throws
@@ -62,7 +64,12 @@ import Testing
         )
         event.isDataEvent = true
         event.requiredPermissions = try Scene.hearing(request).requestedPermissions
-        let json = event.makeTrailRecord(id: "1", status: status, body: .init(response.utf8), requestID: "2")
+        let json = event.makeTrailRecord(
+            id: "1",
+            status: status,
+            body: .init(response.utf8),
+            requestID: "2"
+        )
         return try #require(AuditTrailRecord(json.serialized()[...]))
     }
 

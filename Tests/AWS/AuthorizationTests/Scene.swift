@@ -60,7 +60,12 @@ enum Scene {
         let name = String(request.prefix { $0 != " " })
         let operation = try #require(OperationRegistry.all.first { $0.name == name })
         let body = Array(self.expanded(String(request.dropFirst(name.count))).utf8)
-        let call = try AuthorizationRequest(operation, body: 0..<body.count, in: body, region: "us-east-1")
+        let call = try AuthorizationRequest(
+            operation,
+            body: 0..<body.count,
+            in: body,
+            region: "us-east-1"
+        )
         var table = try self.json(
             """
             {"name":"Things","keys":{"partition":[["pk",0]],"sort":[["sk",1]]},"stream":"latest",
@@ -70,7 +75,9 @@ enum Scene {
         )
         table["policy"] = policy.map { .string(self.expanded($0)) }
         let tables = call.tableLocators.map { place -> TableAccessMetadata? in
-            guard let place, place.identifier == .name("Things") || place.identifier == .partition(7) else {
+            guard let place,
+                place.identifier == .name("Things") || place.identifier == .partition(7)
+            else {
                 return nil
             }
             return TableAccessMetadata(table, region: place.region)

@@ -16,13 +16,24 @@ import Testing
         return try #require(TableAccessMetadata(json, region: "us-east-1"))
     }
 
-    private static func hearing(_ request: String, _ table: TableAccessMetadata) throws -> RequestAuthorizer {
+    private static func hearing(_ request: String, _ table: TableAccessMetadata) throws
+        -> RequestAuthorizer
+    {
         let name = String(request.prefix { $0 != " " })
         let operation = try #require(OperationRegistry.all.first { $0.name == name })
         let body = Array(Scene.expanded(String(request.dropFirst(name.count))).utf8)
-        let call = try AuthorizationRequest(operation, body: body.indices, in: body, region: "us-east-1")
+        let call = try AuthorizationRequest(
+            operation,
+            body: body.indices,
+            in: body,
+            region: "us-east-1"
+        )
         let circumstances = RequestOrigin(now: WallTime(seconds: 1), address: nil, userAgent: nil)
-        return RequestAuthorizer(call, tables: try #require(call.resolveTableMetadata { _ in table }), circumstances)
+        return RequestAuthorizer(
+            call,
+            tables: try #require(call.resolveTableMetadata { _ in table }),
+            circumstances
+        )
     }
 
     @Test("no answer depends on what was asked before") func agreesWithFresh() throws {

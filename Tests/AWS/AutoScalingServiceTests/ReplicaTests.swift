@@ -69,17 +69,26 @@ import Testing
         ([:], "at least one update parameter must be specified."),
         (["ReplicaUpdates": [["RegionName": "us-east-1"]]], "specified for region: ‘us-east-1’."),
         (Self.writes([:]), "'MaximumUnits', 'ScalingPolicyUpdate', 'MinimumUnits' are required"),
-        (Self.writes(Self.off.addingMembers(["MinimumUnits": 1])), "'MinimumUnits' must be left blank"),
+        (
+            Self.writes(Self.off.addingMembers(["MinimumUnits": 1])),
+            "'MinimumUnits' must be left blank"
+        ),
         (Self.writes(Self.settings(min: 51)), "Maximum capacity cannot be less than minimum"),
         (Self.writes(Self.settings(target: 91)), "must be between '10.0' and '90.0'"),
         (Self.reads(in: "us-east-1", "us-east-1"), "‘[us-east-1]’ were specified more than once."),
         (Self.reads(in: "us-west-2"), "no replica in ‘us-west-2’"),
         (
-            ["GlobalSecondaryIndexUpdates": [Self.writes(Self.off).addingMembers(["IndexName": "nope"])]],
+            [
+                "GlobalSecondaryIndexUpdates": [
+                    Self.writes(Self.off).addingMembers(["IndexName": "nope"])
+                ]
+            ],
             "indexes with names: ‘[nope]’ do not exist."
         ),
         (
-            Self.writes(Self.settings().addingMembers(["AutoScalingRoleArn": "arn:aws:iam::1:role/mine"])),
+            Self.writes(
+                Self.settings().addingMembers(["AutoScalingRoleArn": "arn:aws:iam::1:role/mine"])
+            ),
             "iam:PassRole on resource: arn:aws:iam::1:role/mine."
         ),
     ]
@@ -97,7 +106,9 @@ import Testing
         rig.table?.creatingIndexes = ["new"]
         rig.look()
         let input: JSONValue = [
-            "GlobalSecondaryIndexUpdates": [Self.writes(Self.off).addingMembers(["IndexName": "new"])]
+            "GlobalSecondaryIndexUpdates": [
+                Self.writes(Self.off).addingMembers(["IndexName": "new"])
+            ]
         ]
         let failure = #expect(throws: ServiceFailure.self) {
             try rig.scaling.planReplicaScaling(input, of: "orders")

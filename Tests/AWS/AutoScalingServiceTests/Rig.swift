@@ -36,7 +36,12 @@ struct Rig {
     mutating func ask(_ operation: String, _ input: JSONValue = [:]) throws(ServiceFailure)
         -> JSONValue
     {
-        try self.scaling.handleRequest(operation, input.addingMembers(Self.key.json), &self.watch, at: self.now) {
+        try self.scaling.handleRequest(
+            operation,
+            input.addingMembers(Self.key.json),
+            &self.watch,
+            at: self.now
+        ) {
             name in
             let rules = [
                 "Europe/London": "GMT0BST,M3.5.0/1,M10.5.0", "Asia/Kolkata": "IST-5:30",
@@ -76,8 +81,8 @@ struct Rig {
 
     /// What the host does; an update is through by the next look.
     mutating func look() {
-        self.scaling.observeTable("orders", as: self.table, &self.watch, at: self.now)
-        if let update = self.scaling.nextUpdate(of: "orders") {
+        self.scaling.recordTableCapacity("orders", as: self.table, &self.watch, at: self.now)
+        if let update = self.scaling.nextCapacityUpdate(of: "orders") {
             if let rejection {
                 self.scaling.handleUpdateRejected(update, rejection, at: self.now)
             } else {
@@ -103,7 +108,7 @@ struct Rig {
             }
             self.second += 60
             _ = self.watch.advance(to: self.now)
-            self.scaling.advance(to: self.now, &self.watch)
+            self.scaling.runDueScaling(at: self.now, &self.watch)
             self.look()
             self.look()
         }

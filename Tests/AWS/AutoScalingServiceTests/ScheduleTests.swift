@@ -60,7 +60,7 @@ import Testing
         try rig.ask("PutScheduledAction", Self.action(schedule, ["Timezone": .string(zone)]))
         var found: [Substring] = []
         for _ in 0..<288 {
-            rig.scaling.advance(to: rig.now, &rig.watch)
+            rig.scaling.runDueScaling(at: rig.now, &rig.watch)
             found += rig.scaling.drainEndedActivities().map {
                 TimestampFormat.formatStreamLabel($0.startedAt).dropFirst(11).prefix(5)
             }

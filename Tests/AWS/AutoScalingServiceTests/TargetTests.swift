@@ -66,7 +66,7 @@ import Testing
         let since = rig.now
         for (second, count) in [(299, 0), (300, 1)] {
             rig.second = second
-            rig.scaling.handleUnreachable("orders", since: since, at: rig.now)
+            rig.scaling.handleUnreachableTable("orders", since: since, at: rig.now)
             #expect(rig.scaling.drainEndedActivities().count == count)
         }
         try rig.register(21, 30)
@@ -173,7 +173,7 @@ import Testing
             "RegisterScalableTarget",
             key.json.addingMembers(["MinCapacity": 7, "MaxCapacity": 9])
         )
-        let request = try #require(rig.scaling.nextUpdate(of: "orders")).request
+        let request = try #require(rig.scaling.nextCapacityUpdate(of: "orders")).request
         let expected =
             isOfWrites
             ? #""GlobalSecondaryIndexUpdates":[{"Update":{"IndexName":"by-day","#

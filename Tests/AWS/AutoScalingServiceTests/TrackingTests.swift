@@ -175,7 +175,7 @@ import Testing
         rig.table = table
         rig.look()
         rig.second += 60
-        rig.scaling.advance(to: rig.now, &rig.watch)
+        rig.scaling.runDueScaling(at: rig.now, &rig.watch)
         rig.look()
         #expect(rig.units == 10)
     }

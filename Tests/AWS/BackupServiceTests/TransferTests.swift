@@ -17,7 +17,9 @@ import Testing
         world.crash()
         let again = self.export(world, ["ExportFormat": "DYNAMODB_JSON", "ClientToken": "t"])
         #expect(again["ExportArn"] == arn && again["ExportStatus"] == "COMPLETED")
-        #expect(self.export(world, ["ClientToken": "t", "S3Prefix": "p"]).isRejection("ExportConf"))
+        #expect(
+            self.export(world, ["ClientToken": "t", "S3Prefix": "p"]).isRejection("ExportConf")
+        )
         #expect(self.export(world)["ExportArn"] != self.export(world)["ExportArn"])
         world.pass(.seconds(3_600), step: .seconds(3_600))
         #expect(![nil, arn].contains(self.export(world, ["ClientToken": "t"])["ExportArn"]))
@@ -94,7 +96,9 @@ import Testing
         let named: JSONValue = [
             "BulkOperationArn": started["BulkOperationDescription"]?["BulkOperationArn"] ?? .null
         ]
-        #expect(world.call("StartBulkPutItems", ["TableName": "orders"]).isRejection("ResourceInUse"))
+        #expect(
+            world.call("StartBulkPutItems", ["TableName": "orders"]).isRejection("ResourceInUse")
+        )
         #expect(world.call("CancelBulkOperation", named)["BulkOperationStatus"] == "CANCELLING")
         world.pass(.seconds(1))
         let told = world.call("DescribeBulkOperation", named)["BulkOperationDescription"]

@@ -14,7 +14,9 @@ import Testing
         #expect(world.folders.count == 1 && world.tables["us-east-1/orders"]?.archive == nil)
         world.restore(arn)
         world.pass(.seconds(4))
-        #expect(world.restore(arn).isRejection("TableInUseException: Table: again is already being"))
+        #expect(
+            world.restore(arn).isRejection("TableInUseException: Table: again is already being")
+        )
         #expect(world.restore(arn, ["TargetTableName": "third"]).isRejection("BackupInUse"))
         #expect(world.call("DeleteBackup", ["BackupArn": arn]).isRejection("BackupInUse"))
         world.pass(.seconds(2))
@@ -33,7 +35,7 @@ import Testing
         let failure: JSONValue = ["code": "Odd", "message": "why", "isPassing": .bool(isPassing)]
         world.failures["restore"] = Array(repeating: failure, count: count)
         world.restore(world.backUp())
-        // Its table goes even if nobody is there when it fails.
+        // Its table is deleted even if the failure goes unobserved.
         world.silent = [World.us]
         world.pass(.seconds(60))
         world.crash()
@@ -86,7 +88,10 @@ import Testing
             let kept = world.reported("backups", "folder").compactMap(\.string)
             #expect(kept.sorted() == world.folders.keys.sorted(), "after \(actions)")
             #expect(world.reported("backups", "status").allSatisfy { $0 == "AVAILABLE" })
-            #expect(world.reported("jobs", "status").allSatisfy { $0 == "done" }, "after \(actions)")
+            #expect(
+                world.reported("jobs", "status").allSatisfy { $0 == "done" },
+                "after \(actions)"
+            )
         }
     }
 

@@ -2,7 +2,7 @@ import BackupService
 import JSON
 import Primitives
 
-/// A host, nodes, a vault and jobs for ``BackupCoordinator``, in virtual time.
+/// A host, nodes, a backup store and jobs for ``BackupCoordinator``, in virtual time.
 final class World {
     struct Table {
         var description: JSONValue
@@ -12,7 +12,7 @@ final class World {
     }
 
     struct Job {
-        let ticket: BackupEffectOwner
+        let ticket: BackupActionOwner
         let order: JSONValue
         var endsAt: UInt64
         var isStopped = false
@@ -21,13 +21,15 @@ final class World {
     static let start: UInt64 = 1_800_000_000
     static let (us, eu) = ("us-east-1", "eu-west-1")
 
-    var backups = BackupCoordinator(BackupSettings(backupStore: "vault", regions: [World.us, World.eu]))
+    var backups = BackupCoordinator(
+        BackupSettings(backupStore: "vault", regions: [World.us, World.eu])
+    )
     private(set) var now = WallTime(seconds: World.start)
     /// By region and name, with a slash between.
     var tables: [String: Table] = [:]
     var silent: Set<String> = []
     var isOld = false
-    /// What the vault holds: folders, and the first and last moment in each.
+    /// The backup store's folders, and the first and last restore time in each.
     var folders: [String: ClosedRange<UInt64>] = [:]
     /// How long jobs of a kind take, and how the next of a kind fail.
     var durations: [String: Nanoseconds] = [:]
@@ -70,10 +72,10 @@ final class World {
     func call(_ operation: String, _ input: JSONValue = [:], in region: String = World.us)
         -> JSONValue
     {
-        var call = BackupCall(operation, input, in: region, at: self.now)
+        var call = BackupRequestContext(operation, input, in: region, at: self.now)
         let crashes = self.crashes
         while crashes == self.crashes {
-            let step = self.backups.runCall(&call, at: self.now)
+            let step = self.backups.processRequest(&call, at: self.now)
             self.settle()
             guard crashes == self.crashes else { break }
             switch step {
@@ -98,7 +100,9 @@ final class World {
             while let place = self.jobs.firstIndex(where: { $0.endsAt <= self.now.nanoseconds }) {
                 let job = self.jobs.remove(at: place)
                 let line = self.execute(job)
-                if !self.dies() { self.backups.handleCompletion(of: job.ticket, outcome: line, at: self.now) }
+                if !self.dies() {
+                    self.backups.handleCompletion(of: job.ticket, outcome: line, at: self.now)
+                }
             }
             self.settle()
         }
@@ -119,7 +123,7 @@ final class World {
                 record: self.records[folder]
             )
         }
-        self.notes += self.backups.reconcileIndex(with: entries)
+        self.notes += self.backups.recoverUnindexedFolders(from: entries)
     }
 
     private func dies() -> Bool {
@@ -130,10 +134,11 @@ final class World {
     }
 
     private func settle() {
-        var queries: [(BackupEffectOwner, BackupNodeRequest)] = []
+        var queries: [(BackupActionOwner, BackupNodeRequest)] = []
         for chore in self.backups.advance(to: self.now) {
             switch chore {
-            case .removeFolder(let folder): (self.folders[folder], self.records[folder]) = (nil, nil)
+            case .removeFolder(let folder):
+                (self.folders[folder], self.records[folder]) = (nil, nil)
             case .writeRecord(let record, let folder):
                 if self.folders[folder] != nil { self.records[folder] = record }
             case .logEvent(let text): self.notes.append(text)

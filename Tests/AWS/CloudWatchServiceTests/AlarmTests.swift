@@ -79,13 +79,18 @@ import Testing
         #expect(bench.advance(to: 120).map(\.to) == [.ok])
         try bench.call("DisableAlarmActions", ["AlarmNames": ["a"]])
         try bench.force("a", .alarm)
-        #expect(bench.watch.drainChanges().map(\.actions) == [[]])
+        #expect(bench.watch.drainAlarmChanges().map(\.actions) == [[]])
     }
 
     @Test func unitsDimensionsAndFewSamplesWithholdData() throws {
         var bench = Bench()
         let metric = Metric("Shop", "m")
-        bench.watch.recordSamples(StatisticSet(50, count: 100), of: metric, unit: "Count", at: Bench.time(0))
+        bench.watch.recordSamples(
+            StatisticSet(50, count: 100),
+            of: metric,
+            unit: "Count",
+            at: Bench.time(0)
+        )
         let few = "EvaluateLowSampleCountPercentile"
         let cases: [(JSONValue, AlarmState)] = [
             ([:], .alarm), (["Unit": "Count"], .alarm), (["Unit": "None"], .insufficientData),
@@ -131,7 +136,7 @@ import Testing
         try bench.call("PutMetricAlarm", input)
         try bench.call("PutMetricAlarm", Bench.alarm(["AlarmName": "b"]))
         try bench.force("a", .ok)
-        _ = bench.watch.drainChanges()
+        _ = bench.watch.drainAlarmChanges()
         let changes = bench.advance(to: 60)
         #expect(changes.map(\.to) == [.insufficientData])
         #expect(changes.first?.reason.contains("more than 1000000 datapoints") == true)
@@ -157,7 +162,7 @@ import Testing
         )
         // A rule that contradicts itself comes to rest.
         try bench.call("PutCompositeAlarm", ["AlarmName": "page", "AlarmRule": "OK(page)"])
-        #expect(bench.watch.drainChanges().count < 10)
+        #expect(bench.watch.drainAlarmChanges().count < 10)
         #expect(bench.rejection("DeleteAlarms", ["AlarmNames": ["a"]]) == "accepted")
     }
 

@@ -22,7 +22,11 @@ struct Bench {
     mutating func feed(_ name: String, _ values: [Double?], in namespace: String = "Shop") {
         for (minute, value) in values.enumerated() {
             guard let value else { continue }
-            self.watch.recordSamples(StatisticSet(value), of: Metric(namespace, name), at: Self.time(minute * 60))
+            self.watch.recordSamples(
+                StatisticSet(value),
+                of: Metric(namespace, name),
+                at: Self.time(minute * 60)
+            )
         }
     }
 

@@ -52,7 +52,9 @@ import Testing
         tally.add(2)
         #expect(tally.value(of: .percentile(50)) == nil && tally.value(of: .average) == 2)
         #expect(StatisticSet(-1).value(of: .percentile(50)) == nil)
-        #expect(StatisticSet(count: 2, sum: 8, minimum: 4, maximum: 4).value(of: .percentile(50)) == 4)
+        #expect(
+            StatisticSet(count: 2, sum: 8, minimum: 4, maximum: 4).value(of: .percentile(50)) == 4
+        )
     }
 
     @Test func whatIsOldIsKeptCoarserAndNothingTwice() {
@@ -87,7 +89,11 @@ import Testing
     @Test func aBusyCounterTakesAFewBytesPerSecond() {
         var bench = Bench()
         for second in 0..<3_600 {
-            bench.watch.recordSamples(StatisticSet(1, count: 50), of: self.metric, at: Bench.time(second))
+            bench.watch.recordSamples(
+                StatisticSet(1, count: 50),
+                of: self.metric,
+                at: Bench.time(second)
+            )
         }
         // An unpacked slot takes 48 bytes.
         #expect((900 * 5..<900 * 20).contains(bench.watch.metricBytes))
@@ -96,7 +102,11 @@ import Testing
     @Test func aFloodOfMetricsPushesOutThoseWrittenLongestAgo() {
         var bench = Bench()
         for number in 0...20_000 {
-            bench.watch.recordSamples(StatisticSet(1), of: Metric("Flood", "\(number)"), at: Bench.time(0))
+            bench.watch.recordSamples(
+                StatisticSet(1),
+                of: Metric("Flood", "\(number)"),
+                at: Bench.time(0)
+            )
             if number % 1_000 == 0 {
                 bench.watch.recordSamples(StatisticSet(1), of: self.metric, at: Bench.time(0))
             }

@@ -19,7 +19,9 @@ private func second(_ count: UInt64) -> Instant { Instant(nanoseconds: .seconds(
 extension FailoverRouter {
     fileprivate mutating func fail(_ regions: String...) {
         for region in regions {
-            for _ in 0..<self.settings.threshold { self.recordHealthCheck(region, passed: false, now: .zero) }
+            for _ in 0..<self.settings.threshold {
+                self.recordHealthCheck(region, passed: false, now: .zero)
+            }
         }
     }
 
@@ -46,7 +48,9 @@ extension FailoverRouter {
     func events() {
         var router = makeRouter()
         var sent = [router.route(from: "c", connectedTo: nil, now: second(70))]
-        for time: UInt64 in [30, 60, 90] { router.recordHealthCheck("a", passed: false, now: second(time)) }
+        for time: UInt64 in [30, 60, 90] {
+            router.recordHealthCheck("a", passed: false, now: second(time))
+        }
         for time: UInt64 in [129, 130, 131] {
             sent.append(router.route(from: "c", connectedTo: "a", now: second(time)))
         }
@@ -130,7 +134,9 @@ extension FailoverRouter {
 
     @Test func onlyTheLatestEventsAreKept() {
         var router = makeRouter()
-        for time: UInt64 in 0..<999 { router.setRoutingControl("c", isOn: time % 2 == 1, now: second(time)) }
+        for time: UInt64 in 0..<999 {
+            router.setRoutingControl("c", isOn: time % 2 == 1, now: second(time))
+        }
         #expect(router.events.count == FailoverRouter.eventsMax)
         #expect(router.events.last?.at == second(998))
     }
@@ -138,10 +144,14 @@ extension FailoverRouter {
     @Test("the safety rule judges how switches stand in the end, and can be overridden")
     func safetyRule() throws {
         var controls = RoutingControls(off: ["b"])
-        #expect(throws: RoutingControls.Rejection.noneWouldBeOn) {
+        #expect(throws: RoutingControls.UpdateError.noneWouldBeOn) {
             try controls.setStates([("a", false)], among: ["a", "b"], overridesRule: false)
         }
-        try controls.setStates([("a", false), ("b", true)], among: ["a", "b"], overridesRule: false)
+        try controls.setStates(
+            [("a", false), ("b", true)],
+            among: ["a", "b"],
+            overridesRule: false
+        )
         #expect(controls.off == ["a"])
         try controls.setStates([("b", false)], among: ["a", "b"], overridesRule: true)
         #expect(controls.off == ["a", "b"])

@@ -4,7 +4,7 @@ import JSON
 import Primitives
 import Testing
 
-/// A service with the sight that its host would show it.
+/// A service with the state that its host would report.
 private struct Bench {
     var service = DaxService(region: "us-east-1")
     var observation = DaxHostState(firstPort: 8_300)
@@ -16,7 +16,12 @@ private struct Bench {
 
     @discardableResult
     mutating func ask(_ operation: String, _ input: JSONValue = [:]) throws -> JSONValue {
-        try self.service.handleRequest(operation, input, self.observation, at: WallTime(seconds: 1_000_000))
+        try self.service.handleRequest(
+            operation,
+            input,
+            self.observation,
+            at: WallTime(seconds: 1_000_000)
+        )
     }
 
     /// The code of a refusal, which must have changed nothing.
@@ -115,7 +120,10 @@ private struct Bench {
         var bench = Bench()
         try bench.makeShop()
         let other = Bench.creation(["ClusterName": "other", "ReplicationFactor": 11])
-        bench.observation.otherRegionClusters = Array(repeating: bench.service.desiredClusters[0], count: 7)
+        bench.observation.otherRegionClusters = Array(
+            repeating: bench.service.desiredClusters[0],
+            count: 7
+        )
         var code = bench.rejection("CreateCluster", other)
         #expect(code == "ClusterQuotaForCustomerExceededFault")
         bench.observation.otherRegionClusters.removeLast()
@@ -160,13 +168,18 @@ private struct Bench {
     func declared() throws {
         var bench = Bench()
         let nodes = [DaxClusterSpec.Node(position: 0, zone: "a")]
-        bench.observation.declared = .init(name: "cache", slot: 1, nodes: nodes, lifetimes: DaxTTLs())
+        bench.observation.declared = .init(
+            name: "cache",
+            slot: 1,
+            nodes: nodes,
+            lifetimes: DaxTTLs()
+        )
         let cluster = try bench.describe("cache")
         #expect(cluster["ClusterDiscoveryEndpoint"]?["Port"] == 8_312)
         let code = bench.rejection("DeleteCluster", ["ClusterName": "cache"])
         #expect(code == "InvalidClusterStateFault")
         try bench.ask("RebootNode", ["ClusterName": "cache", "NodeId": "cache-a"])
-        let reboots = bench.service.drainReboots().map(\.place)
+        let reboots = bench.service.drainPendingReboots().map(\.place)
         #expect(reboots == [0])
         #expect(bench.service.saved == DaxService(region: "us-east-1").saved)
     }

@@ -91,14 +91,14 @@ struct Bench {
         while !events.isEmpty {
             let (place, event) = events.removeFirst()
             guard self.nodes[place] != nil, !self.frozen.contains(place) else { continue }
-            var effects: [CacheEffect] = []
+            var effects: [CacheHostAction] = []
             self.nodes[place]!.step(event, now: self.now, into: &effects)
             #expect(self.nodes[place]!.checkInvariants() == [])
             for effect in effects { events += self.perform(effect, of: place) }
         }
     }
 
-    private mutating func perform(_ effect: CacheEffect, of place: Int) -> [(Int, CacheEvent)] {
+    private mutating func perform(_ effect: CacheHostAction, of place: Int) -> [(Int, CacheEvent)] {
         switch effect {
         case .send(let message, let other):
             let bytes = message.encoded

@@ -103,7 +103,8 @@ import Testing
         var bench = Bench()
         let first = bench.send(.update("a", returning: .none))
         #expect(
-            bench.asks[0].operation == Operation.update("a", returning: .allNew).withItemVersionReporting()
+            bench.asks[0].operation
+                == Operation.update("a", returning: .allNew).withItemVersionReporting()
         )
         bench.respond(.itemChanged(.init(attributes: item("a", 1))))
         #expect(bench.response(first) == .changed && bench.held("a") == 1)

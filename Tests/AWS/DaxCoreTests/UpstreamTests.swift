@@ -80,15 +80,23 @@ import Testing
     @Test("are written as they were read", arguments: cases) func roundTrip(parts: [String]) throws
     {
         let operation = try Self.decode(parts[0], Self.bytes(parts[1]))
-        let written = RequestWriter.encodeRequest(operation)
+        let written = UpstreamRequestEncoder.encodeRequest(operation)
         #expect(try Self.decode(written.name, written.body) == operation)
         let response = Self.bytes(parts[2])
-        let read = try UpstreamResponseReader.parseOutcome(of: operation, status: 200, body: response).get()
+        let read = try UpstreamResponseReader.parseOutcome(
+            of: operation,
+            status: 200,
+            body: response
+        ).get()
         #expect(
             String(decoding: ResponseEncoder.encode(read), as: UTF8.self)
                 == String(decoding: response, as: UTF8.self)
         )
-        let cut = UpstreamResponseReader.parseOutcome(of: operation, status: 200, body: response.dropLast())
+        let cut = UpstreamResponseReader.parseOutcome(
+            of: operation,
+            status: 200,
+            body: response.dropLast()
+        )
         #expect(cut == .failure(.internalServer))
     }
 
@@ -100,7 +108,10 @@ import Testing
             ServiceError.transactionCancelled(reasons), .conditionFailed(item: key("a")),
             .requestedResourceNotFound,
         ] {
-            #expect(UpstreamResponseReader.parseError(status: 400, body: ResponseEncoder.encode(error)) == error)
+            #expect(
+                UpstreamResponseReader.parseError(status: 400, body: ResponseEncoder.encode(error))
+                    == error
+            )
         }
     }
 }

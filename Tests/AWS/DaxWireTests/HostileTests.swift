@@ -9,13 +9,14 @@ import Testing
     private static let key = bytes("466161c11c0000")
 
     /// The messages of a stream that comes `step` bytes at a time.
-    private func messages(_ stream: [UInt8], step: Int) throws -> [DaxFramer.Message] {
-        var (framer, found) = (DaxFramer(), [DaxFramer.Message]())
+    private func messages(_ stream: [UInt8], step: Int) throws -> [DaxMessageFramer.Message] {
+        var (framer, found) = (DaxMessageFramer(), [DaxMessageFramer.Message]())
         var (start, end) = (0, 0)
         while end < stream.count {
             end = min(stream.count, end + step)
-            while let message = try stream[start..<end].withUnsafeBytes({ try framer.nextMessage(in: $0) })
-            {
+            while let message = try stream[start..<end].withUnsafeBytes({
+                try framer.nextMessage(in: $0)
+            }) {
                 found.append(message)
                 switch message {
                 case .request(let length), .oneWay(let length): start += length
@@ -28,8 +29,8 @@ import Testing
     @Test(arguments: [1, 7, 10_000]) func messagesAreFoundHoweverTheyAreCut(step: Int) throws {
         let silent = [Samples.heartbeat, "011a58c2336b 6161 6162 4163 f6 f6"].map(bytes)
         let requests = (Samples.requests + ["011a1b2bcf02"]).map(bytes)
-        var expected = silent.map { DaxFramer.Message.oneWay(length: $0.count) }
-        expected += requests.map { DaxFramer.Message.request(length: $0.count) }
+        var expected = silent.map { DaxMessageFramer.Message.oneWay(length: $0.count) }
+        expected += requests.map { DaxMessageFramer.Message.request(length: $0.count) }
         #expect(try self.messages(Array((silent + requests).joined()), step: step) == expected)
     }
 
@@ -88,7 +89,11 @@ import Testing
                 continue
             }
             var output: [UInt8] = []
-            call.appendResponse(.success(.getItem(.init(item: item))), self.reader.lists, to: &output)
+            call.appendResponse(
+                .success(.getItem(.init(item: item))),
+                self.reader.lists,
+                to: &output
+            )
             #expect(!output.isEmpty)
         }
         #expect((1..<1_000).contains(refused))

@@ -118,7 +118,7 @@ import Testing
     @Test func listsAreTheSameAtEveryNodeThatHasReadTheirLines() throws {
         let names = bytes("82 6161 6162")
         let number = try self.reader.define(names)
-        let (later, lines) = (Reader(), self.reader.lists.drainUnsaved())
+        let (later, lines) = (Reader(), self.reader.lists.drainUnsavedLists())
         #expect(!self.reader.lists.hasUnsaved)
         #expect(later.rejection(bytes("011a27f9bd71") + number) == .unknownList)
         later.lists.loadSavedLists((Array("YW\n!\n".utf8) + lines)[...])

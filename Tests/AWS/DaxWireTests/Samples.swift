@@ -74,7 +74,7 @@ struct Reader {
         }
     }
 
-    func call(_ message: [UInt8]) throws -> DaxCall {
+    func call(_ message: [UInt8]) throws -> DaxItemRequest {
         guard case .call(let call) = try self.request(message) else {
             throw ServiceError.internalServer
         }
@@ -83,7 +83,8 @@ struct Reader {
 
     func operation(_ hex: String) throws -> Operation { try self.call(bytes(hex)).operation }
 
-    func respond(_ hex: String, _ outcome: Result<OperationResponse, ServiceError>) throws -> [UInt8]
+    func respond(_ hex: String, _ outcome: Result<OperationResponse, ServiceError>) throws
+        -> [UInt8]
     {
         var output: [UInt8] = []
         try self.call(bytes(hex)).appendResponse(outcome, self.lists, to: &output)

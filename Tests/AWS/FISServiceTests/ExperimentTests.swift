@@ -69,10 +69,16 @@ import Testing
     }
 
     @Test(arguments: [
-        (FISFaultUpdate.healed, "stopped: first completed, pause stopped, last cancelled", "manually"),
-        (.healFailed("no answer"), "failed: first completed, pause failed, last cancelled", "heal f1"),
+        (
+            FISFaultStateChange.healed, "stopped: first completed, pause stopped, last cancelled",
+            "manually"
+        ),
+        (
+            .healFailed("no answer"), "failed: first completed, pause failed, last cancelled",
+            "heal f1"
+        ),
     ])
-    func faultEndsOtherwise(news: FISFaultUpdate, standing: String, reason: String) throws {
+    func faultEndsOtherwise(news: FISFaultStateChange, standing: String, reason: String) throws {
         var (rig, id) = try Self.inFlight()
         rig.end(try #require(rig.inForce.first?.action), news)
         rig.pass(seconds: 300)

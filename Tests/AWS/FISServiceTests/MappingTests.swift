@@ -20,7 +20,8 @@ import Testing
         )
     }
 
-    static func subnets(_ scope: JSONValue, _ members: JSONValue, _ breaks: FISDisruption?) -> Case {
+    static func subnets(_ scope: JSONValue, _ members: JSONValue, _ breaks: FISDisruption?) -> Case
+    {
         let parameters: JSONValue = ["duration": "PT2M", "scope": scope]
         return Case(
             action: Sample.action("network:disrupt-connectivity", parameters, on: "Subnets"),
@@ -46,7 +47,9 @@ import Testing
         let parameters: JSONValue = [
             "duration": "PT2M", "service": service, "operations": operations, "percentage": "30",
         ]
-        let plan = names.map { InjectedErrorPlan("ThrottlingException", operations: $0, percentage: 30) }
+        let plan = names.map {
+            ErrorInjectionSpec("ThrottlingException", operations: $0, percentage: 30)
+        }
         return Case(
             action: Sample.action("fis:inject-api-throttle-error", parameters, on: "Roles"),
             target: Sample.target("iam:role", ["resourceArns": ["arn:aws:iam::1:role/shop"]]),
@@ -62,13 +65,14 @@ import Testing
             action: Sample.action("fis:inject-api-\(word)-error", parameters, on: "Roles"),
             target: Sample.target("iam:role", ["resourceArns": ["arn:aws:iam::1:role/shop"]]),
             breaks: .errors(
-                InjectedErrorPlan(error, operations: ["Query"], percentage: 30),
+                ErrorInjectionSpec(error, operations: ["Query"], percentage: 30),
                 in: "us-east-1"
             )
         )
     }
 
-    static func automation(_ document: String, _ given: JSONValue, _ breaks: FISDisruption?) -> Case {
+    static func automation(_ document: String, _ given: JSONValue, _ breaks: FISDisruption?) -> Case
+    {
         let parameters: JSONValue = [
             "documentArn": .string("arn:aws:ssm:<YOUR REGION>:1:document/" + document),
             "documentParameters": .string(given.prettyPrinted()), "maxDuration": "PT15M",
@@ -84,7 +88,7 @@ import Testing
             "PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem",
             "BatchWriteItem", "TransactGetItems", "TransactWriteItems",
         ]
-        var plan = InjectedErrorPlan("AccessDeniedException", operations: operations)
+        var plan = ErrorInjectionSpec("AccessDeniedException", operations: operations)
         plan.table = table
         return .errors(plan, in: region)
     }

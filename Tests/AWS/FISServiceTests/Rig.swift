@@ -13,8 +13,8 @@ struct Rig {
     var isHeld = false
     /// Every fault that took effect, with when it did and how long it was to last.
     private(set) var injected: [(what: FISDisruption, at: UInt64, seconds: UInt64)] = []
-    private(set) var inForce: [(action: ActionID, until: UInt64)] = []
-    private(set) var held: [(action: ActionID, what: FISDisruption, span: Nanoseconds)] = []
+    private(set) var inForce: [(action: FISActionID, until: UInt64)] = []
+    private(set) var held: [(action: FISActionID, what: FISDisruption, span: Nanoseconds)] = []
     private var tokens = 0
 
     static let alarm = "arn:aws:cloudwatch:us-east-1:111122223333:alarm:errors"
@@ -39,11 +39,13 @@ struct Rig {
     @discardableResult
     mutating func call(_ method: String, _ target: String, _ body: JSONValue = [:]) -> JSONValue {
         let parts = target.split(separator: "?")
-        let call = ServiceCall(
+        let call = AWSServiceRequest(
             region: "us-east-1",
             method: method,
             path: String(parts[0]),
-            query: ServiceCall.Parameter.parseList(ArraySlice((parts.dropFirst().first ?? "").utf8)),
+            query: AWSServiceRequest.Parameter.parseList(
+                ArraySlice((parts.dropFirst().first ?? "").utf8)
+            ),
             body: body.serialized()
         )
         let reply = self.service.respond(to: call, at: self.now)
@@ -102,7 +104,7 @@ struct Rig {
         }
     }
 
-    mutating func end(_ action: ActionID, _ news: FISFaultUpdate) {
+    mutating func end(_ action: FISActionID, _ news: FISFaultStateChange) {
         self.inForce.removeAll { $0.action == action }
         self.service.handleFaultUpdate(news, of: action, at: self.now)
     }
@@ -113,7 +115,8 @@ struct Rig {
             if effects.isEmpty { return }
             for effect in effects {
                 switch effect {
-                case .fetchInventory(let id, _): self.service.resolveTargets(in: Self.inventory, for: id, at: self.now)
+                case .fetchInventory(let id, _):
+                    self.service.resolveTargets(in: Self.inventory, for: id, at: self.now)
                 case .inject(let action, let what, let span): self.held.append((action, what, span))
                 case .heal(let action): self.end(action, .healed)
                 case .logEvent: break

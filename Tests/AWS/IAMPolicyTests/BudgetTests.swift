@@ -31,7 +31,9 @@ import Testing
     @Test("one pattern alone is cut short") func onePattern() throws {
         let pattern = "*" + String(repeating: "a", count: 10_000) + "b"
         let trial = try Trial(["Condition": ["StringNotLike": ["k": .string(pattern)]]])
-        let decision = trial.decide(StaticRequestContext([("k", [String(repeating: "a", count: 400_000)])]))
+        let decision = trial.decide(
+            StaticRequestContext([("k", [String(repeating: "a", count: 400_000)])])
+        )
         let text = decision.rejectionMessage(of: Trial.alice, Trial.query)
         #expect(text?.contains("more than 10000000 steps") == true)
     }
@@ -50,7 +52,7 @@ import Testing
         let decision = PolicyEvaluator.authorize(
             Trial.query,
             for: Trial.alice,
-            Permissions(identity: [policy]),
+            PrincipalPolicies(identity: [policy]),
             resourcePolicy: nil,
             context: context
         )

@@ -11,7 +11,7 @@ import Testing
 
     @Test("is decided, and explained alike", arguments: try DocumentedCase.all())
     func decides(_ one: DocumentedCase) throws {
-        let permissions = Permissions(
+        let permissions = PrincipalPolicies(
             identity: try one.policies("identity"),
             boundary: try one.policies("boundary").first,
             session: try one.policies("session")

@@ -28,7 +28,9 @@ struct DocumentedCase: CustomTestStringConvertible, Sendable {
             let page = try JSONValue(parsing: bytes)
             for group in page["groups"]?.array ?? [] {
                 for own in group["cases"]?.array ?? [] {
-                    let fields = own.addingMembers(group).addingMembers(page).addingMembers(Self.defaults)
+                    let fields = own.addingMembers(group).addingMembers(page).addingMembers(
+                        Self.defaults
+                    )
                     let names = [file, fields["about"]?.string, fields["name"]?.string]
                     let name = names.compactMap { $0 }.joined(separator: ": ")
                     cases.append(DocumentedCase(testDescription: name, fields: fields))
@@ -38,8 +40,8 @@ struct DocumentedCase: CustomTestStringConvertible, Sendable {
         return cases
     }
 
-    var query: PolicyQuery {
-        PolicyQuery(
+    var query: IAMAccessRequest {
+        IAMAccessRequest(
             action: self.fields["action"]?.string ?? "",
             resource: self.fields["resource"]?.string ?? "",
             resourceAccount: Self.account

@@ -56,14 +56,17 @@ import Testing
 
     private static func holds(_ test: String, _ listed: String, _ given: String) throws -> Bool {
         let condition = JSONValue.object([JSONValue.Member(test, ["k": .string(listed)])])
-        return try Trial(["Condition": condition]).decide(StaticRequestContext([("k", [given])])).isAllowed
+        return try Trial(["Condition": condition]).decide(StaticRequestContext([("k", [given])]))
+            .isAllowed
     }
 
     private static func text(of pieces: [String], upTo count: UInt64, _ random: inout SplitMix64)
         -> String
     {
-        (0..<random.next(below: count + 1)).map { _ in pieces[Int(random.next(below: UInt64(pieces.count)))] }
-            .joined()
+        (0..<random.next(below: count + 1)).map { _ in
+            pieces[Int(random.next(below: UInt64(pieces.count)))]
+        }
+        .joined()
     }
 
     private static func naive(

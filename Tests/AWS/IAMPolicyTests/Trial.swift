@@ -4,7 +4,7 @@ import JSON
 /// Alice asks for an item, under one policy of hers.
 struct Trial {
     static let alice = Principal.user("alice", account: "111122223333")
-    static let query = PolicyQuery(
+    static let query = IAMAccessRequest(
         action: "dynamodb:GetItem",
         resource: "arn:aws:dynamodb:us-west-2:111122223333:table/T",
         resourceAccount: "111122223333"
@@ -24,7 +24,7 @@ struct Trial {
         PolicyEvaluator.authorize(
             Self.query,
             for: Self.alice,
-            Permissions(identity: [self.policy]),
+            PrincipalPolicies(identity: [self.policy]),
             resourcePolicy: nil,
             context: context
         )
@@ -34,7 +34,7 @@ struct Trial {
         PolicyEvaluator.explain(
             Self.query,
             for: Self.alice,
-            Permissions(identity: [self.policy]),
+            PrincipalPolicies(identity: [self.policy]),
             resourcePolicy: nil,
             context: context
         ).map(\.reason)

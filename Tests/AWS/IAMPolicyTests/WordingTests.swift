@@ -37,12 +37,23 @@ import Testing
             "ForAllValues:StringEquals dynamodb:LeadingKeys fails: "
                 + "the request has [bob], the policy [alice]",
         ]
-        #expect(trial.reasons(StaticRequestContext([("dynamodb:LeadingKeys", ["bob"])])) == expected)
+        #expect(
+            trial.reasons(StaticRequestContext([("dynamodb:LeadingKeys", ["bob"])])) == expected
+        )
     }
 
     @Test("the context is not asked for a statement that cannot matter") func asksLittle() throws {
-        let trial = try Trial(Self.ownKeys.addingMembers(["Action": "s3:*"]), ["Sid": "All"], Self.ownKeys)
-        let grant = PolicyDecision.StatementLocation(type: .identity, policy: "own", index: 1, sid: "All")
+        let trial = try Trial(
+            Self.ownKeys.addingMembers(["Action": "s3:*"]),
+            ["Sid": "All"],
+            Self.ownKeys
+        )
+        let grant = PolicyDecision.StatementLocation(
+            type: .identity,
+            policy: "own",
+            index: 1,
+            sid: "All"
+        )
         #expect(trial.decide(Unasked()).outcome == .allowed(by: grant))
     }
 

@@ -98,7 +98,11 @@ private struct Bench {
         ]
         let id = try #require(try bench.ask("CreateKey", locked)["KeyMetadata"]?["KeyId"])
         #expect(try bench.ask("GetKeyPolicy", ["KeyId": id])["Policy"] == locked["Policy"])
-        #expect(RegionalKeyStore.decodeAll(from: RegionalKeyStore.encodeAll([bench.keys])) == [bench.keys])
+        #expect(
+            RegionalKeyStore.decodeAll(from: RegionalKeyStore.encodeAll([bench.keys])) == [
+                bench.keys
+            ]
+        )
     }
 
     @Test("an invalid policy leaves the previous one") func invalidPolicies() throws {
@@ -129,7 +133,11 @@ private struct Bench {
         try bench.ask("TagResource", ["KeyId": key, "Tags": [["TagKey": "a", "TagValue": ""]]])
         try bench.ask("EnableKeyRotation", ["KeyId": key])
         try bench.ask("ScheduleKeyDeletion", ["KeyId": key])
-        bench.keys.archivals = [TableArchival(table: "t", tableID: "1", beganAt: bench.now)]
-        #expect(RegionalKeyStore.decodeAll(from: RegionalKeyStore.encodeAll([bench.keys])) == [bench.keys])
+        bench.keys.archivals = [TableArchivalRecord(table: "t", tableID: "1", beganAt: bench.now)]
+        #expect(
+            RegionalKeyStore.decodeAll(from: RegionalKeyStore.encodeAll([bench.keys])) == [
+                bench.keys
+            ]
+        )
     }
 }

@@ -17,7 +17,11 @@ import Testing
         resource.size = .init(bytes: 0, items: 0)
         change(&resource)
         let rate = Throughput(reads: reads, writes: writes)
-        return UsageObservation.ResourceUsage(resource, BillableTraffic(rate * 100), peak: rate * peak)
+        return UsageObservation.ResourceUsage(
+            resource,
+            BillableTraffic(rate * 100),
+            peak: rate * peak
+        )
     }
 
     static func bill(_ uses: UsageObservation.ResourceUsage..., standsFor: Double = 1) -> Bill {
@@ -118,7 +122,9 @@ import Testing
     @Test func whatIsNotKnownIsNotZero() {
         let bill = Self.bill(Self.use(writes: 100), Self.use("moon-1", writes: 1))
         #expect(bill.total.unpriced == ["moon-1"] && Self.isNear(bill.total.dollars, 164.25))
-        #expect(bill.tables[0].breakEvens.isEmpty && bill.tables[0].infrequentAccessBreakEven == nil)
+        #expect(
+            bill.tables[0].breakEvens.isEmpty && bill.tables[0].infrequentAccessBreakEven == nil
+        )
         #expect(bill.json["total"]?["dollars"] == .null)
         #expect(!Self.bill(Self.use { $0.size = nil }).total.isComplete)
     }
@@ -127,7 +133,9 @@ import Testing
         let set = Self.use("us-east-2") { $0.provisioned = Throughput(reads: 100, writes: 100) }
         let bill = Bill(UsageObservation(seconds: 0, peakSeconds: 0, [Self.use(), set]), .builtIn)
         let (onDemand, provisioned) = (bill.tables[0].lines[0], bill.tables[1].lines[0])
-        #expect(!onDemand.reads.isComplete && !onDemand.writes.isComplete && onDemand.average == nil)
+        #expect(
+            !onDemand.reads.isComplete && !onDemand.writes.isComplete && onDemand.average == nil
+        )
         #expect(provisioned.writes.isComplete && Self.isNear(bill.total.dollars, 56.94))
         #expect(bill.json["total"]?["dollars"] == .null)
         #expect(bill.tables.allSatisfy { $0.breakEvens.isEmpty })
@@ -140,7 +148,9 @@ import Testing
         use.traffic.streamReads = 2e17
         var observation = Self.bill(use, Self.use { $0.size = nil }, standsFor: 100).observation
         observation.gaps = ["a node ended"]
-        #expect(UsageObservation(try JSONValue(parsing: observation.json.serialized())) == observation)
+        #expect(
+            UsageObservation(try JSONValue(parsing: observation.json.serialized())) == observation
+        )
         #expect(UsageObservation(["seconds": -1]) == nil)
     }
 }

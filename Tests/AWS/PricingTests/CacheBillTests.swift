@@ -4,7 +4,9 @@ import Testing
 
 /// Three nodes cost 3 × 730 × $0.04 = $87.60 a month, a read unit a second $0.3285.
 @Suite("What a cache saves") struct CacheBillTests {
-    private static func observation(cached: Double, region: String = "us-east-1") -> UsageObservation {
+    private static func observation(cached: Double, region: String = "us-east-1")
+        -> UsageObservation
+    {
         var use = BillTests.use(region, reads: 100)
         use.traffic.cachedReads = cached * 100
         var observation = UsageObservation(seconds: 100, peakSeconds: 10, [use])

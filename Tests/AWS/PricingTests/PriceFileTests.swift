@@ -9,7 +9,9 @@ import Testing
     @Test func aFileGoesOverTheBuiltInPrices() throws {
         let file = self.own(#"{"STANDARD": {"millionWrites": 2, "gigabyteMonth": "~3"}}"#)
         let list = try PriceList(file: file).fillingGaps(from: .builtIn)
-        func price(_ charge: BillingDimension) -> CostAmount { list.cost(of: 1, charge, in: "us-east-1") }
+        func price(_ charge: BillingDimension) -> CostAmount {
+            list.cost(of: 1, charge, in: "us-east-1")
+        }
         #expect(price(.writes).dollars == 2 && price(.replicatedWrites).dollars == 2)
         #expect(price(.storage).dollars == 3 && price(.storage).isUnchecked)
         #expect(price(.reads).dollars == 0.125)
@@ -46,8 +48,12 @@ import Testing
             ("USE1-Streams-Requests", .streamReads, .standard, 2e6),
         ] as [(String, BillingDimension, StorageClass, Double)]
     )
-    func anOfferOfAWS(usage: String, charge: BillingDimension, tableClass: StorageClass, price: Double) throws
-    {
+    func anOfferOfAWS(
+        usage: String,
+        charge: BillingDimension,
+        tableClass: StorageClass,
+        price: Double
+    ) throws {
         let offer = """
             {"offerCode": "AmazonDynamoDB", "publicationDate": "2026-09-11T12:44:22Z",
              "products": {

@@ -80,7 +80,7 @@ struct Example: Sendable, CustomTestStringConvertible {
         }
     }
 
-    /// A door that has its service, its secret and its token.
+    /// A verifier with the example's service, secret and token.
     var door: Door {
         let token =
             self.value(after: "X-Amz-Security-Token:")
@@ -96,7 +96,7 @@ struct Example: Sendable, CustomTestStringConvertible {
         )
     }
 
-    /// At its own door, some seconds after it was signed.
+    /// Uses the example's own verifier, some seconds after the request was signed.
     func fault(after seconds: Int = 0) throws -> SignatureError? {
         try self.door.fault(self, after: seconds)
     }
@@ -152,7 +152,7 @@ final class Door {
         )
         self.headers.indexHeaders(of: request, in: bytes)
         do throws(SignatureError) {
-            let claim = try SignatureClaim(request, bytes, self.headers)
+            let claim = try UnverifiedSignature(request, bytes, self.headers)
             try claim.checkRequirements(terms, now: now)
             guard claim.keyID == self.key else { return .unknownKey }
             try self.verifier.verify(

@@ -156,8 +156,12 @@ import Testing
     }
 
     @Test("a temporary key needs its token, until it expires") func tokens() throws {
-        let door = Door(secret: SigningSecret(Door.secret, token: "to/ken+=", expiresAt: Door.time(60)))
-        let other = Door(secret: SigningSecret(Door.secret, token: "to/ken+-", expiresAt: Door.time(0)))
+        let door = Door(
+            secret: SigningSecret(Door.secret, token: "to/ken+=", expiresAt: Door.time(60))
+        )
+        let other = Door(
+            secret: SigningSecret(Door.secret, token: "to/ken+-", expiresAt: Door.time(0))
+        )
         let expired = "ExpiredTokenException: The security token included in the request is expired"
         let unsigned = self.plain.adding("X-Amz-Security-Token: to/ken+=")
         for example in [try Example.named("token"), self.presigned, unsigned] {
@@ -167,6 +171,8 @@ import Testing
             #expect(try self.told(example, at: self.plain.door) == Self.unknown)
         }
         #expect(try self.told(self.plain, at: door) == Self.unknown)
-        #expect(try self.told(self.plain, at: Door(secret: SigningSecret("other"))) == Self.mismatch)
+        #expect(
+            try self.told(self.plain, at: Door(secret: SigningSecret("other"))) == Self.mismatch
+        )
     }
 }

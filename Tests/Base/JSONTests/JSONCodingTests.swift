@@ -12,7 +12,7 @@ import Testing
         var zone: String?
         var load: Double?
         var health = Health.healthy
-        @Omitted var stall: String?
+        @OmitIfNil var stall: String?
     }
 
     struct Region: Codable, Equatable {

@@ -28,6 +28,8 @@ import Testing
         #expect(self.waits(way: 7) == self.waits(way: 7))
         #expect(self.waits(way: 7) != self.waits(way: 8))
         let committed = Instant(nanoseconds: 5)
-        #expect(ReplicationDelay.none.earliestSendTime(committedAt: committed, link: 1) == committed)
+        #expect(
+            ReplicationDelay.none.earliestSendTime(committedAt: committed, link: 1) == committed
+        )
     }
 }

@@ -47,8 +47,10 @@ import Topology
             try self.fault(line).addEffects(id, as: "f\(id)", into: &plan)
         }
         #expect(plan.gatewayRules.map(\.id) == ["f1"])
-        #expect([0, 1].map { plan.triggerRules(in: $0).count } == [0, 1])
-        #expect(plan.pausedDestinations(of: 0).isEmpty && plan.pausedKeys(of: 1).map(\.target) == [0])
+        #expect([0, 1].map { plan.triggerFaultRules(in: $0).count } == [0, 1])
+        #expect(
+            plan.pausedDestinations(of: 0).isEmpty && plan.pausedKeys(of: 1).map(\.target) == [0]
+        )
         #expect([0, 1].map { plan.endpointEffect(of: $0).outage } == ["fails some requests", nil])
         #expect([0, 1].map { plan.diskEffect(of: $0).latency } == [.seconds(10), .seconds(6)])
         #expect(plan.faults == Set(lines.indices))

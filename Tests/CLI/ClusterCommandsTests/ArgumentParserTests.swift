@@ -200,7 +200,10 @@ private func rejection(_ line: String) -> UsageError? {
     @Test("commands that are named mean the cluster that was chosen")
     func choice() throws {
         #expect(try parsed("faults").clusterOption.isEmpty)
-        let view = FaultView(.plain, clusterOption: try parsed("faults --cluster mine").clusterOption)
+        let view = FaultView(
+            .plain,
+            clusterOption: try parsed("faults --cluster mine").clusterOption
+        )
         #expect(
             view.renderInjectedFault(.init { $0.id = "f1" }).hasSuffix(
                 "heal it: atoll heal f1 --cluster mine\n"
@@ -271,7 +274,9 @@ private func rejection(_ line: String) -> UsageError? {
     @Test("a number without unit is refused with what may be written")
     func units() throws {
         let command = try parsed("fault slow a b --latency 3")
-        let error = #expect(throws: ClusterError.self) { try FaultCommand.makeRequest(from: command) }
+        let error = #expect(throws: ClusterError.self) {
+            try FaultCommand.makeRequest(from: command)
+        }
         #expect(error?.hint.contains("70ms") == true)
     }
 }

@@ -59,7 +59,9 @@ import Topology
             ($0.ageMs, $0.remainingMs) = (3_000, 30_000)
         }
         func row() -> String? {
-            let lines = FaultView(.plain, clusterOption: "").renderFaultList([fault]).split(separator: "\n")
+            let lines = FaultView(.plain, clusterOption: "").renderFaultList([fault]).split(
+                separator: "\n"
+            )
             return lines.dropFirst().first.map { String($0) }
         }
         #expect(row() == "f1  slow a ⇄ b +12s  3.0 s    30.0 s  being measured")
@@ -80,9 +82,9 @@ import Topology
         arguments: [
             (nil, "healed f1 kill a\n"), (.byItself, "already expired: f1 kill a\n"),
             (.healed, "already healed by another command: f1 kill a\n"),
-        ] as [(FaultStatus.End?, String)]
+        ] as [(FaultStatus.EndReason?, String)]
     )
-    func late(end: FaultStatus.End?, text: String) {
+    func late(end: FaultStatus.EndReason?, text: String) {
         let fault = FaultStatus { ($0.id, $0.title, $0.endedBefore) = ("f1", "kill a", end) }
         let report = HealReport { $0.healed = [fault] }
         #expect(FaultView(.plain, clusterOption: "").renderHealReport(report, isAll: false) == text)
@@ -96,14 +98,18 @@ import Topology
         left: [JSONValue] = [],
         missing: [JSONValue] = []
     ) -> String {
-        var table = SupervisorAPI.Diff.Table { ($0.table, $0.partitions) = ("notes", 4) }
+        var table = SupervisorAPI.RegionDiffReport.Table {
+            ($0.table, $0.partitions) = ("notes", 4)
+        }
         table.result = .init(rawValue: result)!
         table.regions = regions.map { name, items in
             .init { ($0.region, $0.items) = (name, UInt64(items)) }
         }
         table.notCompared = left.compactMap { try? $0.decoded() }
-        var report = SupervisorAPI.Diff { ($0.result, $0.tables) = (table.result, [table]) }
-        let defaults = JSONValue(encoding: SupervisorAPI.Diff.Missing())
+        var report = SupervisorAPI.RegionDiffReport {
+            ($0.result, $0.tables) = (table.result, [table])
+        }
+        let defaults = JSONValue(encoding: SupervisorAPI.RegionDiffReport.MissingChanges())
         report.missing = missing.compactMap { try? $0.addingMembers(defaults).decoded() }
         report.backlogChanges = UInt64(missing.count)
         return ReplicaDiffView(

@@ -15,22 +15,24 @@ import UserText
             ("a\n \t\u{A0}::set-env name=A::b", "a\n \t\u{A0}\\u003a:set-env name=A::b"),
             ("a ##[error]b ###vso[task.x]", #"a \u0023#[error]b #\u0023#vso[task.x]"#),
         ]
-        for (text, expected) in cases { #expect(Escape.sanitizeOutput(text) == expected) }
+        for (text, expected) in cases { #expect(TextEscaper.sanitizeOutput(text) == expected) }
     }
 
     @Test(
         "ordinary text is unchanged",
         arguments: ["::1\n::ffff:10.0.0.1\n", "a\tAWS::DynamoDB::Table", "## Title", "é 日本 👩‍👧"]
     )
-    func keeps(text: String) { #expect(Escape.sanitizeOutput(text) == text) }
+    func keeps(text: String) { #expect(TextEscaper.sanitizeOutput(text) == text) }
 
     @Test("only a colored stream keeps color codes, and no color outlasts the text")
     func colors() {
         let style = TextStyle(isColored: true)
         let text = [style.bold, style.dim, style.red, style.green, style.yellow].map { $0("x") }
-        #expect(Escape.sanitizeOutput(text.joined(), style: style) == text.joined())
-        #expect(Escape.sanitizeOutput("\u{1B}[8m\u{1B}[2J", style: style) == #"\u{1b}[8m\u{1b}[2J"#)
-        #expect(Escape.sanitizeOutput("\u{1B}[31mx", style: style) == style.red("x"))
+        #expect(TextEscaper.sanitizeOutput(text.joined(), style: style) == text.joined())
+        #expect(
+            TextEscaper.sanitizeOutput("\u{1B}[8m\u{1B}[2J", style: style) == #"\u{1b}[8m\u{1b}[2J"#
+        )
+        #expect(TextEscaper.sanitizeOutput("\u{1B}[31mx", style: style) == style.red("x"))
     }
 
     @Test("a cell stays on its line, and its column stays aligned")
@@ -54,10 +56,10 @@ import UserText
                 return parts[Int(state >> 33) % parts.count]
             }.joined()
             let json = JSONValue.object([.init(text, .string(text))])
-            let printed = Array(Escape.sanitizeOutput(json.prettyPrinted()).utf8)
+            let printed = Array(TextEscaper.sanitizeOutput(json.prettyPrinted()).utf8)
             #expect(try JSONValue(parsing: printed) == json, "seed \(seed)")
-            let once = Escape.sanitizeOutput(text)
-            #expect(Escape.sanitizeOutput(once) == once, "seed \(seed)")
+            let once = TextEscaper.sanitizeOutput(text)
+            #expect(TextEscaper.sanitizeOutput(once) == once, "seed \(seed)")
             #expect(!once.unicodeScalars.contains { "\u{1B}\r\u{9B}".unicodeScalars.contains($0) })
         }
     }

@@ -12,16 +12,20 @@ import Testing
         heldBy: [String] = [],
         leaderless: String? = nil,
         isLost: Bool = false
-    ) -> CopyStatus {
-        var node = CopyStatus.Node { ($0.name, $0.region, $0.heldBy) = ("us-a", "us", heldBy) }
+    ) -> ReplicaHealthStatus {
+        var node = ReplicaHealthStatus.Node {
+            ($0.name, $0.region, $0.heldBy) = ("us-a", "us", heldBy)
+        }
         if let whole {
             node.copies = RebuildProgress {
                 ($0.placed, $0.whole) = (4, whole)
                 ($0.bytes, $0.bytesWhole) = (UInt64(bytes), UInt64(bytes / 4 * whole))
             }
         }
-        let other = CopyStatus.Node { ($0.name, $0.region, $0.heldBy) = ("us-b", "us", ["f9"]) }
-        var status = CopyStatus { $0.nodes = [node, other] }
+        let other = ReplicaHealthStatus.Node {
+            ($0.name, $0.region, $0.heldBy) = ("us-b", "us", ["f9"])
+        }
+        var status = ReplicaHealthStatus { $0.nodes = [node, other] }
         if let leaderless {
             status.leaderless = [
                 .init { ($0.region, $0.text, $0.lost) = ("us", leaderless, isLost) }
@@ -31,7 +35,9 @@ import Testing
     }
 
     /// What is said at each second, and how it ends.
-    private func stage(_ responses: [(at: UInt64, status: CopyStatus)]) -> RebuildProgressTracker.Stage {
+    private func stage(_ responses: [(at: UInt64, status: ReplicaHealthStatus)])
+        -> RebuildProgressTracker.Stage
+    {
         var progress = RebuildProgressTracker(of: ["us-a"], now: 0)
         for (at, status) in responses {
             let stage = progress.update(status, now: .seconds(at))
@@ -87,7 +93,7 @@ import Testing
     @Test("a fault that did not end well fails, unless force gave up what is lost")
     func exitCodes() {
         func code(whole: Bool, expected: String) -> Int32 {
-            let measurement = Measurement(
+            let measurement = FaultMeasurement(
                 "us-a",
                 before: "",
                 after: "",

@@ -69,18 +69,19 @@ import Testing
 @Suite("Ports that are not free", .serialized) struct PortCheckTests {
     @Test("who is just going is waited for, and nobody else")
     func ports() throws {
-        let (found, queries) = try MainLoop.run { loop -> ([[PortCheck.Conflict]], Int) in
+        let (found, queries) = try MainLoop.run { loop -> ([[PortConflictChecker.Conflict]], Int) in
             var queries = 0
             guard let listener = try? loop.listen(port: 0, onAccept: { $0.abort() }) else {
                 return ([], 0)
             }
             let ports = [(port: listener.port, purpose: "the gateway")]
-            let stays = await PortCheck(on: loop) { port in
+            let stays = await PortConflictChecker(on: loop) { port in
                 queries += 1
-                return PortCheck.isHolderOrphaned(port)
+                return PortConflictChecker.isPortOwnerOrphaned(port)
             }.findConflicts(ports)
             loop.startTimer(afterNanoseconds: 200_000_000) { listener.close() }
-            let goes = await PortCheck(on: loop, isHolderExiting: { _ in true }).findConflicts(ports)
+            let goes = await PortConflictChecker(on: loop, isHolderExiting: { _ in true })
+                .findConflicts(ports)
             return ([stays, goes], queries)
         }
         try #require(found.count == 2)
@@ -92,7 +93,7 @@ import Testing
     }
 
     @Test("of whom nothing can be found any more, it is going")
-    func gone() { #expect(PortCheck.isHolderOrphaned(1)) }
+    func gone() { #expect(PortConflictChecker.isPortOwnerOrphaned(1)) }
 }
 
 @Suite("Why a process ended") struct LastLineTests {
@@ -125,7 +126,10 @@ import Testing
                 == "atoll up './my own.yaml' --detach --fresh --port-offset 1500"
         )
         #expect(
-            start.commandLine(without: StartCommand.dataResetOptions, adding: [("--fresh-region", "us-east-1")])
+            start.commandLine(
+                without: StartCommand.dataResetOptions,
+                adding: [("--fresh-region", "us-east-1")]
+            )
                 == "atoll up './my own.yaml' --detach --port-offset 500 --fresh-region us-east-1"
         )
         #expect(try self.start().freshStartLine == "atoll up --fresh")

@@ -121,7 +121,9 @@ import Testing
         defer { try? Files.remove(recording.folder) }
         #expect(recording.parts.isEmpty)
         try Files.createDirectory(recording.folder)
-        let parts = [recording.clients, recording.nodeFilePath(of: "a-b"), recording.nodeFilePath(of: "z-a")]
+        let parts = [
+            recording.clients, recording.nodeFilePath(of: "a-b"), recording.nodeFilePath(of: "z-a"),
+        ]
         for part in parts.reversed() { try Files.write([], to: part) }
         try Files.write([], to: recording.folder + "/notes.txt")
         #expect(recording.parts == parts && HistoryRecordingFiles(clients: parts[0]) == recording)

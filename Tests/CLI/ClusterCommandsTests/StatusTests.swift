@@ -112,9 +112,9 @@ private struct Region {
     func outages() {
         let lines = Region(leads: self.all, outage: "never answers").lines
         #expect(lines[1] == "down for clients: r, whose endpoint is silent", "\(lines)")
-        #expect(EndpointEffect(rejects: true).outage == "refuses connections")
-        #expect(EndpointEffect(isSilent: true).outage == "never answers")
-        #expect(EndpointEffect(error: "Foo").outage == "answers Foo")
-        #expect(EndpointEffect(latency: 5).outage == nil)
+        #expect(EndpointFaultEffect(rejects: true).outage == "refuses connections")
+        #expect(EndpointFaultEffect(isSilent: true).outage == "never answers")
+        #expect(EndpointFaultEffect(error: "Foo").outage == "answers Foo")
+        #expect(EndpointFaultEffect(latency: 5).outage == nil)
     }
 }

@@ -14,7 +14,7 @@ struct TopologyCommandTests {
     private static let files = TopologyFiles(folders: [shippedFolder])
 
     private func check(_ name: String) -> (output: String, exitCode: Int32) {
-        TopologyCommand.check(name, files: Self.files)
+        TopologyCommand.validateTopology(name, files: Self.files)
     }
 
     @Test("check names what is there")
@@ -50,14 +50,18 @@ struct TopologyCommandTests {
         #expect(self.check("one-region").exitCode == 0)
         let files = TopologyFiles(folders: [folder.path])
         #expect(files.names == ["bad"])
-        #expect(TopologyCommand.check("bad", files: files).output == result.output)
+        #expect(TopologyCommand.validateTopology("bad", files: files).output == result.output)
         #expect(try files.resolvePath(of: "bad") == path)
         #expect(throws: TopologyError.self) { try files.resolvePath(of: folder.path) }
     }
 
     @Test("an unknown name lists those that there are")
     func unknownName() {
-        let result = TopologyCommand.show("three-region", asJSON: false, files: Self.files)
+        let result = TopologyCommand.renderTopology(
+            "three-region",
+            asJSON: false,
+            files: Self.files
+        )
         #expect(result.exitCode == 1)
         #expect(
             result.output
@@ -122,7 +126,7 @@ struct TopologyCommandTests {
 
     @Test("JSON is JSON, and holds what the table holds")
     func json() throws {
-        let result = TopologyCommand.show("global-ten", asJSON: true, files: Self.files)
+        let result = TopologyCommand.renderTopology("global-ten", asJSON: true, files: Self.files)
         let object = try JSONSerialization.jsonObject(with: Data(result.output.utf8))
         let root = try #require(object as? [String: Any])
         #expect(root["name"] as? String == "global-ten")

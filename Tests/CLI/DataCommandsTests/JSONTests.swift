@@ -32,7 +32,9 @@ private struct Reading {
                 case .success(let cells):
                     self.items.append(AttributeMap(cells.map { (Array($0.name.utf8), $0.value) }))
                 case .failure(let rejection):
-                    self.rejections.append("\(row.line ?? 0): \(rejection.reason) \(rejection.found)")
+                    self.rejections.append(
+                        "\(row.line ?? 0): \(rejection.reason) \(rejection.found)"
+                    )
                 }
                 return true
             }
@@ -174,7 +176,9 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
         ]
         let isPretty = Bool.random(using: &random)
         let text = (forms.randomElement(using: &random) ?? [])
-            .map { isPretty ? $0.prettyPrinted() : String(decoding: $0.serialized(), as: UTF8.self) }
+            .map {
+                isPretty ? $0.prettyPrinted() : String(decoding: $0.serialized(), as: UTF8.self)
+            }
             .joined(separator: ["\n", "\r\n", "\n\n", "", " "].randomElement(using: &random) ?? "")
         let reading = try Reading((Bool.random(using: &random) ? "\u{FEFF}" : "") + text)
         let isEqual = reading.items == texts.map { ["t": .string(Array($0.utf8))] }

@@ -20,8 +20,11 @@ import UserText
         try Files.write(Array(bytes), to: file.path)
         let input = try ImportInput(file.path, encoding: encoding)
         let source = try FileFormat(of: input).openSource(input)
-        let converter = RowConverter(try ImportMappingProposer(source).proposeMapping(table: "shop"), for: source)
-        var rows: [Row] = []
+        let converter = RowConverter(
+            try ImportMappingProposer(source).proposeMapping(table: "shop"),
+            for: source
+        )
+        var rows: [SourceRow] = []
         try source.forEachRow { row in
             rows.append(row)
             return true
@@ -189,7 +192,9 @@ import UserText
         let copy = "SET client_encoding = 'WIN1251';\nCOPY t (s) FROM stdin;\né\n\\.\n"
         #expect(try self.read(self.latin1(copy)).items == [["row": 0, "s": "й"]])
         let converted = try self.read(copy.utf8)
-        #expect(converted.items == [["row": 0, "s": "é"]] && converted.logEvents.contains("WIN1251"))
+        #expect(
+            converted.items == [["row": 0, "s": "é"]] && converted.logEvents.contains("WIN1251")
+        )
         let error = #expect(throws: ClusterError.self) {
             try self.read(self.latin1(copy.replacing("WIN1251", with: "SJIS")))
         }

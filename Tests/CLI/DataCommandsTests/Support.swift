@@ -3,7 +3,7 @@ import DataCommands
 import DataModel
 import Foundation
 
-/// A file with some text, for as long as somebody holds it.
+/// A text file that exists as long as this object does.
 final class TextFile {
     let path: String
 
@@ -32,7 +32,8 @@ struct Imported {
         let source = try format.openSource(input, csv: csv)
         self.warnings = source.warnings
         // Also a proposal goes through its text, which must say all of it.
-        let text = try yaml ?? ImportMappingProposer(source).proposeMapping(table: "shop", key: key).yaml
+        let text =
+            try yaml ?? ImportMappingProposer(source).proposeMapping(table: "shop", key: key).yaml
         let mapping = try ImportMapping(yaml: Array(text.utf8), path: "m.yaml", for: source)
         let converter = RowConverter(mapping, for: source)
         var (items, rejections) = ([AttributeMap](), [String]())

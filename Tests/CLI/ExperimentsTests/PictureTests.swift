@@ -8,7 +8,7 @@ import Replays
 import Testing
 
 @Suite("Demos") struct PictureTests {
-    private static let regions = Picture(
+    private static let regions = RegionDiagram(
         left: .init(
             "us-east-1",
             place: "Virginia",
@@ -28,21 +28,21 @@ import Testing
             │ came here  10                ├────────────┤ came here   7  lost          │
             ╰──────────────────────────────╯            ╰──────────────────────────────╯
             """
-        #expect(Self.regions.lines(.plain).joined(separator: "\n") == lines)
+        #expect(Self.regions.renderLines(.plain).joined(separator: "\n") == lines)
     }
 
     @Test("faults and what waits are shown where they are") func broken() {
         var picture = Self.regions
         picture.right?.rows[0].value = nil
-        picture.show(faults: Self.faults)
-        picture.show(lag: Self.lag)
+        picture.addFaults(Self.faults)
+        picture.addReplicationBacklog(Self.lag)
         let lines = """
             ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
             │ counter    10                │12 queued ▶ │ counter     –                │
             │ came here  10                ├─── cut ────┤ came here   7  lost          │
             ╰────────────────── clock +2s ─╯ ◀ 8 queued ╰───────────────────── silent ─╯
             """
-        #expect(picture.lines(.plain).joined(separator: "\n") == lines)
+        #expect(picture.renderLines(.plain).joined(separator: "\n") == lines)
     }
 
     private static let faults = [
@@ -64,8 +64,8 @@ import Testing
     }
 
     @Test("colours add nothing but colour") func colours() {
-        let plain = Self.regions.lines(.plain)
-        let coloured = Self.regions.lines(TextStyle(isColored: true))
+        let plain = Self.regions.renderLines(.plain)
+        let coloured = Self.regions.renderLines(TextStyle(isColored: true))
         #expect(coloured != plain)
         #expect(coloured.map { $0.replacing(/\u{1B}\[\d+m/, with: "") } == plain)
     }
@@ -73,7 +73,7 @@ import Testing
     @Test("what is too long does not move the frame") func narrow() {
         var picture = Self.regions
         picture.left.rows[1].warning = "a warning that is wider than the panel"
-        #expect(picture.lines(.plain).allSatisfy { $0.count == 76 })
+        #expect(picture.renderLines(.plain).allSatisfy { $0.count == 76 })
     }
 
     @Test("what one should try next can be typed as printed", arguments: Demo.all.map(\.name))

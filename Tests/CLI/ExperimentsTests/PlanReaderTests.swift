@@ -44,7 +44,8 @@ import Topology
         let subjects = plan.expectations.map(\.subject)
         #expect(subjects[1] == MetricSelector(.late, unit: .count))
         #expect(
-            subjects[3] == MetricSelector(.latency, region: "eu-west-1", kind: .putItem, percentile: 999)
+            subjects[3]
+                == MetricSelector(.latency, region: "eu-west-1", kind: .putItem, percentile: 999)
         )
         #expect(plan.expectations[4].limit == 999_000)
         #expect(

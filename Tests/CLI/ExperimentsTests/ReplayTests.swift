@@ -24,7 +24,10 @@ import Testing
         options.checksInvariants = true
         options.sampling = RunSamplingOptions()
         let report = Simulator.run(scenario, options)
-        let film = SimulationTimelineBuilder(scenario, report).build(title: "a", messagesMax: messagesMax)
+        let film = SimulationTimelineBuilder(scenario, report).build(
+            title: "a",
+            messagesMax: messagesMax
+        )
         return (try JSONValue(parsing: film.serialized()), report)
     }
 
@@ -88,7 +91,8 @@ import Testing
     @Test(
         "failures of every kind have a path",
         arguments: [
-            (4, Primitives.InjectedBug.tieByArrival), (4, .tombstoneDropped), (4, .readWithoutLease),
+            (4, Primitives.InjectedBug.tieByArrival), (4, .tombstoneDropped),
+            (4, .readWithoutLease),
             (1, .staleMapAccepted),
         ] as [(UInt64, Primitives.InjectedBug)]
     )

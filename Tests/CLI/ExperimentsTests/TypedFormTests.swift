@@ -7,7 +7,10 @@ import Topology
     typealias Relation = ExperimentMetrics.Expectation.Comparison
 
     private func plan(_ text: String) throws(TopologyError) -> ExperimentPlan {
-        try ExperimentReader.parsePlan(Array("regions: [us-east-1, eu-west-1]\n\(text)".utf8), path: "f")
+        try ExperimentReader.parsePlan(
+            Array("regions: [us-east-1, eu-west-1]\n\(text)".utf8),
+            path: "f"
+        )
     }
 
     @Test(
@@ -47,7 +50,9 @@ import Topology
             """
         ).steps
         #expect(steps[0].at == 90_000_000_000 && steps[0].duration == 90_000_000_000)
-        guard case .table(let restore) = steps[1].action else { throw TopologyError(diagnostics: []) }
+        guard case .table(let restore) = steps[1].action else {
+            throw TopologyError(diagnostics: [])
+        }
         #expect(restore.action == .restore(as: "new", to: .time(90_000_000_000)))
     }
 

@@ -7,8 +7,10 @@ import Testing
 @Suite("Comparing runs with a baseline") struct BaselineTests {
     /// For each applied write of a run, the position of its counterpart in the baseline.
     private func counterparts(_ baseline: TestBaseline, _ steps: Step...) -> [Int?] {
-        baseline.groupWritesByItem(in: Run(steps)).values.joined().sorted { $0.index < $1.index }
-            .map { baseline.matchingWrite(for: $0)?.index }
+        baseline.groupWritesByItem(in: RecordedTestRun(steps)).values.joined().sorted {
+            $0.index < $1.index
+        }
+        .map { baseline.matchingWrite(for: $0)?.index }
     }
 
     @Test("generated keys are paired in the order of their first write") func generatedKeys() {

@@ -8,9 +8,12 @@ extension TestBaseline {
     /// Describes the loss in a run with one fault, as in `overwritten by 2: n is 1, not 2`.
     ///
     /// The number after "by" is the position of the request to blame.
-    func loss(in run: Run) -> String? {
+    func loss(in run: RecordedTestRun) -> String? {
         let hit = run.appliedInjections.first!
-        return DataLossDetector(self, run).findLoss(causedBy: hit, at: run.requestIndex(of: hit.target)!).map {
+        return DataLossDetector(self, run).findLoss(
+            causedBy: hit,
+            at: run.requestIndex(of: hit.target)!
+        ).map {
             loss in
             func text(_ value: JSONValue?) -> String {
                 value?.scalarText ?? value.map { "\($0.arrayMember("L").count) long" } ?? "absent"
@@ -22,8 +25,8 @@ extension TestBaseline {
         }
     }
 
-    func loss(_ steps: Step..., ends outcome: Run.Outcome = .passed) -> String? {
-        self.loss(in: Run(steps, outcome))
+    func loss(_ steps: Step..., ends outcome: RecordedTestRun.Outcome = .passed) -> String? {
+        self.loss(in: RecordedTestRun(steps, outcome))
     }
 }
 
@@ -131,7 +134,9 @@ private func count(_ value: JSONValue) -> Step { updateItem("page", to: ["n": va
     }
 
     @Test("a truncated recording is no evidence") func truncated() {
-        var (usual, trial) = (Run([count(1)]), Run([count(1).lost, count(2).retry]))
+        var (usual, trial) = (
+            RecordedTestRun([count(1)]), RecordedTestRun([count(1).lost, count(2).retry])
+        )
         usual.isTruncated = true
         check(TestBaseline(usual, usual).loss(in: trial), is: nil)
         trial.isTruncated = true
@@ -160,7 +165,12 @@ private func count(_ value: JSONValue) -> Step { updateItem("page", to: ["n": va
     }
 
     @Test("a value that varies between the baseline's runs is no evidence") func noise() {
-        let test = TestBaseline(count(1), self.read, count(2), second: [count(1), self.read, count(3)])
+        let test = TestBaseline(
+            count(1),
+            self.read,
+            count(2),
+            second: [count(1), self.read, count(3)]
+        )
         check(test.loss(count(1), self.read.stale, count(1)), is: nil)
     }
 
@@ -179,7 +189,7 @@ private func count(_ value: JSONValue) -> Step { updateItem("page", to: ["n": va
     @Test("two regions lose an increment, but a newer value may replace an older one")
     func regions() {
         let test = TestBaseline(count(1), count(2))
-        for effect in [Effect.failover, .activeActive] {
+        for effect in [TrialFault.failover, .activeActive] {
             check(
                 test.loss(count(1).held, count(1).diverted(by: effect)),
                 is: "overwritten by 1: n is 1, not 2"
@@ -195,7 +205,7 @@ private func count(_ value: JSONValue) -> Step { updateItem("page", to: ["n": va
     }
 
     @Test("the value to which the regions converge decides") func convergence() {
-        var run = Run([count(1).held, count(1).diverted(by: .failover)])
+        var run = RecordedTestRun([count(1).held, count(1).diverted(by: .failover)])
         run.converged = run.converged.mapValues { _ in item(["pk": "page", "n": 2]) }
         check(TestBaseline(count(1), count(2)).loss(in: run), is: nil)
     }

@@ -8,10 +8,15 @@ import Testing
     private static let write = putItem("cart", ["state": "open"])
 
     /// Plans the effects with these names.
-    private func injections(_ names: String, _ run: Run, named: Bool = false, level: Int? = 0)
-        -> [Injection]
+    private func injections(
+        _ names: String,
+        _ run: RecordedTestRun,
+        named: Bool = false,
+        level: Int? = 0
+    )
+        -> [TrialInjection]
     {
-        let effects = names.split(separator: " ").map { Effect(rawValue: String($0))! }
+        let effects = names.split(separator: " ").map { TrialFault(rawValue: String($0))! }
         return FaultTrialPlanner(effects: effects, hasExplicitEffects: named).planTrials(
             for: run,
             of: nil,
@@ -22,7 +27,7 @@ import Testing
 
     /// The positions of the requests that get a trial with an effect.
     private func targets(of name: String, _ steps: [Step]) -> [Int] {
-        let run = Run(steps)
+        let run = RecordedTestRun(steps)
         return self.injections(name, run).compactMap { run.requestIndex(of: $0.target) }.sorted()
     }
 
@@ -90,8 +95,11 @@ import Testing
         ]
         check(self.targets(of: "lost-response", steps), is: [4])
         check(self.targets(of: "stale-read failover", steps), is: [])
-        check(self.injections("lost-response", Run([steps[0]]), level: nil).count, is: 1)
-        check(self.injections("error", Run([getItem("a").byTest])), is: [])
+        check(
+            self.injections("lost-response", RecordedTestRun([steps[0]]), level: nil).count,
+            is: 1
+        )
+        check(self.injections("error", RecordedTestRun([getItem("a").byTest])), is: [])
     }
 
     @Test("a failover holds back the latest write to the request's item") func heldWrite() {
@@ -99,9 +107,9 @@ import Testing
         let ids = test.first.requests.map(\.id)
         let injections = self.injections("failover stale-read", test.first)
         let expected: Set = [
-            Injection(effect: .failover, target: ids[1], heldFrom: ids[0]),
-            Injection(effect: .failover, target: ids[3], heldFrom: ids[1]),
-            Injection(effect: .staleRead, target: ids[3]),
+            TrialInjection(effect: .failover, target: ids[1], heldFrom: ids[0]),
+            TrialInjection(effect: .failover, target: ids[3], heldFrom: ids[1]),
+            TrialInjection(effect: .staleRead, target: ids[3]),
         ]
         check(Set(injections), is: expected)
     }
@@ -116,7 +124,7 @@ import Testing
     @Test("a late write waits for the next write only if the user names the effect")
     func lateWrite() {
         for named in [false, true] {
-            let run = Run([Self.write, deleteItem("cart")])
+            let run = RecordedTestRun([Self.write, deleteItem("cart")])
             check(
                 self.injections("late-write", run, named: named).map(\.isOvertaken),
                 is: [named, named]
@@ -127,7 +135,7 @@ import Testing
     @Test("duplicate delivery is tried once, in a test that has a trigger and writes")
     func duplicateDelivery() {
         func trials(_ steps: Step..., hasTriggers: Bool) -> Int {
-            var run = Run(steps)
+            var run = RecordedTestRun(steps)
             run.hasTriggers = hasTriggers
             return self.injections("duplicate-delivery", run).count
         }

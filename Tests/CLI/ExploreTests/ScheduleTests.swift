@@ -7,21 +7,24 @@ import Testing
     private let write = putItem("cart")
 
     /// Schedules tests that are named by their positions; later ones are cheaper.
-    private func schedule(_ effects: [Effect], _ tests: [Step]...) -> TrialScheduler {
+    private func schedule(_ effects: [TrialFault], _ tests: [Step]...) -> TrialScheduler {
         var schedule = TrialScheduler()
         for (index, steps) in tests.enumerated() {
             let candidates = FaultTrialPlanner(effects: effects, hasExplicitEffects: false)
-                .planTrials(for: Run(steps), of: "\(index)", level: 0)
+                .planTrials(for: RecordedTestRun(steps), of: "\(index)", level: 0)
             schedule.addCandidates(candidates, of: "\(index)", cost: UInt64(100 - index))
         }
         return schedule
     }
 
     /// Gives every trial this result, and returns their tests and effects.
-    private func drain(_ schedule: inout TrialScheduler, _ result: TrialScheduler.Result = .covered) -> [String]
+    private func drain(_ schedule: inout TrialScheduler, _ result: TrialScheduler.Result = .covered)
+        -> [String]
     {
         var trials: [String] = []
-        while let next = schedule.nextRequiredTrial(after: nil) ?? schedule.nextRepeatTrial(after: nil) {
+        while let next = schedule.nextRequiredTrial(after: nil)
+            ?? schedule.nextRepeatTrial(after: nil)
+        {
             trials.append("\(next.trial.test ?? "") \(next.goal.effect.name)")
             schedule.recordResult(of: next, result)
         }
@@ -31,18 +34,20 @@ import Testing
     @Test("the cheapest test meets each goal, and only productive effects are repeated")
     func order() {
         var schedule = self.schedule([.lostResponse, .throttle], [self.write], [self.write])
-        check(Coverage(schedule, reasonToStop: "late").gaps.map(\.reason), is: ["late"])
+        check(FaultCoverage(schedule, reasonToStop: "late").gaps.map(\.reason), is: ["late"])
         check(schedule.nextRequiredTrial(after: nil, costMax: 98)?.goal, is: nil)
         check(self.drain(&schedule), is: ["1 lost-response", "1 throttle", "0 lost-response"])
-        check(Coverage(schedule, reasonToStop: "").isComplete, is: true)
+        check(FaultCoverage(schedule, reasonToStop: "").isComplete, is: true)
         check(schedule.finishedTests, is: ["1", "0"])
     }
 
     @Test("a missed fault leaves a gap, and an impossible one is no coverage") func misses() {
-        for (result, gaps) in [(TrialScheduler.Result.missed(reason: "x"), ["x"]), (.impossible, [])] {
+        for (result, gaps) in [
+            (TrialScheduler.Result.missed(reason: "x"), ["x"]), (.impossible, []),
+        ] {
             var schedule = self.schedule([.throttle], [self.write], [self.write])
             check(self.drain(&schedule, result).count, is: 2)
-            let coverage = Coverage(schedule, reasonToStop: "")
+            let coverage = FaultCoverage(schedule, reasonToStop: "")
             check(coverage.gaps.map(\.reason), is: gaps)
             check(coverage.faultsCovered, is: 0)
         }
@@ -52,7 +57,7 @@ import Testing
         var schedule = self.schedule([.throttle], [self.write], [self.write, self.write.line(2)])
         schedule.removeTest("1", reason: "red")
         check(self.drain(&schedule), is: ["0 throttle"])
-        check(Coverage(schedule, reasonToStop: "").gaps.map(\.site), is: ["shop.py:2 PutItem"])
+        check(FaultCoverage(schedule, reasonToStop: "").gaps.map(\.site), is: ["shop.py:2 PutItem"])
     }
 
     @Test("conflicts wait for a transaction") func conflicts() {
@@ -68,8 +73,13 @@ import Testing
             hasExplicitEffects: false
         )
         let trials =
-            (planner.planTrials(for: Run([self.write, getItem("cart")]), of: "a", level: 0)
-            + planner.planTrials(for: Run([deleteItem("cart")]), of: "b", level: 0)).map(\.trial)
+            (planner.planTrials(
+                for: RecordedTestRun([self.write, getItem("cart")]),
+                of: "a",
+                level: 0
+            )
+            + planner.planTrials(for: RecordedTestRun([deleteItem("cart")]), of: "b", level: 0))
+            .map(\.trial)
         let pairs = TrialScheduler.makeFaultPairs(from: trials, perTest: 100, seed: 1).map {
             $0.injections.map(\.effect.name).sorted().joined(separator: " ")
         }

@@ -13,8 +13,8 @@ struct Step {
     /// The attributes that a write leaves in each of its items, besides the key.
     var result: JSONValue = [:]
     var site: CallSite? = CallSite(file: "shop.py", line: 1, function: "f", level: 0, statement: 1)
-    var phase = Phase.call
-    var effect: Effect?
+    var phase = TestPhase.call
+    var effect: TrialFault?
     var error: String?
     /// Whether the request repeats the latest one that got an injected error.
     var isRetry = false
@@ -46,7 +46,7 @@ struct Step {
     var rejected: Step { self.conditional.with { $0.error = "ConditionalCheckFailedException" } }
     var retry: Step { self.with { $0.isRetry = true } }
 
-    func hit(by effect: Effect, error: String? = nil) -> Step {
+    func hit(by effect: TrialFault, error: String? = nil) -> Step {
         self.with { ($0.effect, $0.error) = (effect, error) }
     }
 
@@ -59,7 +59,7 @@ struct Step {
     /// The write does not reach the other region before the run ends.
     var held: Step { self.with { $0.isHeld = true } }
     var inStandby: Step { self.held.with { $0.isInStandby = true } }
-    func diverted(by effect: Effect) -> Step { self.inStandby.with { $0.effect = effect } }
+    func diverted(by effect: TrialFault) -> Step { self.inStandby.with { $0.effect = effect } }
 }
 
 func getItem(_ key: String) -> Step { Step("GetItem", .get, [key]) }
@@ -88,12 +88,12 @@ func item(_ plain: JSONValue) -> JSONValue {
     return .object((plain.members ?? []).map { .init($0.name, typed($0.value)) })
 }
 
-extension Run.Outcome {
+extension RecordedTestRun.Outcome {
     static let assertionFailed = Self.failed(.init(message: "assert 1 == 2"))
     static let programRaised = Self.failed(.init(message: "OSError", isRaisedByProgram: true))
 }
 
-extension Run {
+extension RecordedTestRun {
     /// Records steps as the interceptor does, against two regions that start without items.
     init(_ steps: [Step], _ outcome: Outcome = .passed) {
         self.init(outcome: outcome)
@@ -109,7 +109,8 @@ extension Run {
                     continue
                 }
                 let before = (step.isInStandby ? standby : home)[target.id] ?? .null
-                let after = part.kind == .delete ? .null : target.key.addingMembers(item(step.result))
+                let after =
+                    part.kind == .delete ? .null : target.key.addingMembers(item(step.result))
                 exchange.changes.append(
                     .init(
                         item: target,
@@ -124,7 +125,7 @@ extension Run {
                 if step.isHeld { self.converged[target.id] = after }
             }
             if let effect = step.effect {
-                self.appliedInjections.insert(Injection(effect: effect, target: exchange.id))
+                self.appliedInjections.insert(TrialInjection(effect: effect, target: exchange.id))
             }
             self.requests.append(exchange)
         }
@@ -161,7 +162,9 @@ extension Run {
 
 extension TestBaseline {
     /// The baseline of a test that sends these requests; `second` is for a test whose runs differ.
-    init(_ steps: Step..., second: [Step]? = nil) { self.init(Run(steps), Run(second ?? steps)) }
+    init(_ steps: Step..., second: [Step]? = nil) {
+        self.init(RecordedTestRun(steps), RecordedTestRun(second ?? steps))
+    }
 }
 
 /// Expects two values to be equal; one shared `#expect` keeps the compile time short.

@@ -25,7 +25,9 @@ final class TemplateFolder {
     }
 
     func read(paths: [String], _ parameters: [String: String] = [:]) throws -> TableDefinitionFile {
-        var settings = TableDefinitionFile.Settings(regions: ["us-east-1", "eu-west-1", "ap-south-1"])
+        var settings = TableDefinitionFile.Settings(regions: [
+            "us-east-1", "eu-west-1", "ap-south-1",
+        ])
         (settings.parameters, settings.hasOptions) = (parameters, true)
         return try withExtendedLifetime(self) { try TableDefinitionFile.read(paths, settings) }
     }

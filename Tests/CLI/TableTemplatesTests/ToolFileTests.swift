@@ -124,8 +124,12 @@ import UserText
             """
         let file = try TemplateFolder().read(text)
         let request = file.tables[0].request
-        #expect(request.arrayMember("AttributeDefinitions").map { $0["AttributeType"] } == ["S", "N"])
-        #expect(request.arrayMember("GlobalSecondaryIndexes").first?.arrayMember("KeySchema").count == 2)
+        #expect(
+            request.arrayMember("AttributeDefinitions").map { $0["AttributeType"] } == ["S", "N"]
+        )
+        #expect(
+            request.arrayMember("GlobalSecondaryIndexes").first?.arrayMember("KeySchema").count == 2
+        )
         #expect(file.notes.first?.contains("sample items") == true)
     }
 

@@ -4,13 +4,13 @@ import TopUI
 
 @Suite("Backlog") struct BacklogTests {
     /// The lines of the screen, with single spaces.
-    private func lines(_ film: SampleFilm) -> [String] {
+    private func lines(_ film: SampleTimeline) -> [String] {
         let size = ScreenSize(columns: 80, rows: 24)
-        return TopScreen(timeline: film.film, size: size, now: SampleFilm.end).frame.text
+        return TopScreen(timeline: film.film, size: size, now: SampleTimeline.end).frame.text
             .split(separator: "\n").map { $0.split(separator: " ").joined(separator: " ") }
     }
 
-    private func firstLink(_ film: SampleFilm) throws -> String {
+    private func firstLink(_ film: SampleTimeline) throws -> String {
         try #require(self.lines(film).first { $0.hasPrefix("us-east-1 → eu-west-1") })
     }
 
@@ -25,14 +25,14 @@ import TopUI
         ]
     )
     func uncertainty(backlog: String, cell: String, sentence: String) throws {
-        var film = SampleFilm()
+        var film = SampleTimeline()
         film.changes = [("behind", 0, .string(backlog)), ("oldest", 0, 5_000_000)]
         #expect(try self.firstLink(film).contains("open 5.0 s \(cell) "))
         #expect(self.lines(film)[1] == "3 regions up, \(sentence)")
     }
 
     @Test("of zero tells an idle link from one whose lag is unknown") func idle() throws {
-        var film = SampleFilm()
+        var film = SampleTimeline()
         film.changes = [("lag", 0, .null)]
         #expect(try self.firstLink(film).contains("open idle caught up"))
         film.changes.append(("behind", 0, .null))
@@ -40,7 +40,7 @@ import TopUI
     }
 
     @Test("and lag are absent on a link without a table") func noTable() throws {
-        var film = SampleFilm()
+        var film = SampleTimeline()
         film.changes = [("links", 0, "no table"), ("lag", 0, 0), ("behind", 0, 0)]
         let link = try self.firstLink(film)
         #expect(link.contains("no shared table"))
@@ -49,7 +49,7 @@ import TopUI
 
     @Test("and lag are absent on a faulted link without a table", arguments: ["cut", "slow"])
     func faultedWithoutTable(state: String) throws {
-        var film = SampleFilm(regions: ["us-east-1", "eu-west-1"])
+        var film = SampleTimeline(regions: ["us-east-1", "eu-west-1"])
         film.changes = [("links", 0, .string(state)), ("links", 1, "no table")]
         film.unshared = [0]
         #expect(try self.firstLink(film) == "us-east-1 → eu-west-1 \(state), no shared table")

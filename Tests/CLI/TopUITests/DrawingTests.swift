@@ -79,7 +79,8 @@ private struct SmallTerminal {
         }
         for cut in bytes.indices {
             var stream = ServerSentEventParser()
-            let events = stream.parseEvents(from: bytes[..<cut]) + stream.parseEvents(from: bytes[cut...])
+            let events =
+                stream.parseEvents(from: bytes[..<cut]) + stream.parseEvents(from: bytes[cut...])
             #expect(events == expected)
         }
         var refused = ServerSentEventParser()

@@ -12,40 +12,44 @@ import TopUI
         .appendingPathComponent("Screens")
 
     private static let screens: [(name: String, screen: TopScreen)] = [
-        ("well", screen(SampleFilm())), ("cut", screen(SampleFilm.cut)),
-        ("cut-ascii", screen(SampleFilm.cut) { $0.charset = .ascii }),
+        ("well", screen(SampleTimeline())), ("cut", screen(SampleTimeline.cut)),
+        ("cut-ascii", screen(SampleTimeline.cut) { $0.charset = .ascii }),
         (
             "cut-large",
-            screen(SampleFilm.cut) { $0.size = ScreenSize(columns: 160, rows: 40) }
+            screen(SampleTimeline.cut) { $0.size = ScreenSize(columns: 160, rows: 40) }
         ),
-        ("ten-regions", screen(SampleFilm.ten) { $0.selection = .node(3) }),
+        ("ten-regions", screen(SampleTimeline.ten) { $0.selection = .node(3) }),
         ("unknown", screen(Self.unknown)), ("function", screen(Self.failing)),
-        ("help", screen(SampleFilm()) { $0.page = .help }),
-        ("silent", screen(SampleFilm()) { ($0.connection, $0.now) = (.silent, 191_000_000) }),
-        ("ended", screen(SampleFilm()) { $0.connection = .ended }),
-        ("small", screen(SampleFilm()) { $0.size = ScreenSize(columns: 40, rows: 10) }),
+        ("help", screen(SampleTimeline()) { $0.page = .help }),
+        ("silent", screen(SampleTimeline()) { ($0.connection, $0.now) = (.silent, 191_000_000) }),
+        ("ended", screen(SampleTimeline()) { $0.connection = .ended }),
+        ("small", screen(SampleTimeline()) { $0.size = ScreenSize(columns: 40, rows: 10) }),
         ("once", once),
     ]
 
     private static func screen(
-        _ sample: SampleFilm,
+        _ sample: SampleTimeline,
         _ change: (inout TopScreen) -> Void = { _ in }
     ) -> TopScreen {
         let size = ScreenSize(columns: 80, rows: 24)
-        var screen = TopScreen(timeline: sample.film, size: size, now: SampleFilm.end)
+        var screen = TopScreen(timeline: sample.film, size: size, now: SampleTimeline.end)
         screen.timeZone = 0
         change(&screen)
         return screen
     }
 
     private static var once: TopScreen {
-        var screen = TopScreen.makeStaticScreen(SampleFilm.cut.film, columns: 100, charset: .unicode)
+        var screen = TopScreen.makeStaticScreen(
+            SampleTimeline.cut.film,
+            columns: 100,
+            charset: .unicode
+        )
         screen.timeZone = 0
         return screen
     }
 
-    private static var failing: SampleFilm {
-        var film = SampleFilm()
+    private static var failing: SampleTimeline {
+        var film = SampleTimeline()
         film.triggers = [
             [
                 "id": "1", "region": 0, "table": "orders", "function": "mailer",
@@ -53,13 +57,13 @@ import TopUI
                 "error": "KeyError: 'price'",
             ]
         ]
-        film.events = [SampleFilm.event(170, "trigger", "orders → mailer waits in us-east-1")]
+        film.events = [SampleTimeline.event(170, "trigger", "orders → mailer waits in us-east-1")]
         return film
     }
 
-    /// eu-west-1 hangs, so nobody knows what it does and what it lacks.
-    private static var unknown: SampleFilm {
-        var film = SampleFilm()
+    /// eu-west-1 hangs, so its traffic and its backlog are unknown.
+    private static var unknown: SampleTimeline {
+        var film = SampleTimeline()
         film.changes = [
             ("outages", 1, "never answers"), ("behind", 0, "≥12"), ("oldest", 0, "≤5000000"),
         ]
@@ -84,7 +88,7 @@ import TopUI
     }
 
     @Test("tell of caches, and for how long they are stale") func caches() {
-        var film = SampleFilm()
+        var film = SampleTimeline()
         film.caches = [
             ["name": "cache", "region": 0, "nodes": ["us-east-1-dax-a"], "states": ["dead"]],
             [
@@ -100,13 +104,16 @@ import TopUI
             "2 of 40, for another 4:12",
         ]
         for part in words { #expect(text.contains(part)) }
-        film.regions = SampleFilm.ten.regions
+        film.regions = SampleTimeline.ten.regions
         screen = Self.screen(film)
         #expect(screen.frame.text.contains("serves stale items"))
     }
 
     @Test("of any size and shape can be drawn") func sizes() {
-        for sample in [SampleFilm(), SampleFilm.cut, SampleFilm.ten, SampleFilm(regions: ["a"])] {
+        for sample in [
+            SampleTimeline(), SampleTimeline.cut, SampleTimeline.ten,
+            SampleTimeline(regions: ["a"]),
+        ] {
             var screen = Self.screen(sample)
             for size in [(1, 1), (80, 5), (81, 24), (100, 25), (149, 30), (150, 24), (300, 90)] {
                 screen.size = ScreenSize(columns: size.0, rows: size.1)
@@ -126,14 +133,16 @@ import TopUI
         ]
     )
     func partialOutage(dead: Int, sentence: String) {
-        var film = SampleFilm()
+        var film = SampleTimeline()
         film.changes = [("outages", 1, "fails some requests")]
         for node in 3..<3 + dead { film.changes.append(("states", node, "dead")) }
         #expect(Self.screen(film).frame.text.contains(sentence))
     }
 
     @Test("are not moved by what happens") func calm() {
-        let (before, after) = (Self.screen(SampleFilm()).frame, Self.screen(SampleFilm.cut).frame)
+        let (before, after) = (
+            Self.screen(SampleTimeline()).frame, Self.screen(SampleTimeline.cut).frame
+        )
         // From the regions' heading to the last way's name.
         for row in 3..<15 { #expect(before.rows[row].prefix(34) == after.rows[row].prefix(34)) }
     }

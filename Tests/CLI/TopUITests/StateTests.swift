@@ -4,29 +4,33 @@ import JSON
 import Testing
 import TopUI
 
-/// Somebody at the keyboard, while us-east-1 and eu-west-1 have lost each other.
+/// A user at the keyboard, while us-east-1 and eu-west-1 are partitioned.
 private final class Hands {
     var state = TopState(
         TopScreen(
-            timeline: SampleFilm.cut.film,
+            timeline: SampleTimeline.cut.film,
             size: ScreenSize(columns: 80, rows: 24),
-            now: SampleFilm.end
+            now: SampleTimeline.end
         )
     )
 
     var screen: TopScreen { self.state.screen }
 
-    func press(_ keys: String) -> [TopState.Effect] {
+    func press(_ keys: String) -> [TopState.RequestedAction] {
         KeyPress.parse(Array(keys.utf8)).compactMap { self.state.handleKey($0) }
     }
 
-    func receive(_ name: String, _ json: JSONValue) -> Bool { self.state.handleTimelineEvent(name, data: json) }
+    func receive(_ name: String, _ json: JSONValue) -> Bool {
+        self.state.handleTimelineEvent(name, data: json)
+    }
 }
 
 @Suite("Keys") struct StateTests {
     private let hands = Hands()
 
-    private static func ask(_ target: String, _ body: JSONValue, _ action: Int) -> TopState.Effect {
+    private static func ask(_ target: String, _ body: JSONValue, _ action: Int)
+        -> TopState.RequestedAction
+    {
         .request(method: "POST", target: target, body: body, action: action)
     }
 
@@ -92,7 +96,11 @@ private final class Hands {
     @Test("a deed tells what was measured, or why nothing was done") func actions() {
         _ = self.hands.press("c")
         #expect(self.hands.screen.action?.state == .pending)
-        self.hands.state.handleResponse(to: 1, status: 409, body: ["error": "the cluster is stopping"])
+        self.hands.state.handleResponse(
+            to: 1,
+            status: 409,
+            body: ["error": "the cluster is stopping"]
+        )
         #expect(self.hands.screen.action?.state == .rejected("the cluster is stopping"))
         _ = self.hands.press("h")
         // The answer to an earlier key comes late.
@@ -103,11 +111,11 @@ private final class Hands {
         #expect(self.hands.screen.action?.state == .done("none"))
     }
 
-    private static func proof(ok: Bool, unproved: String? = nil) -> ControlAPI.Measurement {
+    private static func proof(ok: Bool, unproved: String? = nil) -> ControlAPI.FaultMeasurement {
         .init("a → b", before: "1 ms", after: "none", expected: "none", ok: ok, unproved: unproved)
     }
 
-    private static func fault(_ proof: [ControlAPI.Measurement]) -> FaultStatus {
+    private static func fault(_ proof: [ControlAPI.FaultMeasurement]) -> FaultStatus {
         FaultStatus { ($0.id, $0.measurements) = ("f1", proof) }
     }
 
@@ -125,7 +133,7 @@ private final class Hands {
     {
         _ = self.hands.press("\t\t")
         #expect(self.hands.screen.selection == .fault("f1"))
-        var fault = SampleFilm.cut.faults[0]
+        var fault = SampleTimeline.cut.faults[0]
         fault["to"] = 181_000_000
         fault["state"] = "healed"
         #expect(self.hands.receive("fault", fault))
@@ -133,9 +141,9 @@ private final class Hands {
     }
 
     @Test("a film goes on with what is sent") func following() {
-        #expect(self.hands.receive("moment", SampleFilm().moment(181)))
+        #expect(self.hands.receive("moment", SampleTimeline().moment(181)))
         #expect(self.hands.screen.timeline.samples.last?.at == 181_000_000)
-        #expect(!self.hands.receive("moment", SampleFilm().moment(9)))
+        #expect(!self.hands.receive("moment", SampleTimeline().moment(9)))
         #expect(!self.hands.receive("moment", "nonsense") && !self.hands.receive("film", [:]))
     }
 }

@@ -14,14 +14,16 @@ struct ByteOrderTests {
                 right[samples.below(right.count)] = UInt8(samples.below(256))
             }
             if samples.below(4) == 0, !right.isEmpty { right.removeLast() }
-            let expected: ScalarOrder =
+            let expected: ScalarComparisonResult =
                 left == right ? .equal : left.lexicographicallyPrecedes(right) ? .less : .greater
             #expect(ByteComparison.compare(left, right) == expected, "seed \(seed) round \(round)")
         }
     }
 
     private static func contains(_ whole: [UInt8], _ part: [UInt8]) -> Bool {
-        whole.withUnsafeBytes { whole in part.withUnsafeBytes { ByteComparison.contains(whole, subsequence: $0) } }
+        whole.withUnsafeBytes { whole in
+            part.withUnsafeBytes { ByteComparison.contains(whole, subsequence: $0) }
+        }
     }
 
     /// Texts that repeat a few bytes, with a slip here and there: a part nearly occurs so often

@@ -32,7 +32,7 @@ private struct NaiveNumber: Equatable {
         if !self.digits.contains(where: { $0 != 0 }) { self.isNegative = false }
     }
 
-    static func compare(_ lhs: NaiveNumber, _ rhs: NaiveNumber) -> ScalarOrder {
+    static func compare(_ lhs: NaiveNumber, _ rhs: NaiveNumber) -> ScalarComparisonResult {
         if lhs == rhs { return .equal }
         if lhs.isNegative != rhs.isNegative { return lhs.isNegative ? .less : .greater }
         let isLess = lhs.digits.lexicographicallyPrecedes(rhs.digits)
@@ -108,7 +108,7 @@ struct DecimalNumberModelTests {
                 NaiveNumber(text(previous.text)),
                 NaiveNumber(text(number.text))
             )
-            let order: ScalarOrder =
+            let order: ScalarComparisonResult =
                 previous < number ? .less : previous == number ? .equal : .greater
             #expect(order == expected, "seed \(seed) round \(round): \(previous) \(number)")
             #expect(ByteComparison.compare(previous.packed, number.packed) == expected)

@@ -189,7 +189,8 @@ struct ItemKeyTests {
             let other = try ItemKey(schema, keyAttributes: ["pk": "q", "sk": sort])
             let all = try KeyBounds(schema, partition: "p", sort: .all)
             #expect(
-                ByteComparison.isLess(other.bytes, all.from) || !ByteComparison.isLess(other.bytes, all.to)
+                ByteComparison.isLess(other.bytes, all.from)
+                    || !ByteComparison.isLess(other.bytes, all.to)
             )
         }
         #expect(hits > 4_000)

@@ -86,7 +86,7 @@ struct ItemTests {
 
     @Test("scalars of one type compare by number or by bytes, others do not")
     func ordering() throws {
-        let pairs: [(AttributeValue, AttributeValue, ScalarOrder?)] = [
+        let pairs: [(AttributeValue, AttributeValue, ScalarComparisonResult?)] = [
             (2, 10, .less), (-2, -10, .greater), (1, .number(try number("1.0")), .equal),
             ("2", "10", .greater), ("a", "ab", .less), ("Z", "a", .less), ("é", "z", .greater),
             ("e\u{301}", "\u{e9}", .less), ("😀", "\u{FFFD}", .greater), ("", "", .equal),

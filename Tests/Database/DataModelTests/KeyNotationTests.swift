@@ -14,7 +14,10 @@ import Testing
     @Test func ofTables() throws {
         let notation = KeyTextCodec(self.schema)
         let bytes = try #require(notation.parseKey("a%7Cb%25|-1.5"))
-        #expect(try ItemKey(validating: bytes, self.schema).formatted(schema: self.schema) == "a%7Cb%25|-1.5")
+        #expect(
+            try ItemKey(validating: bytes, self.schema).formatted(schema: self.schema)
+                == "a%7Cb%25|-1.5"
+        )
         #expect(notation.formatKey(bytes) == "a%7Cb%25|-1.5")
         #expect(notation.parseKey("a%7Cb%25") == Array(bytes[..<8]))
         #expect(notation.form == "p or p|s")

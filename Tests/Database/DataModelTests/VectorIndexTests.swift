@@ -36,12 +36,12 @@ struct VectorIndexTests {
     }
 
     @Test func scores() {
-        #expect(VectorDistance.cosine.score([0.1, 0.7], [0.1, 0.7]) == 0)
-        #expect(VectorDistance.cosine.score([1, 0], [-10, 0]) == 2)
-        #expect(VectorDistance.cosine.score([1, 0], [0, 0]) == 1)
-        #expect(VectorDistance.euclidean.score([1, 1], [4, 5]) == 5)
-        #expect(VectorDistance.dotProduct.score([1, 2], [3, -4]) == -5)
-        #expect(VectorDistance.dotProduct.score([0x1p127], [0x1p127]) == 0x1p254)
+        #expect(VectorDistance.cosine.score(between: [0.1, 0.7], and: [0.1, 0.7]) == 0)
+        #expect(VectorDistance.cosine.score(between: [1, 0], and: [-10, 0]) == 2)
+        #expect(VectorDistance.cosine.score(between: [1, 0], and: [0, 0]) == 1)
+        #expect(VectorDistance.euclidean.score(between: [1, 1], and: [4, 5]) == 5)
+        #expect(VectorDistance.dotProduct.score(between: [1, 2], and: [3, -4]) == -5)
+        #expect(VectorDistance.dotProduct.score(between: [0x1p127], and: [0x1p127]) == 0x1p254)
     }
 
     @Test("an entry holds the projected attributes and four bytes per dimension") func entry() {
@@ -58,8 +58,10 @@ struct VectorIndexTests {
         let key = try ItemKey(self.table, from: valid)
         let entryKey = try #require(self.index.globalEntryKey(of: valid, at: key))
         let standIn = valid.settingAttribute(utf8("v"), to: AttributeValue.null)
-        #expect(self.index.oldEntryKey(of: standIn, at: key) == entryKey)
-        #expect(self.index.oldEntryKey(of: valid.removingAttribute(utf8("v")), at: key) == nil)
+        #expect(self.index.replacedItemEntryKey(of: standIn, at: key) == entryKey)
+        #expect(
+            self.index.replacedItemEntryKey(of: valid.removingAttribute(utf8("v")), at: key) == nil
+        )
         for item in [valid.removingAttribute(utf8("v")), valid.removingAttribute(utf8("h"))] {
             try self.index.validateKeys(of: item)
             #expect(self.index.globalEntryKey(of: item, at: key) == nil)

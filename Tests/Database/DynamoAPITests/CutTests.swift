@@ -85,7 +85,9 @@ import Testing
         ).packed
         _ = try ForwardableRequest.decode(packed)
         for end in packed.indices {
-            #expect(throws: ServiceError.self) { try ForwardableRequest.decode(Array(packed[..<end])) }
+            #expect(throws: ServiceError.self) {
+                try ForwardableRequest.decode(Array(packed[..<end]))
+            }
         }
     }
 

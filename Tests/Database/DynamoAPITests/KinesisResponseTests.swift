@@ -17,7 +17,11 @@ import Testing
     func errors(status: Int, type: String, message: String, isPermanent: Bool) {
         let body = #"{"__type":"\#(type)","message":"\#(message)"}"#
         let text = "Kinesis returned HTTP \(status): \(body)"
-        let response = KinesisPutRecordsCodec.parseResponse(status: status, body: Array(body.utf8), for: [])
+        let response = KinesisPutRecordsCodec.parseResponse(
+            status: status,
+            body: Array(body.utf8),
+            for: []
+        )
         #expect(response == (isPermanent ? .rejected(text) : .failed(text)))
     }
 }

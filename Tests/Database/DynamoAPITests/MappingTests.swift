@@ -58,7 +58,7 @@ import Testing
     @Test("a filter sees every value that the function receives") func filters() throws {
         let event = FunctionEvent.changes([Self.change], Self.shard, nil).encoded(Self.source)
         let record = try #require(try JSONValue(parsing: event).arrayMember("Records").first)
-        let tree = Self.change.filterRecord(sourceARN: Self.source.arn)
+        let tree = Self.change.recordForFilterMatching(sourceARN: Self.source.arn)
         func matches(_ pattern: JSONValue) throws -> Bool {
             let text = String(decoding: pattern.serialized(), as: UTF8.self)
             let criteria: JSONValue = ["Filters": [["Pattern": .string(text)]]]
@@ -138,7 +138,7 @@ import Testing
     }
 
     @Test("a discarded batch's record has AWS's times and error") func record() throws {
-        var batch = AbandonedBatch(
+        var batch = DiscardedTriggerBatch(
             .retriesExhausted,
             calls: 1,
             function: "f",

@@ -443,7 +443,7 @@ let invalidParameters = "One or more parameter values were invalid: "
             )
         }
         _ = try decode("us-east-1")
-        #expect(throws: ServiceError.singleViolation("Invalid AWS region in '\(arn)'")) {
+        #expect(throws: ServiceError.singleValidationError("Invalid AWS region in '\(arn)'")) {
             try decode("eu-west-1")
         }
     }

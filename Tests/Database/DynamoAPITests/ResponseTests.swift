@@ -88,7 +88,11 @@ private struct ResponseStream: Equatable {
         ]
         let last = "\(UInt64.max).2"
         let entries = [
-            VersionHeaderEntry(timestamp: bytes(last), write: bytes("w1"), previousTimestamp: bytes("0.0")),
+            VersionHeaderEntry(
+                timestamp: bytes(last),
+                write: bytes("w1"),
+                previousTimestamp: bytes("0.0")
+            ),
             VersionHeaderEntry(),
             VersionHeaderEntry(write: bytes("-"), previousWrite: bytes("a,b/c%d e\r\né")),
             VersionHeaderEntry(),

@@ -177,8 +177,16 @@ import Testing
             Rejection(.getItem, "1", "Unexpected value type in payload"),
             Rejection(.getItem, #"{"TableName":1}"#, "NUMBER_VALUE cannot be converted to String"),
             Rejection(.scan, #"{"Limit":"1"}"#, "STRING_VALUE cannot be converted to Integer"),
-            Rejection(.scan, #"{"Limit":{}}"#, "Start of structure or map found where not expected"),
-            Rejection(.scan, #"{"ConsistentRead":"true"}"#, "Unexpected token received from parser"),
+            Rejection(
+                .scan,
+                #"{"Limit":{}}"#,
+                "Start of structure or map found where not expected"
+            ),
+            Rejection(
+                .scan,
+                #"{"ConsistentRead":"true"}"#,
+                "Unexpected token received from parser"
+            ),
             Rejection(
                 .scan,
                 #"{"ExpressionAttributeNames":[]}"#,

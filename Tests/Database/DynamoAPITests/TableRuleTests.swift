@@ -382,7 +382,7 @@ import Testing
     func tables(example: Example<String>) {
         #expect(
             fault(.describeTable, #"{"TableName":"\#(example.text)"}"#)
-                == .singleViolation(example.outcome)
+                == .singleValidationError(example.outcome)
         )
         let index = "arn:aws:dynamodb:r:000000000000:table/tab/index/i"
         #expect(

@@ -113,7 +113,7 @@ import Testing
         guard case .table(.trigger(.update(_, let changes))) = operation,
             case .filters(let patterns)? = changes.first
         else { throw NoFilter() }
-        let tree = self.change(7).filterRecord(sourceARN: self.source.arn)
+        let tree = self.change(7).recordForFilterMatching(sourceARN: self.source.arn)
         #expect(patterns.map { $0.matches(tree) } == [matches])
     }
 

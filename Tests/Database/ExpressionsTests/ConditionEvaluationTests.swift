@@ -147,12 +147,15 @@ struct ConditionEvaluationTests {
         )
         let nested = try ConditionExpression(parsing: bytes("pk.a = :s"), &substitutions)
         #expect(
-            rejection { () throws(ExpressionError) in try nested.rejectPathsIntoKeys(schema: schema) }
+            rejection { () throws(ExpressionError) in try nested.rejectPathsIntoKeys(schema: schema)
+            }
                 == """
                 Key attributes must be scalars; list random access '[]' and map lookup '.' \
                 are not allowed: Key: pk
                 """
         )
-        try ConditionExpression(parsing: bytes("pk = :s"), &substitutions).rejectPathsIntoKeys(schema: schema)
+        try ConditionExpression(parsing: bytes("pk = :s"), &substitutions).rejectPathsIntoKeys(
+            schema: schema
+        )
     }
 }

@@ -65,7 +65,9 @@ struct FuzzTests {
     /// Parses a text as all four kinds and, where it is accepted, evaluates it.
     ///
     /// Returns how many kinds accepted it.
-    private static func exercise(_ text: [UInt8], _ substitutions: ExpressionPlaceholders) throws -> Int {
+    private static func exercise(_ text: [UInt8], _ substitutions: ExpressionPlaceholders) throws
+        -> Int
+    {
         var accepted = 0
         var bindings = substitutions
         if let condition = try? ConditionExpression(parsing: text, &bindings) {

@@ -11,8 +11,8 @@ private indirect enum Tree {
     case or(Tree, Tree)
 
     static func random(_ random: inout SplitMix64, depth: Int) -> Tree {
-        guard depth > 0, random.chance(4, outOf: 5) else {
-            return .leaf(random.chance(1, outOf: 2))
+        guard depth > 0, random.randomBool(4, outOf: 5) else {
+            return .leaf(random.randomBool(1, outOf: 2))
         }
         switch random.next(below: 3) {
         case 0: return .not(.random(&random, depth: depth - 1))
@@ -93,8 +93,8 @@ struct ModelTests {
         var sets: [String] = []
         var removals: [String] = []
         var values: [(key: [UInt8], value: AttributeValue)] = []
-        for index in 0..<12 where random.chance(1, outOf: 2) {
-            if random.chance(1, outOf: 2) {
+        for index in 0..<12 where random.randomBool(1, outOf: 2) {
+            if random.randomBool(1, outOf: 2) {
                 let value = AttributeValue.number(DecimalNumber(100 + index))
                 values.append((bytes(":v\(index)"), value))
                 sets.append("l[\(index)] = :v\(index)")
@@ -105,7 +105,7 @@ struct ModelTests {
             }
         }
         var sections: [String] = []
-        if random.chance(1, outOf: 2) {
+        if random.randomBool(1, outOf: 2) {
             sets.reverse()
             removals.reverse()
         }
@@ -114,7 +114,10 @@ struct ModelTests {
         if sections.isEmpty { return }
         let text = sections.joined(separator: " ")
 
-        var substitutions = try ExpressionPlaceholders(names: nil, values: values.isEmpty ? nil : values)
+        var substitutions = try ExpressionPlaceholders(
+            names: nil,
+            values: values.isEmpty ? nil : values
+        )
         let update = try UpdateExpression(parsing: bytes(text), &substitutions)
         let item = try update.apply(to: Item(["l": .list(original)]), key: Item())
         #expect(
@@ -132,9 +135,9 @@ struct ModelTests {
         var sets: [String] = []
         var removals: [String] = []
         var substitutions = try samples()
-        for name in names where random.chance(1, outOf: 2) {
+        for name in names where random.randomBool(1, outOf: 2) {
             let text: String
-            if random.chance(1, outOf: 2) {
+            if random.randomBool(1, outOf: 2) {
                 sets.append("\(name) = :m")
                 text = "SET \(name) = :m"
             } else {

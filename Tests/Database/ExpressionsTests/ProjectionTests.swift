@@ -126,7 +126,9 @@ struct ProjectionTests {
         var substitutions = try samples()
         let projection = try ProjectionExpression(parsing: bytes("a, pk.x"), &substitutions)
         #expect(
-            rejection { () throws(ExpressionError) in try projection.rejectPathsIntoKeys(schema: schema) }
+            rejection { () throws(ExpressionError) in
+                try projection.rejectPathsIntoKeys(schema: schema)
+            }
                 == """
                 Key attributes must be scalars; list random access '[]' and map lookup '.' \
                 are not allowed: Key: pk

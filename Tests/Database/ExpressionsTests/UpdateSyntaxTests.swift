@@ -220,13 +220,17 @@ struct UpdateSyntaxTests {
         ] {
             let update = try UpdateExpression(parsing: bytes(text), &substitutions)
             #expect(
-                rejection { () throws(ExpressionError) in try update.rejectKeyUpdates(schema: schema) }
+                rejection { () throws(ExpressionError) in
+                    try update.rejectKeyUpdates(schema: schema)
+                }
                     == """
                     One or more parameter values were invalid: Cannot update attribute \
                     \(name). This attribute is part of the key
                     """
             )
         }
-        try UpdateExpression(parsing: bytes("SET a = pk"), &substitutions).rejectKeyUpdates(schema: schema)
+        try UpdateExpression(parsing: bytes("SET a = pk"), &substitutions).rejectKeyUpdates(
+            schema: schema
+        )
     }
 }

@@ -53,7 +53,7 @@ final class Regions {
 
     /// The body is its ticket too.
     func write(_ body: UInt8, key: UInt8, in place: Int) {
-        let content = SharedLogSubmission.Content.writes(keys: [[key]], body: [body])
+        let content = SharedLogSubmission.Payload.writes(keys: [[key]], body: [body])
         self.rejections[UInt64(body)] = self.voters[place].submitToLog(
             content,
             ticket: UInt64(body),
@@ -82,10 +82,12 @@ final class Regions {
         // The first region's clock is far ahead.
         let wall = WallTime(nanoseconds: self.now.nanoseconds + (place == 0 ? .seconds(3_600) : 0))
         let (time, disk) = (RegionVoter.ClockReadings(now: self.now, wall: wall), self.disks[place])
-        var effects: [VoterEffect] = []
-        for message in messages { self.voters[place].receiveMessage(message, time, disk, into: &effects) }
+        var effects: [VoterHostAction] = []
+        for message in messages {
+            self.voters[place].receiveMessage(message, time, disk, into: &effects)
+        }
         self.voters[place].tick(now: self.now, into: &effects)
-        self.voters[place].flush(time, disk, into: &effects)
+        self.voters[place].flushSubmissionsAndRaft(time, disk, into: &effects)
         for effect in effects { self.perform(effect, place) }
         while let entry = self.voters[place].next {
             if let submission = entry.submission, case .writes(_, let body) = submission.content {
@@ -96,7 +98,7 @@ final class Regions {
         }
     }
 
-    private func perform(_ effect: VoterEffect, _ place: Int) {
+    private func perform(_ effect: VoterHostAction, _ place: Int) {
         let disk = self.disks[place]
         switch effect {
         case .vote(let term, let region): (disk.record.term, disk.record.vote) = (term, region)

@@ -47,7 +47,9 @@ import Testing
         self.regions.run(for: .seconds(6))
         self.regions.write(3, key: 3, in: 0)
         #expect(self.regions.rejections == [1: .unknown, 3: .unavailable])
-        #expect(self.regions.voters[1].replicatedThrough.value < self.regions.voters[1].applied.value)
+        #expect(
+            self.regions.voters[1].replicatedThrough.value < self.regions.voters[1].applied.value
+        )
         self.regions.isCut = { _, _ in false }
         self.regions.run { self.regions.voters[0].status(now: self.regions.now).isCaughtUp }
         #expect(self.bodies[0] == [2])

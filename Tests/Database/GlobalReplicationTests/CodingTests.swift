@@ -5,7 +5,7 @@ import Testing
 @Suite("Encodings of replication")
 struct CodingTests {
     static let version = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
-        .successor(at: HybridTimestamp(time: 9, region: RegionID(2)))
+        .addingWrite(at: HybridTimestamp(time: 9, region: RegionID(2)))
 
     static func conflict(_ image: ConflictRecord.ItemImage) -> ConflictRecord {
         ConflictRecord(
@@ -23,7 +23,7 @@ struct CodingTests {
         )
     }
 
-    static func batch(_ extent: ChangeBatch.SequenceCoverage) -> ChangeBatch {
+    static func batch(_ extent: ChangeBatch.ChangeSequenceRange) -> ChangeBatch {
         ChangeBatch(
             source: RegionID(3),
             epoch: 77,
@@ -66,7 +66,8 @@ struct CodingTests {
 
     @Test(
         "a ledger entry survives, cut anywhere it is refused",
-        arguments: [.deletion, .item([1, 2, 3]), .omitted(size: 9_999)] as [ConflictRecord.ItemImage]
+        arguments: [.deletion, .item([1, 2, 3]), .omitted(size: 9_999)]
+            as [ConflictRecord.ItemImage]
     )
     func conflicts(image: ConflictRecord.ItemImage) throws {
         let record = Self.conflict(image)
@@ -78,9 +79,9 @@ struct CodingTests {
     @Test(
         "a batch survives, cut anywhere it is refused",
         arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12), .query]
-            as [ChangeBatch.SequenceCoverage]
+            as [ChangeBatch.ChangeSequenceRange]
     )
-    func batches(extent: ChangeBatch.SequenceCoverage) throws {
+    func batches(extent: ChangeBatch.ChangeSequenceRange) throws {
         let batch = Self.batch(extent)
         try self.roundTrip(batch, { batch.encode(into: &$0) }) { (reader) throws(DecodingError) in
             try ChangeBatch(from: &reader)
@@ -89,7 +90,7 @@ struct CodingTests {
 
     @Test("cursors survive")
     func cursors() throws {
-        let cursor = ReplicationCursor(index: 900, totals: ChangeTotals(changes: 5, bytes: 300))
+        let cursor = ReplicationCursor(index: 900, totals: LocalWriteTotals(changes: 5, bytes: 300))
         try self.roundTrip(cursor, { cursor.encode(into: &$0) }) { (reader) throws(DecodingError) in
             try ReplicationCursor(from: &reader)
         }

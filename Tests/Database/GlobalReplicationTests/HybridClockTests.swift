@@ -18,8 +18,8 @@ struct HybridClockTests {
     @Test("a hybrid stamp exceeds every stamp observed, and observing never moves it back")
     func observes() {
         var clock = HybridClock(mode: .hybrid, region: self.region)
-        clock.observe(HybridTimestamp(time: 5_000, region: RegionID(2)))
-        clock.observe(HybridTimestamp(time: 10, region: RegionID(0)))
+        clock.advance(past: HybridTimestamp(time: 5_000, region: RegionID(2)))
+        clock.advance(past: HybridTimestamp(time: 10, region: RegionID(0)))
         let timestamp = clock.nextTimestamp(wall: WallTime(nanoseconds: 100))
         #expect(timestamp == HybridTimestamp(time: 5_001, region: self.region))
     }
@@ -27,8 +27,8 @@ struct HybridClockTests {
     @Test("a stamp that no clock shows moves no clock")
     func beyond() {
         var clock = HybridClock(mode: .hybrid, region: self.region)
-        clock.observe(HybridTimestamp(time: .max, region: RegionID(2)))
-        clock.observe(HybridTimestamp(time: 1 << 63, region: RegionID(2)))
+        clock.advance(past: HybridTimestamp(time: .max, region: RegionID(2)))
+        clock.advance(past: HybridTimestamp(time: 1 << 63, region: RegionID(2)))
         #expect(clock.nextTimestamp(wall: WallTime(nanoseconds: 5)).time == 5)
         #expect(clock.checkInvariants().isEmpty)
     }
@@ -36,8 +36,10 @@ struct HybridClockTests {
     @Test("a wall stamp ignores what it observed but is strictly increasing per issuer")
     func wall() {
         var clock = HybridClock(mode: .wall, region: self.region)
-        clock.observe(HybridTimestamp(time: 5_000, region: RegionID(2)))
-        let times = [100, 100, 300].map { clock.nextTimestamp(wall: WallTime(nanoseconds: $0)).time }
+        clock.advance(past: HybridTimestamp(time: 5_000, region: RegionID(2)))
+        let times = [100, 100, 300].map {
+            clock.nextTimestamp(wall: WallTime(nanoseconds: $0)).time
+        }
         #expect(times == [100, 101, 300])
     }
 
@@ -63,13 +65,19 @@ struct HybridClockTests {
             greatest = max(greatest, skewed)
             let timestamp = clocks[issuer].nextTimestamp(wall: WallTime(nanoseconds: skewed))
             #expect(timestamp.time >= skewed && timestamp.time <= greatest + event)
-            clocks[Int(random.next(below: 3))].observe(timestamp)
+            clocks[Int(random.next(below: 3))].advance(past: timestamp)
         }
     }
 
     @Test("equal times are won by the higher rank")
     func ties() {
-        #expect(HybridTimestamp(time: 9, region: RegionID(1)) < HybridTimestamp(time: 9, region: RegionID(2)))
-        #expect(HybridTimestamp(time: 9, region: RegionID(2)) < HybridTimestamp(time: 10, region: RegionID(0)))
+        #expect(
+            HybridTimestamp(time: 9, region: RegionID(1))
+                < HybridTimestamp(time: 9, region: RegionID(2))
+        )
+        #expect(
+            HybridTimestamp(time: 9, region: RegionID(2))
+                < HybridTimestamp(time: 10, region: RegionID(0))
+        )
     }
 }

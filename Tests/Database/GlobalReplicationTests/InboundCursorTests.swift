@@ -9,7 +9,7 @@ struct InboundCursorTests {
     @Test("duplicates, overlaps and gaps are told apart")
     func verdicts() {
         var cursors = InboundCursors()
-        func verdict(_ previous: UInt64, _ upTo: UInt64) -> InboundCursors.BatchOrder {
+        func verdict(_ previous: UInt64, _ upTo: UInt64) -> InboundCursors.BatchSequenceStatus {
             cursors.classifyBatch(source: self.source, epoch: 5, previous: previous, upTo: upTo)
         }
         #expect(verdict(0, 3) == .inOrder)
@@ -44,7 +44,11 @@ struct InboundCursorTests {
         lower.advance(to: .init(source: self.source, epoch: 3, ordinal: 2))
         let child = InboundCursors(of: [(halves[0], lower), (halves[1], upper)], in: .whole)
         #expect(child.entries.map(\.ordinal) == [4, 7, 0])
-        #expect(halves.map { child.entries[0].hasReceived(ordinal: 9, key: $0.start.bytes) } == [true, false])
+        #expect(
+            halves.map { child.entries[0].hasReceived(ordinal: 9, key: $0.start.bytes) } == [
+                true, false,
+            ]
+        )
         let upperChild = InboundCursors(of: [(.whole, child)], in: halves[1])
         #expect(upperChild.entries.map(\.epoch) == [1, 3])
     }

@@ -5,7 +5,7 @@ import Testing
 @Suite("Invariants of replication")
 struct InvariantTests {
     static func cursor(_ index: UInt64, _ changes: UInt64) -> ReplicationCursor {
-        ReplicationCursor(index: index, totals: ChangeTotals(changes: changes, bytes: changes))
+        ReplicationCursor(index: index, totals: LocalWriteTotals(changes: changes, bytes: changes))
     }
 
     @Test("a cursor on record ahead of the acknowledgements is reported")
@@ -36,14 +36,16 @@ struct InvariantTests {
     }
 
     @Test("a meter in use is sound throughout") func meter() {
-        var meter = BacklogMeter(from: ChangeTotals())
+        var meter = BacklogMeter(from: LocalWriteTotals())
         for change in 1...2_000 as ClosedRange<UInt64> {
             let at = Instant(nanoseconds: change)
-            meter.recordCommit(ChangeTotals(changes: change, bytes: change), at: at)
-            if change % 3 == 0 { meter.recordAcknowledgement(ChangeTotals(changes: change / 2)) }
+            meter.recordCommit(LocalWriteTotals(changes: change, bytes: change), at: at)
+            if change % 3 == 0 {
+                meter.recordAcknowledgement(LocalWriteTotals(changes: change / 2))
+            }
             #expect(meter.checkInvariants().isEmpty)
         }
-        meter.recordAcknowledgement(ChangeTotals(changes: 2_000, bytes: 2_000))
+        meter.recordAcknowledgement(LocalWriteTotals(changes: 2_000, bytes: 2_000))
         #expect(meter.checkInvariants().isEmpty)
     }
 }

@@ -4,9 +4,9 @@ import Testing
 
 /// A change travels from a source's meter to a destination's in virtual time.
 private struct MeteredPair {
-    var backlog = BacklogMeter(from: ChangeTotals())
+    var backlog = BacklogMeter(from: LocalWriteTotals())
     var lag = LagMeter()
-    var inTransit: [(totals: ChangeTotals, committedAt: Instant)] = []
+    var inTransit: [(totals: LocalWriteTotals, committedAt: Instant)] = []
 
     mutating func commit(at now: Instant) {
         let totals = self.backlog.committed.adding(bytes: 100)
@@ -92,7 +92,7 @@ struct MeterTests {
         var busyUntil = Instant.zero
         for step in 0..<ticks {
             let now = Instant(nanoseconds: step * tick)
-            if random.chance(1, outOf: 20) {
+            if random.randomBool(1, outOf: 20) {
                 pair.commit(at: now)
                 commits += 1
             }
@@ -132,7 +132,7 @@ struct MeterTests {
     )
     func thinning(seed: UInt64) {
         var random = SplitMix64(seed: seed)
-        var meter = BacklogMeter(from: ChangeTotals())
+        var meter = BacklogMeter(from: LocalWriteTotals())
         var instants: [Instant] = []
         var now = Instant.zero
         let count = 40_000
@@ -150,22 +150,22 @@ struct MeterTests {
             #expect(age <= now.since(instants[earlier]), "seed \(seed) at \(acknowledged)")
             acknowledged += 1 + Int(random.next(below: 50))
             let changes = UInt64(min(acknowledged, count))
-            meter.recordAcknowledgement(ChangeTotals(changes: changes, bytes: changes))
+            meter.recordAcknowledgement(LocalWriteTotals(changes: changes, bytes: changes))
         }
         #expect(meter.oldest == nil)
     }
 
     @Test("a new leader's meter takes the age from the log")
     func newLeader() {
-        var meter = BacklogMeter(from: ChangeTotals(changes: 10, bytes: 100))
+        var meter = BacklogMeter(from: LocalWriteTotals(changes: 10, bytes: 100))
         let now = Instant(nanoseconds: .seconds(50))
-        meter.recordCommit(ChangeTotals(changes: 40, bytes: 400), at: now)
+        meter.recordCommit(LocalWriteTotals(changes: 40, bytes: 400), at: now)
         #expect(meter.backlogChanges == 30 && meter.oldestUnackedAge(now: now) == 0)
         meter.correctOldestCommitTime(ordinal: 10, committedAt: .zero)
         #expect(meter.oldestUnackedAge(now: now) == 0, "acknowledged before")
         meter.correctOldestCommitTime(ordinal: 11, committedAt: Instant(nanoseconds: .seconds(20)))
         #expect(meter.oldestUnackedAge(now: now) == .seconds(30))
-        meter.recordAcknowledgement(ChangeTotals(changes: 40, bytes: 400))
+        meter.recordAcknowledgement(LocalWriteTotals(changes: 40, bytes: 400))
         #expect(meter.oldestUnackedAge(now: now) == 0 && meter.backlogBytes == 0)
     }
 }

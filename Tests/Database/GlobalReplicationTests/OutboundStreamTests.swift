@@ -5,7 +5,10 @@ import Testing
 @Suite("Outbound stream")
 struct OutboundStreamTests {
     static func cursor(_ index: UInt64, _ changes: UInt64) -> ReplicationCursor {
-        ReplicationCursor(index: index, totals: ChangeTotals(changes: changes, bytes: changes * 10))
+        ReplicationCursor(
+            index: index,
+            totals: LocalWriteTotals(changes: changes, bytes: changes * 10)
+        )
     }
 
     let now = Instant(nanoseconds: 1_000)
@@ -45,7 +48,11 @@ struct OutboundStreamTests {
         var byCount = OutboundStream(from: .init(), limits: limits)
         for index in 1...3 as ClosedRange<UInt64> {
             #expect(byCount.batchToSend(now: self.now, lastCommitted: 99) != nil)
-            let isSent = byCount.trackOutgoingBatch(upTo: Self.cursor(index, index), bytes: 1, now: self.now)
+            let isSent = byCount.trackOutgoingBatch(
+                upTo: Self.cursor(index, index),
+                bytes: 1,
+                now: self.now
+            )
             #expect(isSent)
         }
         #expect(byCount.batchToSend(now: self.now, lastCommitted: 99) == nil)
@@ -53,7 +60,11 @@ struct OutboundStreamTests {
         #expect(hasMoved)
         #expect(byCount.batchToSend(now: self.now, lastCommitted: 99)?.previous == 3)
         var byBytes = OutboundStream(from: .init(), limits: limits)
-        let isLargeSent = byBytes.trackOutgoingBatch(upTo: Self.cursor(1, 1), bytes: 100, now: self.now)
+        let isLargeSent = byBytes.trackOutgoingBatch(
+            upTo: Self.cursor(1, 1),
+            bytes: 100,
+            now: self.now
+        )
         #expect(isLargeSent)
         #expect(byBytes.batchToSend(now: self.now, lastCommitted: 99) == nil)
     }
@@ -72,7 +83,7 @@ struct OutboundStreamTests {
             stream.acknowledged
                 == ReplicationCursor(
                     index: 9,
-                    totals: ChangeTotals(changes: 3, bytes: 30)
+                    totals: LocalWriteTotals(changes: 3, bytes: 30)
                 )
         )
     }
@@ -83,7 +94,11 @@ struct OutboundStreamTests {
         func fill() {
             while stream.inFlightCount < 3 {
                 let next = stream.read.index + 1
-                _ = stream.trackOutgoingBatch(upTo: Self.cursor(next, next), bytes: 1, now: self.now)
+                _ = stream.trackOutgoingBatch(
+                    upTo: Self.cursor(next, next),
+                    bytes: 1,
+                    now: self.now
+                )
             }
         }
         fill()
@@ -97,11 +112,11 @@ struct OutboundStreamTests {
         #expect(isDue)
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.previous == 1)
         fill()
-        let isKnown = stream.handleGap(have: 2, sentAt: self.now)
+        let isKnown = stream.handleSequenceGap(receivedUpTo: 2, sentAt: self.now)
         #expect(isKnown, "a gap also acknowledges what is before it")
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.previous == 2)
         fill()
-        let isStillThere = stream.handleGap(have: 0, sentAt: self.now)
+        let isStillThere = stream.handleSequenceGap(receivedUpTo: 0, sentAt: self.now)
         #expect(!isStillThere, "the receiver lost what it had")
         stream.restart(from: .init())
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.from == 1)
@@ -117,7 +132,11 @@ struct OutboundStreamTests {
         var count = 0
         let now = self.now + span
         while let plan = stream.batchToSend(now: now, lastCommitted: last) {
-            _ = stream.trackOutgoingBatch(upTo: Self.cursor(plan.from, plan.from), bytes: bytes, now: now)
+            _ = stream.trackOutgoingBatch(
+                upTo: Self.cursor(plan.from, plan.from),
+                bytes: bytes,
+                now: now
+            )
             count += 1
         }
         return count
@@ -131,12 +150,12 @@ struct OutboundStreamTests {
         var stream = OutboundStream(from: .init())
         #expect(self.fill(&stream, bytes: 1, last: 16) == 16)
         let resent = (0..<answered).map { _ in
-            _ = stream.handleGap(have: 0, sentAt: self.now)
+            _ = stream.handleSequenceGap(receivedUpTo: 0, sentAt: self.now)
             return self.fill(&stream, bytes: 1, last: 16, after: 1)
         }
         #expect(resent == [16] + Array(repeating: 0, count: answered - 1))
         // The second round lost its first too, however many of the first round were answered.
-        _ = stream.handleGap(have: 0, sentAt: self.now + 1)
+        _ = stream.handleSequenceGap(receivedUpTo: 0, sentAt: self.now + 1)
         #expect(self.fill(&stream, bytes: 1, last: 16, after: 2) == 16)
     }
 
@@ -147,7 +166,7 @@ struct OutboundStreamTests {
         stream.handleLinkReset()
         _ = self.fill(&stream, bytes: 1, last: 16, after: 1)
         stream.acknowledge(upTo: 16)
-        let isStillThere = stream.handleGap(have: 3, sentAt: self.now)
+        let isStillThere = stream.handleSequenceGap(receivedUpTo: 3, sentAt: self.now)
         #expect(isStillThere && stream.acknowledged.totals.changes == 16)
     }
 
@@ -167,7 +186,11 @@ struct OutboundStreamTests {
     func slowLink() {
         var stream = OutboundStream(from: .init())
         for ordinal in 1...6 as ClosedRange<UInt64> {
-            _ = stream.trackOutgoingBatch(upTo: Self.cursor(ordinal, ordinal), bytes: 1, now: self.now)
+            _ = stream.trackOutgoingBatch(
+                upTo: Self.cursor(ordinal, ordinal),
+                bytes: 1,
+                now: self.now
+            )
         }
         var now = self.now
         for ordinal in 1...5 as ClosedRange<UInt64> {
@@ -199,10 +222,18 @@ struct OutboundStreamTests {
         #expect(isSent)
         stream.acknowledge(upTo: 40)
         #expect(stream.acknowledged == Self.cursor(11, 11))
-        let isSentAgain = stream.trackOutgoingBatch(upTo: Self.cursor(30, 30), bytes: 1, now: self.now)
+        let isSentAgain = stream.trackOutgoingBatch(
+            upTo: Self.cursor(30, 30),
+            bytes: 1,
+            now: self.now
+        )
         #expect(!isSentAgain)
         #expect(stream.acknowledged == Self.cursor(30, 30))
-        let isNewSent = stream.trackOutgoingBatch(upTo: Self.cursor(41, 41), bytes: 1, now: self.now)
+        let isNewSent = stream.trackOutgoingBatch(
+            upTo: Self.cursor(41, 41),
+            bytes: 1,
+            now: self.now
+        )
         #expect(isNewSent)
     }
 
@@ -240,7 +271,7 @@ struct OutboundStreamTests {
         var ordinals: [UInt64?] = []
         var changes: UInt64 = 0
         for _ in 0..<400 {
-            let isChange = random.chance(3, outOf: 4)
+            let isChange = random.randomBool(3, outOf: 4)
             if isChange { changes += 1 }
             ordinals.append(isChange ? changes : nil)
         }
@@ -253,12 +284,12 @@ struct OutboundStreamTests {
             steps += 1
             guard steps < 50_000 else { Issue.record("no progress, seed \(seed)"); return }
             now = now + .milliseconds(100)
-            if random.chance(1, outOf: 50) { stream.handleLinkReset() }
+            if random.randomBool(1, outOf: 50) { stream.handleLinkReset() }
             _ = stream.rewindIfTimedOut(now: now)
             guard let plan = stream.batchToSend(now: now, lastCommitted: 400) else { continue }
             var cursor = ReplicationCursor(
                 index: plan.from - 1,
-                totals: ChangeTotals(changes: plan.previous)
+                totals: LocalWriteTotals(changes: plan.previous)
             )
             for index in plan.from...min(400, plan.from + random.next(below: 8)) {
                 cursor.index = index
@@ -285,14 +316,16 @@ struct OutboundStreamTests {
                     )
                 case .duplicate: break
                 case .gap(let have):
-                    if random.chance(2, outOf: 3) {
-                        let isKnown = stream.handleGap(have: have, sentAt: now)
+                    if random.randomBool(2, outOf: 3) {
+                        let isKnown = stream.handleSequenceGap(receivedUpTo: have, sentAt: now)
                         #expect(isKnown)
                     }
                     continue
                 }
-                if random.chance(2, outOf: 3) {
-                    stream.acknowledge(upTo: inbound.lastReceivedOrdinal(source: RegionID(0), epoch: 1))
+                if random.randomBool(2, outOf: 3) {
+                    stream.acknowledge(
+                        upTo: inbound.lastReceivedOrdinal(source: RegionID(0), epoch: 1)
+                    )
                 }
             }
         }

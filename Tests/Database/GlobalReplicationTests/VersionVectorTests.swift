@@ -11,8 +11,8 @@ struct VersionVectorTests {
     @Test("a write has seen the version it replaced and all that had seen")
     func sees() {
         let first = VersionVector(self.timestamp(10, 0))
-        let second = first.successor(at: self.timestamp(20, 1))
-        let third = second.successor(at: self.timestamp(30, 2))
+        let second = first.addingWrite(at: self.timestamp(20, 1))
+        let third = second.addingWrite(at: self.timestamp(30, 2))
         #expect(third.others == [self.timestamp(10, 0), self.timestamp(20, 1)])
         #expect(third.contains(self.timestamp(10, 0)) && third.contains(self.timestamp(20, 1)))
         #expect(!third.contains(self.timestamp(21, 1)) && !third.contains(self.timestamp(1, 3)))
@@ -23,8 +23,8 @@ struct VersionVectorTests {
     @Test("writes of two regions on the same version are concurrent")
     func concurrent() {
         let base = VersionVector(self.timestamp(10, 0))
-        let here = base.successor(at: self.timestamp(20, 0))
-        let there = base.successor(at: self.timestamp(21, 1))
+        let here = base.addingWrite(at: self.timestamp(20, 0))
+        let there = base.addingWrite(at: self.timestamp(21, 1))
         #expect(here.isConcurrent(with: there) && there.isConcurrent(with: here))
         #expect(!here.dominates(there) && !there.dominates(here))
         #expect(here.merging(there) == there.merging(here))
@@ -36,7 +36,7 @@ struct VersionVectorTests {
     func singleRegion() {
         var version = VersionVector(self.timestamp(1, 2))
         for time in 2...50 as ClosedRange<UInt64> {
-            version = version.successor(at: self.timestamp(time, 2))
+            version = version.addingWrite(at: self.timestamp(time, 2))
         }
         #expect(version.others.isEmpty)
     }
@@ -49,16 +49,18 @@ struct VersionVectorTests {
         var held: [Int?] = [nil, nil, nil, nil]
         for time in 1...60 as ClosedRange<UInt64> {
             let region = Int(random.next(below: 4))
-            if random.chance(1, outOf: 2), let other = held[Int(random.next(below: 4))] {
+            if random.randomBool(1, outOf: 2), let other = held[Int(random.next(below: 4))] {
                 let mine = held[region].map { versions[$0].vector.timestamp }
-                if mine.map({ $0 < versions[other].vector.timestamp }) ?? true { held[region] = other }
+                if mine.map({ $0 < versions[other].vector.timestamp }) ?? true {
+                    held[region] = other
+                }
                 continue
             }
             let timestamp = self.timestamp(time, UInt8(region))
             let old = held[region].map { versions[$0] }
             versions.append(
                 (
-                    old?.vector.successor(at: timestamp) ?? VersionVector(timestamp),
+                    old?.vector.addingWrite(at: timestamp) ?? VersionVector(timestamp),
                     (old?.past ?? []).union([timestamp])
                 )
             )
@@ -86,7 +88,13 @@ struct VersionVectorTests {
     func validation() {
         let own = self.timestamp(5, 1)
         #expect(VersionVector(timestamp: own, others: [self.timestamp(1, 1)]) == nil)
-        #expect(VersionVector(timestamp: own, others: [self.timestamp(1, 2), self.timestamp(1, 0)]) == nil)
-        #expect(VersionVector(timestamp: own, others: [self.timestamp(1, 0), self.timestamp(1, 2)]) != nil)
+        #expect(
+            VersionVector(timestamp: own, others: [self.timestamp(1, 2), self.timestamp(1, 0)])
+                == nil
+        )
+        #expect(
+            VersionVector(timestamp: own, others: [self.timestamp(1, 0), self.timestamp(1, 2)])
+                != nil
+        )
     }
 }

@@ -47,7 +47,13 @@ import Testing
     @Test("a change has its members in the service's order") func spellsChanges() throws {
         let (keys, old) = (try item(#"{"p":{"S":"k"}}"#), try item(#"{"a":{"N":"1"}}"#))
         var out: [UInt8] = []
-        ExportFormat.json.appendChangeLine(keys: keys, old: old, new: Item(), at: Self.time, to: &out)
+        ExportFormat.json.appendChangeLine(
+            keys: keys,
+            old: old,
+            new: Item(),
+            at: Self.time,
+            to: &out
+        )
         ExportFormat.ion.appendChangeLine(keys: keys, old: old, new: nil, at: Self.time, to: &out)
         let expected =
             #"{"Metadata":{"WriteTimestampMicros":{"N":"1693467621041000"}},"#
@@ -85,7 +91,9 @@ import Testing
         )
         order["since"] = 1
         #expect(ExportLayout(order).dataFileKey(0).hasPrefix("p/AWSDynamoDB/data/"))
-        let files = ExportLayout.makeFilesManifest(of: [.init(key: "k", itemCount: 8, md5: "m", etag: "e")])
+        let files = ExportLayout.makeFilesManifest(of: [
+            .init(key: "k", itemCount: 8, md5: "m", etag: "e")
+        ])
         #expect(
             text(files) == #"{"itemCount":8,"md5Checksum":"m","etag":"e","dataFileS3Key":"k"}"#
                 + "\n"
@@ -103,7 +111,9 @@ import Testing
         )
         let shown = try [("k", 2, 1), ("k", 1, 1), ("k", 3, 0), ("j", 4, 1)]
             .map { try item(#"{"p":{"S":"\#($0)"},"s":{"N":"\#($1)"},"v":{"N":"\#($2)"}}"#) }
-            .filter { try filter.matchesKey(ItemKey(Self.schema, from: $0)) && filter.matchesFilter($0) }
+            .filter {
+                try filter.matchesKey(ItemKey(Self.schema, from: $0)) && filter.matchesFilter($0)
+            }
         #expect(shown.map { text(filter.applyProjection(to: $0)) } == [#"{"s":{"N":"2"}}"#])
         #expect(throws: ServiceError.self) {
             try ExportFilter(["FilterExpression": "("], Self.schema)

@@ -37,7 +37,9 @@ private struct Left {
     /// All entries, up to the last one that the journal says it has.
     func entries() throws(StoreError) -> [Entry] {
         let journal = try self.open().journal
-        guard let facts = journal.metadata(of: Self.group), facts.last.index > .zero else { return [] }
+        guard let facts = journal.metadata(of: Self.group), facts.last.index > .zero else {
+            return []
+        }
         return try journal.readEntries(
             of: Self.group,
             from: LogIndex(1),

@@ -89,15 +89,20 @@ private struct JournalRun {
     private mutating func append(_ group: PartitionID, _ log: inout Model.Log) {
         // Now and then a leader has others than those that are here.
         let open = log.entries.count { $0.index > log.committed }
-        if open > 0, log.entries.count > open, self.random.chance(1, outOf: 8) {
+        if open > 0, log.entries.count > open, self.random.randomBool(1, outOf: 8) {
             log.entries.removeLast(Int(1 + self.random.next(below: UInt64(open))))
             log.facts.last = log.entries[log.entries.count - 1].position
             log.facts.term = log.facts.term.next
-            self.storage.journal.setVote(term: log.facts.term, candidate: log.facts.votedFor, of: group)
+            self.storage.journal.setVote(
+                term: log.facts.term,
+                candidate: log.facts.votedFor,
+                of: group
+            )
         }
         var entries: [Entry] = []
         for _ in 0...self.random.next(below: 6) {
-            let bytes = self.random.chance(1, outOf: 30) ? 9_000 : Int(self.random.next(below: 300))
+            let bytes =
+                self.random.randomBool(1, outOf: 30) ? 9_000 : Int(self.random.next(below: 300))
             entries.append(
                 Entry(
                     term: log.facts.term,
@@ -125,7 +130,7 @@ private struct JournalRun {
 
     // MARK: Turns
 
-    /// One turn; the process may die in it, and then begins anew.
+    /// One turn; the process may die in it, and then restarts.
     mutating func turn() throws {
         let before = self.model
         for _ in 0...self.random.next(below: 3) { self.change() }
@@ -133,11 +138,13 @@ private struct JournalRun {
         if self.reclaims, item < 10 { self.storage.reclaimSpace(itemBytes: 0) }
         self.model.items[item] = UInt8(truncatingIfNeeded: self.random.next())
         self.storage.put(.item, [item], [self.model.items[item]!])
-        if self.random.chance(1, outOf: 12) { self.files.bytesLeft = Int(self.random.next(below: 3_000)) }
+        if self.random.randomBool(1, outOf: 12) {
+            self.files.bytesLeft = Int(self.random.next(below: 3_000))
+        }
         do throws(StoreError) {
             try self.storage.commit(sync: true)
             if self.reclaims, item >= 40 { self.storage.reclaimSpace(itemBytes: 0) }
-            if self.random.chance(1, outOf: 15) { self.items.flush() }
+            if self.random.randomBool(1, outOf: 15) { self.items.flush() }
             if self.files.bytesLeft == nil { return }
         } catch {
             self.model = before

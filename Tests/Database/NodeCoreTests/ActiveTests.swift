@@ -46,7 +46,9 @@ import Testing
             update.indexUpdates = [.create(Self.index)]
             cluster.insist(.table(.update(update)), of: 1 - slow)
             let took = cluster.run(within: .seconds(5)) {
-                let records = cluster.machines[2].process?.loop.node.reporter.indexRecords(of: "music")
+                let records = cluster.machines[2].process?.loop.node.reporter.indexRecords(
+                    of: "music"
+                )
                 return records?.first?.status == .active
             }
             #expect(took != nil, "SEED=\(seed)")

@@ -21,14 +21,17 @@ import Testing
         let table = try #require(cluster.insist(.table(.describe("music")), of: 0).table)
         let known = TableNameAndID(name: "music", id: table.id.text)
         cluster.archives[7] = self.vault
-        cluster.insist(.table(.archive(.setArchive(known, .init(id: 7, isContinuous: true)))), of: 0)
+        cluster.insist(
+            .table(.archive(.setArchive(known, .init(id: 7, isContinuous: true)))),
+            of: 0
+        )
         cluster.run(for: .seconds(1))
         try self.copy(cluster, as: 1)
         return cluster
     }
 
     private func copy(_ cluster: Cluster, as id: UInt64) throws {
-        let store = try #require(cluster.checkpoint(of: 0))
+        let store = try #require(cluster.copyItemStore(ofNode: 0))
         let partitions = cluster.machines[0].process!.loop.node.partitionMap.tables[0].partitions
         let copy = try TableBaseSnapshot(
             id,
@@ -46,10 +49,11 @@ import Testing
         }
     }
 
-    /// The items at the latest moment that the vault has.
+    /// The items at the latest restore time that the backup store has.
     private func latestCount() throws -> Int {
         let timeline = try RestoreTimeline(self.vault)
-        return try timeline.pointInTimeTable(at: try #require(timeline.window).upperBound).itemCountAndSize().items
+        return try timeline.pointInTimeTable(at: try #require(timeline.window).upperBound)
+            .itemCountAndSize().items
     }
 
     @Test(
@@ -101,7 +105,7 @@ import Testing
         let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
         let request = CreateTableRequest(table: "again", schema: Requests.plain)
         func begin(_ job: String) -> DynamoAPI.Operation {
-            .table(.archive(.beginLoad(request, TableLoadJob(job: job, restore: nil))))
+            .table(.archive(.beginLoad(request, RestoreOrImportJob(job: job, restore: nil))))
         }
         let table = try #require(cluster.insist(begin("one"), of: 0).table)
         #expect(cluster.send(begin("one"), toNode: 1).table?.id == table.id)

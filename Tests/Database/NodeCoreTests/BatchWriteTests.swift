@@ -5,7 +5,7 @@ import Primitives
 import Simulation
 import Testing
 
-/// What a client is told is unprocessed it sends again, perhaps behind somebody's newer write: it
+/// A client resends an unprocessed write, perhaps after another client's newer one, so the original
 /// must never be applied after all.
 @Suite("Unprocessed means never applied") struct BatchWriteTests {
     private func cluster(_ seed: UInt64, partitions: Int) -> Cluster {
@@ -88,7 +88,9 @@ import Testing
             return Requests.write("music", items.map { .put($0) })
         }
         var outcomes: [Outcome] = []
-        for prefix in ["a", "b"] { cluster.send(batch(prefix), toNode: leader) { outcomes.append($0) } }
+        for prefix in ["a", "b"] {
+            cluster.send(batch(prefix), toNode: leader) { outcomes.append($0) }
+        }
         _ = cluster.run(within: .seconds(10)) { outcomes.count == 2 }
         try #require(outcomes.count == 2)
         #expect(outcomes[0].unprocessed?.isEmpty == true)
@@ -128,7 +130,9 @@ import Testing
             let leader = try #require(cluster.leader(of: "music", partition: 0))
             let followers = cluster.machines.indices.filter { machine in
                 let digests =
-                    cluster.machines[machine].process?.loop.node.reporter.digests(of: "music") ?? []
+                    cluster.machines[machine].process?.loop.node.reporter.partitionDigests(
+                        of: "music"
+                    ) ?? []
                 return machine != leader && !digests.isEmpty
             }
             let catalog = cluster.machines[leader].process?.loop.node.catalogLeader
@@ -136,7 +140,9 @@ import Testing
             guard deleting != leader, !followers.contains(deleting) else { continue }
             fits += 1
             // The deletion overtakes what would commit the write.
-            for follower in followers { cluster.setLatency(from: follower, to: leader, .milliseconds(300)) }
+            for follower in followers {
+                cluster.setLatency(from: follower, to: leader, .milliseconds(300))
+            }
             var outcome: Outcome?
             let put = Requests.put("music", Requests.item("a", value: 1))
             cluster.send(put, toNode: leader) { outcome = $0 }

@@ -58,7 +58,8 @@ private struct Account {
         var request = UpdateTableRequest(table: "music")
         adjust(&request)
         do throws(ServiceError) {
-            guard case .propose(let command, _, _) = try self.plane.planOperation(.update(request)) else {
+            guard case .propose(let command, _, _) = try self.plane.planOperation(.update(request))
+            else {
                 return "no change"
             }
             self.apply(command)
@@ -79,7 +80,9 @@ private struct Account {
     mutating func pass(_ seconds: UInt64) {
         self.second += seconds
         self.rounds.setTime(now: Instant(nanoseconds: .seconds(self.second)), wall: self.wall)
-        for case .propose(let command) in self.rounds.reconcile(self.catalog) { self.apply(command) }
+        for case .propose(let command) in self.rounds.reconcile(self.catalog) {
+            self.apply(command)
+        }
     }
 
     @discardableResult mutating func provision() -> String? {
@@ -227,7 +230,8 @@ private struct Account {
         account.update {
             $0.replicas = [.update(region: "there")]
             let reads = [
-                ReplicaReadCapacity(index: nil, units: 7), ReplicaReadCapacity(index: "index-1", units: 8),
+                ReplicaReadCapacity(index: nil, units: 7),
+                ReplicaReadCapacity(index: "index-1", units: 8),
             ]
             $0.replicaSettings = [ReplicaSettings(region: "there", reads: reads)]
         }
@@ -240,6 +244,8 @@ private struct Account {
         #expect(merged.sharedDigest == account.table.sharedDigest)
         #expect(account.inForce?.provisioned == Account.units(100, 20))
         account.update { $0.throughput = Account.units(200, 20) }
-        #expect(account.shown.replicas[0].reads == [ReplicaReadCapacity(index: "index-1", units: 8)])
+        #expect(
+            account.shown.replicas[0].reads == [ReplicaReadCapacity(index: "index-1", units: 8)]
+        )
     }
 }

@@ -18,7 +18,7 @@ import Throttling
     ) -> Cluster {
         var plan = Cluster.Plan(seed: 1)
         plan.regions = regions
-        plan.tune = { $0.capacity = scale.flatMap { CapacityScale($0) } }
+        plan.tune = { $0.capacity = scale.flatMap { CapacityScaleFactor($0) } }
         let cluster = Cluster(plan)
         var request = CreateTableRequest(table: "music", schema: Requests.plain)
         change(&request)
@@ -46,7 +46,8 @@ import Throttling
 
     private func item(_ number: Int, group: String? = nil, padding: Int = 0) -> Item {
         let item = Requests.item("n\(number)", value: number, padding: padding)
-        return group.map { item.settingAttribute(Self.group.name, to: .string(Array($0.utf8))) } ?? item
+        return group.map { item.settingAttribute(Self.group.name, to: .string(Array($0.utf8))) }
+            ?? item
     }
 
     private func put(_ number: Int, group: String? = nil) -> DynamoAPI.Operation {

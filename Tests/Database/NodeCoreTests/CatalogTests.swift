@@ -56,7 +56,11 @@ enum CatalogSamples {
             maxima: OnDemandThroughput(readUnitsMax: 5),
             warm: .newOnDemand
         )
-        state.insights = ContributorInsightsState(mode: .throttledKeys, enabledAt: time, changedAt: time)
+        state.insights = ContributorInsightsState(
+            mode: .throttledKeys,
+            enabledAt: time,
+            changedAt: time
+        )
         state.scaling = [ScalingSettings(region: "here", isWrite: true, policy: "track")]
         (state.scaling[0].unitsMax, state.scaling[0].scaleInCooldown) = (900, 60)
         var record = Self.record("provisioned")
@@ -71,7 +75,11 @@ enum CatalogSamples {
             .removeSealed(TableID(300)),
             .changeTable(Self.records[2]),
             .registerNode(ReplicaID(node: NodeID(4), incarnation: 2), boot: 1 << 40),
-            .recreatePartitions(TableID(1), lost: [TableID(1), TableID(1 << 40)], version: 1 << 40),
+            .recreatePartitions(
+                TableID(1),
+                lost: [TableID(1), TableID(1 << 40)],
+                version: 1 << 40
+            ),
         ] + Self.lineage.map { .lineage($0) }
 
     private static let time = WallTime(nanoseconds: 1 << 60)
@@ -84,7 +92,10 @@ enum CatalogSamples {
         .begin(.merge(PartitionID(6), PartitionID(7)), .cold, at: Self.time),
         .drain(PartitionID(30)), .close(PartitionID(30)), .finish(PartitionID(30), at: Self.time),
         .abandon(PartitionID(32), at: Self.time),
-        .recordDelivery(PartitionID(5), RetiredPartitionProgress(indexes: true, regions: false, triggers: [9])),
+        .recordDelivery(
+            PartitionID(5),
+            RetiredPartitionProgress(indexes: true, regions: false, triggers: [9])
+        ),
         .forget(PartitionID(5)),
     ]
 
@@ -151,24 +162,24 @@ enum CatalogSamples {
     ) -> CatalogCommand {
         let tables = catalog.tables
         let table = tables.isEmpty ? nil : tables[Int(random.next(below: UInt64(tables.count)))]
-        let isStale = random.chance(1, outOf: 4)
+        let isStale = random.randomBool(1, outOf: 4)
         switch (random.next(below: 9), table) {
         case (0...2, _), (3...5, nil):
             var record = Self.record("table-\(random.next(below: 6))")
-            record.settings.stream = random.chance(1, outOf: 2) ? Self.stream : nil
+            record.settings.stream = random.randomBool(1, outOf: 2) ? Self.stream : nil
             return .createTable(record)
         case (3, let table?):
             let version = table.version - (isStale ? 1 : 0)
             return .deleteTable(table.id, version: version, at: WallTime(nanoseconds: index))
         case (4, var table?), (5, var table?):
             if isStale { table.version -= 1 }
-            table.status = random.chance(1, outOf: 2) ? .active : .updating
-            if random.chance(1, outOf: 2) { table.settings = Self.records[2].settings }
-            if random.chance(1, outOf: 2) { table.options.globals.append(Self.index(index)) }
-            if random.chance(1, outOf: 3) { _ = table.options.globals.popLast() }
+            table.status = random.randomBool(1, outOf: 2) ? .active : .updating
+            if random.randomBool(1, outOf: 2) { table.settings = Self.records[2].settings }
+            if random.randomBool(1, outOf: 2) { table.options.globals.append(Self.index(index)) }
+            if random.randomBool(1, outOf: 3) { _ = table.options.globals.popLast() }
             return .changeTable(table)
         case (6, let table?):
-            let lost = random.chance(1, outOf: 2) ? table.id : table.options.globals.first?.id
+            let lost = random.randomBool(1, outOf: 2) ? table.id : table.options.globals.first?.id
             let version = table.version - (isStale ? 1 : 0)
             return .recreatePartitions(table.id, lost: [lost ?? table.id], version: version)
         default:
@@ -223,7 +234,9 @@ enum CatalogSamples {
                 for table in catalog.tables {
                     let serving = catalog.servingTable(named: table.name)
                     #expect(catalog.servingTableLayout(named: table.name)?.id == serving?.id)
-                    #expect(catalog.tableLayout(named: table.name)?.globals == table.options.globals)
+                    #expect(
+                        catalog.tableLayout(named: table.name)?.globals == table.options.globals
+                    )
                 }
                 #expect(catalog.tableLayout(named: "absent") == nil)
             }
@@ -340,7 +353,9 @@ enum CatalogSamples {
             return
         }
         #expect(last.added == [] && last.dropped == added && last.partitions.count == 4)
-        #expect(catalog.partitions(of: added[0]).isEmpty && catalog.findGlobalIndex(added[0]) == nil)
+        #expect(
+            catalog.partitions(of: added[0]).isEmpty && catalog.findGlobalIndex(added[0]) == nil
+        )
         #expect(catalog.checkInvariants() == [])
     }
 
@@ -365,7 +380,7 @@ enum CatalogSamples {
         #expect(change.partitions.count == 12)
         let present = change.added.flatMap { catalog.partitions(of: $0).map(\.id) }
         #expect(present.count == 12 && Set(present).isDisjoint(with: change.partitions))
-        // Whoever asks twice, or made a change of the record before, is too late.
+        // A repeated request, or a change based on the previous record, is too late.
         #expect(catalog.apply(command, at: 3) == .stale(music.id))
         #expect(catalog.apply(.changeTable(former), at: 4) == .stale(music.id))
         #expect(catalog.checkInvariants() == [])

@@ -62,7 +62,7 @@ import Testing
             sent.filter { $0.at >= first.at && $0.at.since(first.at) < .milliseconds(10) }
                 .reduce(0) { $0 + $1.bytes }
         }
-        // A stream that is made anew each way begins twice.
+        // A stream that is recreated in each direction begins twice.
         #expect(bursts.max() ?? 0 <= 2 * (8_000 + 10_000))
         #expect(cluster.violations == [])
     }
@@ -152,7 +152,7 @@ import Testing
     func tombstones() {
         let cluster = Self.twoRegions(1, nodes: 1) {
             // Whatever is deleted was deleted long ago.
-            $0.exactClockZero? += 2 * ScalableTimeout.tombstoneAge.span
+            $0.exactClockZero? += 2 * TimeScaledTimeout.tombstoneAge.span
         }
         var isLoaded = true
         Self.load(cluster, at: 0) { isLoaded }

@@ -38,7 +38,9 @@ final class Nemesis {
     }
 
     private func next() {
-        self.cluster.schedule(after: .milliseconds(50) + self.random.next(below: .milliseconds(900))) {
+        self.cluster.schedule(
+            after: .milliseconds(50) + self.random.next(below: .milliseconds(900))
+        ) {
             guard self.isRunning else { return }
             self.fault()
             self.next()
@@ -69,7 +71,11 @@ final class Nemesis {
         case 4:
             let other = self.any()
             guard one != other else { return }
-            self.cluster.setLatency(from: one, to: other, self.random.next(below: .milliseconds(250)))
+            self.cluster.setLatency(
+                from: one,
+                to: other,
+                self.random.next(below: .milliseconds(250))
+            )
             self.later(span) { self.cluster.setLatency(from: one, to: other, nil) }
         default:
             let other = self.any()

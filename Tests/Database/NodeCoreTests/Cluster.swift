@@ -110,7 +110,8 @@ extension Cluster {
 
     /// The items of a table that a machine has copies of.
     func held(of table: String, at machine: Int) -> UInt64 {
-        let digests = self.machines[machine].process?.loop.node.reporter.digests(of: table) ?? []
+        let digests =
+            self.machines[machine].process?.loop.node.reporter.partitionDigests(of: table) ?? []
         return digests.reduce(0) { $0 + $1.items }
     }
 
@@ -120,7 +121,7 @@ extension Cluster {
     }
 
     func isActive(_ table: String, at machine: Int) -> Bool {
-        self.machines[machine].process?.loop.node.reporter.isActive(table) == true
+        self.machines[machine].process?.loop.node.reporter.isTableActive(table) == true
     }
 
     /// The machine that leads the partition of a key, if one does.

@@ -76,7 +76,7 @@ import Testing
             var there = record
             there.settings.isDeletionProtected = true
             let time = WallTime(nanoseconds: 9)
-            there = there.timestampingChanges(from: record, by: RegionID(0), at: time)
+            there = there.withChangeTimestamps(from: record, by: RegionID(0), at: time)
             record = record.merged(with: there.shared)
         }
         #expect(rejection(plane, .update(removal))?.contains("protected") == true)
@@ -116,7 +116,8 @@ import Testing
             }
         }
         let change = TableOptionOperation.changeKinesis(.enable(nil), table: "music", stream: "30")
-        guard case .propose(.changeTable(let next), _, _) = try plane.planOperation(.option(change)) else {
+        guard case .propose(.changeTable(let next), _, _) = try plane.planOperation(.option(change))
+        else {
             throw TestFailure()
         }
         #expect(next.options.kinesis.map(\.stream) == (11...30).map { "\($0)" })

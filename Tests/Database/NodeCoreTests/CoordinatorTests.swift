@@ -32,7 +32,10 @@ import Testing
                 if case .work(_, _, .read) = message { sent += 1 }
                 return true
             }
-            let outcome = cluster.send(.batchGetItem(BatchGetItemRequest(tables: [share])), toNode: node)
+            let outcome = cluster.send(
+                .batchGetItem(BatchGetItemRequest(tables: [share])),
+                toNode: node
+            )
             #expect(outcome.isSuccess != isRefused)
             #expect(sent == leaders.count { $0 != node })
         }

@@ -37,7 +37,7 @@ import Testing
         throw TestFailure()
     }
 
-    // MARK: Requests under way
+    // MARK: Requests in flight
 
     /// Every kind of request on items that needs the leader.
     private func requests(_ table: String) -> [DynamoAPI.Operation] {
@@ -59,7 +59,7 @@ import Testing
         let cluster = self.cluster(partitions: 1)
         let (table, leader, catalog) = try self.tableLedElsewhere(cluster)
         cluster.crashNode(leader)
-        // Nobody takes its place.
+        // No other node replaces it.
         cluster.filter = { message, _, _ in
             if case .raft(let id, _, _, .requestVote) = message { id == .catalog } else { true }
         }
@@ -253,7 +253,8 @@ import Testing
         cluster.run(for: .milliseconds(5))
         cluster.setLatency(from: catalog, to: late, .milliseconds(300))
         let took = cluster.run(within: .seconds(5)) {
-            cluster.send(.table(.describe("music")), toNode: catalog).table?.globals[0].status == .active
+            cluster.send(.table(.describe("music")), toNode: catalog).table?.globals[0].status
+                == .active
         }
         #expect(took != nil)
         var scan = ScanRequest(table: "music")

@@ -18,7 +18,11 @@ import Testing
         return cluster
     }
 
-    private static func deny(_ tables: ReplicationDeniedTables, _ cluster: Cluster, in region: Int = 1) {
+    private static func deny(
+        _ tables: ReplicationDeniedTables,
+        _ cluster: Cluster,
+        in region: Int = 1
+    ) {
         for node in 3 * region..<3 * region + 3 { cluster.deliverEvent(.deny(tables), to: node) }
     }
 

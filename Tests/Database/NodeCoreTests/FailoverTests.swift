@@ -28,7 +28,7 @@ import Testing
     /// How long no write was acknowledged after now.
     private func gap(_ cluster: Cluster, _ clients: CounterClients) -> Nanoseconds? {
         let count = clients.acknowledged
-        // What was under way may still arrive; three more are news.
+        // Anything in flight may still arrive; three more must be new.
         return cluster.run(within: .seconds(8)) { clients.acknowledged > count + 3 }
     }
 
@@ -155,7 +155,9 @@ import Testing
         #expect(leader != nil)
         cluster.run(for: .milliseconds(100))
         let successor = try #require(cluster.leader(of: "music", partition: 0))
-        let lag = cluster.machines[successor].process?.loop.node.reporter.outboundLag(now: cluster.now).first
+        let lag = cluster.machines[successor].process?.loop.node.reporter.outboundLag(
+            now: cluster.now
+        ).first
         #expect(lag?.backlogChanges == 1)
         #expect(lag?.watermarkAge ?? 0 >= cluster.now.since(written))
     }
@@ -280,7 +282,11 @@ import Testing
             let cluster = self.cluster(seed)
             for from in 0..<3 {
                 for to in 0..<3 where from != to {
-                    cluster.setLatency(from: from, to: to, cluster.random.next(below: .milliseconds(180)))
+                    cluster.setLatency(
+                        from: from,
+                        to: to,
+                        cluster.random.next(below: .milliseconds(180))
+                    )
                 }
             }
             let clients = self.counters(cluster)
@@ -313,7 +319,9 @@ import Testing
                 }
                 // Word to the leader is slow; the others take their time among themselves.
                 let others = (0..<3).filter { $0 != leader }
-                for other in others { cluster.setLatency(from: other, to: leader, .milliseconds(170)) }
+                for other in others {
+                    cluster.setLatency(from: other, to: leader, .milliseconds(170))
+                }
                 let near = .milliseconds(5) + cluster.random.next(below: .milliseconds(30))
                 cluster.setLatency(from: others[0], to: others[1], near)
                 cluster.setLatency(from: others[1], to: others[0], near)
@@ -357,7 +365,8 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
             cluster.run(for: .milliseconds(200))
             let members = (0..<5).filter {
-                cluster.machines[$0].process?.loop.node.reporter.digests(of: "music")?.isEmpty == false
+                cluster.machines[$0].process?.loop.node.reporter.partitionDigests(of: "music")?
+                    .isEmpty == false
             }
             for machine in members.dropFirst() { cluster.crashNode(machine) }
             cluster.run(for: .milliseconds(cluster.random.next(below: 1_500)))

@@ -14,7 +14,10 @@ import Testing
 
         init(_ pieces: [ArraySlice<UInt8>]) {
             var reader = FrameReader(
-                ownHello: FrameFormat.encodeHello(from: NodeID(1), clusterKey: FrameTests.clusterKey)
+                ownHello: FrameFormat.encodeHello(
+                    from: NodeID(1),
+                    clusterKey: FrameTests.clusterKey
+                )
             )
             do throws(FrameError) {
                 for piece in pieces {
@@ -112,7 +115,11 @@ import Testing
         func take(_ size: Int) throws {
             var bytes: [UInt8] = []
             let request = [UInt8](repeating: 7, count: size)
-            FrameFormat.appendFrame(.operation(call: 1, request: request), sentAt: .zero, to: &bytes)
+            FrameFormat.appendFrame(
+                .operation(call: 1, request: request),
+                sentAt: .zero,
+                to: &bytes
+            )
             bytes.withUnsafeBytes { reader.append($0) }
             #expect(try reader.nextFrame() != nil)
         }

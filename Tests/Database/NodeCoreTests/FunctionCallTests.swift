@@ -29,7 +29,8 @@ import Testing
         }
     }
 
-    private func kinesis(_ change: KinesisDestinationChange, _ name: String) -> DynamoAPI.Operation {
+    private func kinesis(_ change: KinesisDestinationChange, _ name: String) -> DynamoAPI.Operation
+    {
         .table(.option(.changeKinesis(change, table: "music", stream: name)))
     }
 
@@ -40,7 +41,10 @@ import Testing
         var values: Set<Int?> = []
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard isThere, case .exported(let changes, _) = call.event else {
-                return cluster.deliverEvent(.functionReturned(call.id, .failed("not there")), to: node)
+                return cluster.deliverEvent(
+                    .functionReturned(call.id, .failed("not there")),
+                    to: node
+                )
             }
             values.formUnion(changes.map(\.current?.value))
             cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
@@ -76,7 +80,10 @@ import Testing
         cluster.setLatency(from: first, to: late, .milliseconds(200))
         cluster.insist(self.kinesis(.enable(nil), "stream"), of: first)
         func says(_ status: String) -> Bool {
-            let response = cluster.send(.table(.option(.describeKinesis(table: "music"))), toNode: first)
+            let response = cluster.send(
+                .table(.option(.describeKinesis(table: "music"))),
+                toNode: first
+            )
             guard case .preencoded(let bytes)? = response.response else { return false }
             return String(decoding: bytes, as: UTF8.self).contains(status)
         }
@@ -84,8 +91,10 @@ import Testing
         for _ in 0..<200 where !says("ACTIVE") { cluster.run(for: .milliseconds(10)) }
         #expect(says("ACTIVE"))
         for number in 0..<20 {
-            cluster.send(Requests.put("music", Requests.item("k\(number)", value: number)), toNode: late)
-            {
+            cluster.send(
+                Requests.put("music", Requests.item("k\(number)", value: number)),
+                toNode: late
+            ) {
                 #expect($0.isSuccess)
             }
         }
@@ -124,7 +133,8 @@ import Testing
         try self.trigger(cluster, [.function("early")])
         self.put(0..<3, cluster)
         cluster.run(for: .seconds(1))
-        let ahead = isMadeAhead ? cluster.injectFault(.regionClock(region: 0, by: 1_000_000_000)) : nil
+        let ahead =
+            isMadeAhead ? cluster.injectFault(.regionClock(region: 0, by: 1_000_000_000)) : nil
         try self.trigger(cluster, [.function("late")], from: .latest)
         cluster.run(for: .milliseconds(300))
         if let ahead { cluster.healFault(ahead) }
@@ -194,7 +204,10 @@ import Testing
         let cluster = self.cluster()
         var isFailing = true
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
-            cluster.deliverEvent(.functionReturned(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
+            cluster.deliverEvent(
+                .functionReturned(call.id, isFailing ? .failed("not yet") : Self.done),
+                to: node
+            )
         }
         func hasMissed() -> Bool {
             cluster.machines.flatMap {
@@ -221,7 +234,8 @@ import Testing
             calls[call.function, default: 0] += 1
             switch call.function {
             case "silent": reports.append((call.id, node))
-            case "failing": cluster.deliverEvent(.functionReturned(call.id, .failed("it fails")), to: node)
+            case "failing":
+                cluster.deliverEvent(.functionReturned(call.id, .failed("it fails")), to: node)
             default: cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
             }
         }
@@ -235,7 +249,9 @@ import Testing
         #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
         // None is lost for that.
         let took = cluster.run(within: .seconds(2)) {
-            for (id, node) in reports { cluster.deliverEvent(.functionReturned(id, Self.done), to: node) }
+            for (id, node) in reports {
+                cluster.deliverEvent(.functionReturned(id, Self.done), to: node)
+            }
             reports = []
             return calls["silent"] == 270
         }
@@ -261,7 +277,7 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("k\(number)", value: 1)), of: 0)
         }
         cluster.run(for: .milliseconds(500))
-        // Each of the 40 readers may add one with the call that it has under way.
+        // Each of the 40 readers may add one with the call that it has in flight.
         #expect((512...552).contains(calls["silent", default: 0]), "\(calls)")
         try self.trigger(cluster, [.function("other")])
         #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
@@ -273,7 +289,9 @@ import Testing
         var taken: [Int?] = []
         cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard case .changes(let changes, _, _) = call.event, changes[0].current?.value != 0
-            else { return cluster.deliverEvent(.functionReturned(call.id, .failed("poison")), to: node) }
+            else {
+                return cluster.deliverEvent(.functionReturned(call.id, .failed("poison")), to: node)
+            }
             taken += changes.map(\.current?.value)
             cluster.deliverEvent(.functionReturned(call.id, Self.done), to: node)
         }

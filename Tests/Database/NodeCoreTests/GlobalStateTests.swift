@@ -28,7 +28,7 @@ private struct Copies {
     mutating func change(_ region: Int, _ body: (inout TableRecord) -> Void) {
         var next = self.tables[region]
         body(&next)
-        self.tables[region] = next.timestampingChanges(
+        self.tables[region] = next.withChangeTimestamps(
             from: self.tables[region],
             by: RegionID(UInt8(region)),
             at: Self.wall
@@ -52,7 +52,9 @@ private struct Copies {
     }
 
     /// `complete` have all that was written to the region; nil for all.
-    func step(_ region: Int, informed: [Int] = [], complete: [Int]? = nil) -> GlobalTableState.MembershipStep? {
+    func step(_ region: Int, informed: [Int] = [], complete: [Int]? = nil) -> GlobalTableState
+        .MembershipStep?
+    {
         self.tables[region].global?.nextMembershipStep(
             in: RegionID(UInt8(region)),
             informed: informed.map { RegionID(UInt8($0)) },
@@ -66,10 +68,11 @@ private struct Copies {
 @Suite("Copies of a global table") struct GlobalStateTests {
     private static func change(_ table: inout TableRecord, _ random: inout SplitMix64) {
         switch random.next(below: 9) {
-        case 0: table.settings.tableClass = random.chance(1, outOf: 2) ? .standard : nil
+        case 0: table.settings.tableClass = random.randomBool(1, outOf: 2) ? .standard : nil
         case 1: table.settings.throughput.readUnits = random.next(below: 9)
         case 2:
-            table.settings.billingMode = random.chance(1, outOf: 2) ? .provisioned : .payPerRequest
+            table.settings.billingMode =
+                random.randomBool(1, outOf: 2) ? .provisioned : .payPerRequest
         case 3:
             let attribute = Array("e\(random.next(below: 3))".utf8)
             table.options.timeToLive = TimeToLive(attribute: attribute, status: .enabling)
@@ -81,7 +84,8 @@ private struct Copies {
             }
         case 6: _ = table.options.globals.popLast()
         case 7: table.settings.isDeletionProtected.toggle()
-        default: table.options.encryption = Encryption(isEnabled: true, key: "\(random.next(below: 3))")
+        default:
+            table.options.encryption = Encryption(isEnabled: true, key: "\(random.next(below: 3))")
         }
     }
 
@@ -92,7 +96,7 @@ private struct Copies {
             var copies = Copies(regions: 3)
             for _ in 0..<30 {
                 let region = Int(random.next(below: 3))
-                if random.chance(1, outOf: 2) {
+                if random.randomBool(1, outOf: 2) {
                     copies.change(region) { Self.change(&$0, &random) }
                 } else {
                     copies.tell(region, Int(random.next(below: 3)))
@@ -123,7 +127,11 @@ private struct Copies {
                         table.global?.removeRegion(added)
                         guard !isThere else { return }
                         let backfillSource = RegionID(UInt8(region))
-                        table.global?.addRegion(added, backfillSource: backfillSource, at: Copies.wall)
+                        table.global?.addRegion(
+                            added,
+                            backfillSource: backfillSource,
+                            at: Copies.wall
+                        )
                     }
                 case 1:
                     copies.change(region) { table in
@@ -227,7 +235,7 @@ private struct Copies {
                     let keys = (0..<2).map { _ in
                         KeyAttribute(
                             name: [UInt8(97 + random.next(below: 3))],
-                            type: random.chance(1, outOf: 2) ? .string : .number
+                            type: random.randomBool(1, outOf: 2) ? .string : .number
                         )
                     }
                     index.definition.keys = IndexKeys(partition: [keys[0]], sort: [keys[1]])
@@ -246,13 +254,16 @@ private struct Copies {
         var copies = Copies(regions: 3)
         copies.change(1) { $0.global?.setStatus(of: RegionID(1), to: .deleting) }
         for _ in 0..<3 { copies.change(2) { $0.settings.tableClass = .standard } }
-        copies.change(2) { $0.global?.removeFormerRegions([RegionID(0)], in: RegionID(2), at: Copies.wall) }
+        copies.change(2) {
+            $0.global?.removeFormerRegions([RegionID(0)], in: RegionID(2), at: Copies.wall)
+        }
         let joined = copies.tables[2].global?.joinTimestamp(of: RegionID(1))
         copies.settle()
         for table in copies.tables {
             #expect(table.global?.status(of: RegionID(1)) == .deleting)
             #expect(
-                table.global?[RegionID(0)] == nil && table.global?.joinTimestamp(of: RegionID(1)) == joined
+                table.global?[RegionID(0)] == nil
+                    && table.global?.joinTimestamp(of: RegionID(1)) == joined
             )
         }
     }
@@ -294,7 +305,9 @@ private struct Copies {
     @Test("a new replica goes when who should fill it is gone") func abandoned() {
         var copies = Copies(regions: 2)
         copies.change(0) { $0.global?.removeRegion(RegionID(1)) }
-        copies.change(0) { $0.global?.addRegion(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
+        copies.change(0) {
+            $0.global?.addRegion(RegionID(1), backfillSource: RegionID(0), at: Copies.wall)
+        }
         copies.tell(0, 1)
         #expect(copies.step(1) == .wait)
         copies.change(1) { $0.global?.removeRegion(RegionID(0)) }
@@ -304,7 +317,9 @@ private struct Copies {
     @Test("where every region deletes its replica, all go") func allLeave() {
         var copies = Copies(regions: 2)
         for region in 0..<2 {
-            copies.change(region) { $0.global?.setStatus(of: RegionID(UInt8(region)), to: .deleting) }
+            copies.change(region) {
+                $0.global?.setStatus(of: RegionID(UInt8(region)), to: .deleting)
+            }
         }
         copies.settle()
         #expect(copies.step(0) == .wait)
@@ -336,7 +351,9 @@ private struct Copies {
         var copies = Copies(regions: 3)
         let late = copies.tables[2]
         copies.change(0) { $0.global?.removeRegion(RegionID(1)) }
-        copies.change(0) { $0.global?.addRegion(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
+        copies.change(0) {
+            $0.global?.addRegion(RegionID(1), backfillSource: RegionID(0), at: Copies.wall)
+        }
         copies.tables[2] = late
         copies.tell(2, 0)
         copies.tell(0, 2)

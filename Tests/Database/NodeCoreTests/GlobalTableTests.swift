@@ -96,7 +96,8 @@ import Testing
         for machine in 0..<3 { cluster.startNode(machine) }
         let isAlone = cluster.run(within: .seconds(10)) {
             (0..<3).allSatisfy { machine in
-                let table = cluster.machines[machine].process?.loop.node.reporter.regionalTableState("music")
+                let table = cluster.machines[machine].process?.loop.node.reporter
+                    .regionalTableState("music")
                 return table?.regions == [RegionID(0)]
             }
         }
@@ -150,7 +151,8 @@ import Testing
         }
     }
 
-    @Test("a region that had not heard of its new replica is filled by who is left") func children() {
+    @Test("a region that had not heard of its new replica is filled by who is left") func children()
+    {
         for seed in Seeds.first(3) {
             let cluster = Self.cluster(seed, regions: 3)
             cluster.run(for: .seconds(2))
@@ -279,7 +281,7 @@ import Testing
             cluster.insist(Requests.create("music"), of: 0)
             cluster.run(for: .seconds(1))
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
-            var late: (event: Event, machine: Int)?
+            var late: (event: NodeEvent, machine: Int)?
             cluster.filter = { message, from, to in
                 guard case .replicate(let batch) = message, from < 3 else { return true }
                 var reader = ByteReader(batch.batch)

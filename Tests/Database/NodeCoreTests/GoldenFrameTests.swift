@@ -56,12 +56,13 @@ import Testing
         var (archived, loaded) = (CatalogSamples.provisioned, CatalogSamples.provisioned)
         archived.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
         let summary = RestoreSummary(backup: "b", table: nil, restoreTime: WallTime(seconds: 9))
-        loaded.options.load = TableLoadJob(job: "j", restore: summary)
+        loaded.options.load = RestoreOrImportJob(job: "j", restore: summary)
         let commands = [CatalogCommand.changeTable(archived), .createTable(loaded)]
         let samples = commands.map(\.encoded)
         #expect(try samples.map { try CatalogCommand(decoding: $0) } == commands)
         #expect(
-            try GoldenBytes("backup-commands").differences(samples, from: FormatVersions.backups) == []
+            try GoldenBytes("backup-commands").differences(samples, from: FormatVersions.backups)
+                == []
         )
         #expect(!archived.shared.usesBackups, "other regions may run an earlier binary")
     }
@@ -112,7 +113,10 @@ import Testing
             isDisjunction: true
         )
         let put = ItemWrite(table: "music", action: .put(item), condition: Array("a = b".utf8))
-        let body = SharedLogEntryBody(writes: [put, legacy], indexes: [CatalogSamples.index(1).definition])
+        let body = SharedLogEntryBody(
+            writes: [put, legacy],
+            indexes: [CatalogSamples.index(1).definition]
+        )
         #expect(try SharedLogEntryBody(decoding: body.encoded) == body)
         let golden = GoldenBytes("shared-writes")
         #expect(try golden.differences([body.encoded], from: FormatVersions.strongTables) == [])

@@ -71,7 +71,7 @@ import Testing
             let took = cluster.run(within: .seconds(2)) {
                 others.reduce(0) { $0 + ($1.process?.loop.node.transferableCount ?? 0) } == 2
             }
-            let timeout = crashes ? NodeTiming.lease : NodeTiming.failureTimeout
+            let timeout = crashes ? FailoverTiming.lease : FailoverTiming.failureTimeout
             #expect(took ?? .max < timeout + .milliseconds(50), "SEED=\(seed)")
         }
     }

@@ -163,7 +163,9 @@ import Testing
         for round in 0..<3 {
             let (home, away) = (round, 3 + round)
             #expect(cluster.send(Self.create, toNode: home).isSuccess)
-            #expect(self.status(cluster.send(Requests.addReplica("music", 1), toNode: home)) == .active)
+            #expect(
+                self.status(cluster.send(Requests.addReplica("music", 1), toNode: home)) == .active
+            )
             #expect(self.status(cluster.send(.table(.describe("music")), toNode: away)) == .active)
             let put = Requests.put("music", Requests.item("song", value: round))
             #expect(cluster.send(put, toNode: away).isSuccess)
@@ -184,7 +186,9 @@ import Testing
         cluster.insist(Self.create, of: 0)
         cluster.insist(Requests.addReplica("music", 1), of: 0)
         cluster.cut(0..<3, from: 3..<6)
-        #expect(self.status(cluster.send(Requests.removeReplica("music", 1), toNode: node)) == .updating)
+        #expect(
+            self.status(cluster.send(Requests.removeReplica("music", 1), toNode: node)) == .updating
+        )
         cluster.healAll()
         cluster.run(for: .seconds(10))
         #expect(self.status(cluster.send(.table(.describe("music")), toNode: node)) == .active)

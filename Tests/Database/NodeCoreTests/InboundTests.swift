@@ -56,7 +56,9 @@ import Testing
         message.chunk = Self.chunk
         var held: [UInt64] = []
         cluster.filter = { [unowned cluster] message, _, _ in
-            if case .replicated(let response) = message, response.outcome == .appliedChunk(Self.chunk) {
+            if case .replicated(let response) = message,
+                response.outcome == .appliedChunk(Self.chunk)
+            {
                 cluster.schedule(after: .zero) { held.append(cluster.held(of: "music", at: 1)) }
             }
             return true

@@ -41,7 +41,9 @@ import Testing
     private func sums(_ cluster: Cluster, _ region: UInt8) -> [String: IndexDigest] {
         var sums: [String: IndexDigest] = [:]
         for machine in cluster.machines where machine.region == RegionID(region) {
-            guard let digests = try? machine.process?.loop.node.reporter.indexDigests() else { continue }
+            guard let digests = try? machine.process?.loop.node.reporter.indexDigests() else {
+                continue
+            }
             for digest in digests {
                 guard var sum = sums[digest.index] else {
                     sums[digest.index] = digest
@@ -59,7 +61,7 @@ import Testing
         return sums
     }
 
-    /// Whether every index of a region holds what the items say, and nothing is under way.
+    /// Whether every index of a region holds what the items say, and nothing is in flight.
     private func isInStep(_ cluster: Cluster, _ region: UInt8) -> Bool {
         let sums = self.sums(cluster, region)
         return !sums.isEmpty
@@ -297,8 +299,11 @@ import Testing
         cluster.run(for: .seconds(2))
         let former = try #require(cluster.leader(of: "music", partition: 0))
         func led() -> Int? {
-            cluster.machines[former].process?.loop.node.reporter.indexLag(lastSeconds: 10, now: cluster.now)
-                .first?.partitionsLed
+            cluster.machines[former].process?.loop.node.reporter.indexLag(
+                lastSeconds: 10,
+                now: cluster.now
+            )
+            .first?.partitionsLed
         }
         #expect(led() ?? 0 > 0)
         cluster.isolate(former)

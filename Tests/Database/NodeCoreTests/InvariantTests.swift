@@ -27,14 +27,14 @@ struct InvariantTests {
             seed: 1
         )
         var node = try Node(settings: settings, storage: storage, now: .zero)
-        var effects: [Effect] = []
+        var effects: [NodeSideEffect] = []
         for turn in 1...200 as ClosedRange<UInt64> {
-            let now = Instant(nanoseconds: turn * NodeTiming.tick)
+            let now = Instant(nanoseconds: turn * FailoverTiming.tick)
             let wall = WallTime(nanoseconds: now.nanoseconds)
             node.step(.tick, now: now, wall: wall, into: &effects)
-            node.endTurn(now: now, wall: wall, into: &effects)
+            node.endEventLoopTurn(now: now, wall: wall, into: &effects)
             try storage.commit(sync: false)
-            node.turnCommitted()
+            node.storeDidCommit()
         }
         return node
     }

@@ -39,7 +39,9 @@ import Testing
         return TableKMSKeyService(book, catalog, layout, .real, now: now)
     }
 
-    private static func rejection(_ controller: TableKMSKeyService, ofChangeTo key: String?) -> String? {
+    private static func rejection(_ controller: TableKMSKeyService, ofChangeTo key: String?)
+        -> String?
+    {
         var request = UpdateTableRequest(table: "music")
         request.encryption = Encryption(isEnabled: true, key: key)
         do throws(ServiceError) {
@@ -59,7 +61,9 @@ import Testing
 
     @Test("a replica is cut off after half an hour") func notice() {
         #expect(Self.controller(lost: Self.other, after: 1_799).replicasWithoutKeys.isEmpty)
-        let regions = Self.controller(lost: Self.other, after: 1_800).replicasWithoutKeys.map { $0.region }
+        let regions = Self.controller(lost: Self.other, after: 1_800).replicasWithoutKeys.map {
+            $0.region
+        }
         #expect(regions == [RegionID(0)])
     }
 

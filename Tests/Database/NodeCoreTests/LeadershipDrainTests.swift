@@ -9,7 +9,7 @@ import Testing
     }
 
     private func relieve(_ node: Int, for span: Nanoseconds, _ cluster: Cluster) {
-        let event = Event.drain(NodeID(UInt16(node)), until: cluster.now + span)
+        let event = NodeEvent.drain(NodeID(UInt16(node)), until: cluster.now + span)
         for told in cluster.machines.indices { cluster.deliverEvent(event, to: told) }
     }
 
@@ -27,7 +27,7 @@ import Testing
         #expect(cluster.run(within: .milliseconds(200)) { self.leads(node, cluster) == 0 } != nil)
         cluster.crashNode(node)
         let before = clients.map(\.acknowledged)
-        // Less than a lease: nobody waits for an election.
+        // Less than a lease: no node waits for an election.
         cluster.run(for: .milliseconds(200))
         #expect(zip(clients, before).allSatisfy { $0.acknowledged > $1 })
         #expect(clients.map(\.unknown) == clients.map { _ in 0 })

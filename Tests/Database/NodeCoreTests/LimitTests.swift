@@ -34,8 +34,8 @@ private struct LoneNode: ~Copyable {
         self.node = try Node(settings: settings, storage: .inMemory(), now: self.now)
     }
 
-    mutating func step(_ event: Event) -> [NodeCore.Effect] {
-        var effects: [NodeCore.Effect] = []
+    mutating func step(_ event: NodeEvent) -> [NodeCore.NodeSideEffect] {
+        var effects: [NodeCore.NodeSideEffect] = []
         let wall = WallTime(nanoseconds: 1_700_000_000_000_000_000)
         self.node.step(event, now: self.now, wall: wall, into: &effects)
         return effects

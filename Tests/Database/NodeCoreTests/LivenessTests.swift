@@ -22,7 +22,7 @@ import Testing
             var arrival: UInt64 = 0
             for time in 0..<4_000 as Range<UInt64> {
                 let now = self.instant(time)
-                if time % 60 == 0, !random.chance(1, outOf: 3) {
+                if time % 60 == 0, !random.randomBool(1, outOf: 3) {
                     arrival = max(arrival, time + random.next(below: 300))
                     heartbeats.append((arrival, time))
                 }
@@ -39,7 +39,7 @@ import Testing
                     )
                 }
                 guard leader.holdsLease(from: Self.follower, now: now) else { continue }
-                let later = now + (NodeTiming.leaseMargin - 1)
+                let later = now + (FailoverTiming.leaseMargin - 1)
                 #expect(
                     follower.hasGrantedLease(to: Self.leader, now: later),
                     "seed \(seed) at \(time) ms"
@@ -52,25 +52,37 @@ import Testing
     func lostTwice() {
         var follower = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         follower.markConnected(Self.leader)
-        let silence = NodeTiming.failureTimeout / .milliseconds(1)
+        let silence = FailoverTiming.failureTimeout / .milliseconds(1)
         #expect(follower.detectLostNodes(now: self.instant(silence + 1)) == [Self.leader])
         #expect(follower.detectLostNodes(now: self.instant(silence + 500)).isEmpty)
         follower.recordFollowedLeader(Self.leader, now: self.instant(1_500))
         #expect(follower.detectLostNodes(now: self.instant(1_501)).isEmpty)
-        #expect(follower.isLost(Self.leader), "only a greeting brings it back")
+        #expect(follower.isNodeLost(Self.leader), "only a greeting brings it back")
         #expect(follower.detectLostNodes(now: self.instant(1_501 + silence)) == [Self.leader])
         #expect(follower.detectLostNodes(now: self.instant(9_000)).isEmpty)
     }
 
     @Test("a lease lasts from the greeting, not from its answer") func leaseCountsFromSending() {
         var leader = PeerLiveness(peers: [Self.follower], now: self.instant(0))
-        leader.recordHeartbeatResponse(from: Self.follower, sentAt: self.instant(0), now: self.instant(300))
-        let lease = (NodeTiming.lease - NodeTiming.leaseMargin) / .milliseconds(1)
+        leader.recordHeartbeatResponse(
+            from: Self.follower,
+            sentAt: self.instant(0),
+            now: self.instant(300)
+        )
+        let lease = (FailoverTiming.lease - FailoverTiming.leaseMargin) / .milliseconds(1)
         #expect(leader.holdsLease(from: Self.follower, now: self.instant(lease - 1)))
         #expect(!leader.holdsLease(from: Self.follower, now: self.instant(lease)))
         // An older answer that comes late takes nothing away.
-        leader.recordHeartbeatResponse(from: Self.follower, sentAt: self.instant(200), now: self.instant(400))
-        leader.recordHeartbeatResponse(from: Self.follower, sentAt: self.instant(100), now: self.instant(401))
+        leader.recordHeartbeatResponse(
+            from: Self.follower,
+            sentAt: self.instant(200),
+            now: self.instant(400)
+        )
+        leader.recordHeartbeatResponse(
+            from: Self.follower,
+            sentAt: self.instant(100),
+            now: self.instant(401)
+        )
         #expect(leader.holdsLease(from: Self.follower, now: self.instant(200 + lease - 1)))
     }
 
@@ -95,7 +107,7 @@ import Testing
 
     @Test("a started node keeps quiet for a lease, because it may have promised before")
     func startsQuiet() {
-        let lease = NodeTiming.lease / .milliseconds(1)
+        let lease = FailoverTiming.lease / .milliseconds(1)
         let started = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         #expect(started.hasGrantedLease(to: nil, now: self.instant(lease - 1)))
         #expect(!started.hasGrantedLease(to: nil, now: self.instant(lease)))
@@ -107,21 +119,23 @@ import Testing
     func losesSilentNodes() {
         var liveness = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         liveness.markConnected(Self.leader)
-        #expect(liveness.recordHeartbeat(from: Self.leader, boot: 4, now: self.instant(1_000)) == .none)
-        let silence = NodeTiming.failureTimeout / .milliseconds(1)
+        #expect(
+            liveness.recordHeartbeat(from: Self.leader, boot: 4, now: self.instant(1_000)) == .none
+        )
+        let silence = FailoverTiming.failureTimeout / .milliseconds(1)
         #expect(liveness.detectLostNodes(now: self.instant(1_000 + silence)).isEmpty)
         #expect(liveness.detectLostNodes(now: self.instant(1_001 + silence)) == [Self.leader])
         #expect(liveness.detectLostNodes(now: self.instant(1_002 + silence)).isEmpty)
-        #expect(liveness.isLost(Self.leader))
+        #expect(liveness.isNodeLost(Self.leader))
         let back = self.instant(5_000)
         #expect(liveness.recordHeartbeat(from: Self.leader, boot: 4, now: back) == .returned)
-        #expect(!liveness.isLost(Self.leader))
+        #expect(!liveness.isNodeLost(Self.leader))
         #expect(liveness.recordHeartbeat(from: Self.leader, boot: 5, now: back) == .restarted)
     }
 
     @Test("a node whose stream broke is lost as soon as the promise to it ran out")
     func losesDisconnectedNodes() {
-        let lease = NodeTiming.lease / .milliseconds(1)
+        let lease = FailoverTiming.lease / .milliseconds(1)
         var liveness = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         liveness.markConnected(Self.leader)
         _ = liveness.recordHeartbeat(from: Self.leader, boot: 1, now: self.instant(1_000))

@@ -6,7 +6,7 @@ import RaftGroups
 import Simulation
 import Testing
 
-/// Disks that are lost one after the other, some of them while others are still refilled.
+/// Disks that are lost one after the other, some of them while others are still rebuilt.
 @Suite("Lost disks") struct LostDiskTests {
     private func cluster(_ seed: UInt64, nodes: Int = 3, copies: Int = 3) -> Cluster {
         var plan = Cluster.Plan(seed: seed)
@@ -77,7 +77,7 @@ import Testing
     func standIns() throws {
         for seed in Seeds.first(4) {
             let cluster = self.cluster(seed, nodes: 5)
-            // The first comes back, and is cut off from whoever could refill it.
+            // The first comes back, and is cut off from every node that could rebuild it.
             cluster.filter = { message, _, to in
                 switch message {
                 case .raft, .snapshotChunk: to != 0
@@ -166,15 +166,20 @@ import Testing
                 let process = try #require(cluster.machines[2].process)
                 for id in process.loop.node.reporter.groupIDs {
                     let silence =
-                        process.loop.node.reporter.leadershipStatus(of: id, now: cluster.now)?.leaderlessFor ?? .zero
+                        process.loop.node.reporter.leadershipStatus(of: id, now: cluster.now)?
+                        .leaderlessFor ?? .zero
                     #expect(silence <= cluster.now.since(began), "SEED=\(seed), \(id)")
                 }
                 hasLed = hasLed || !process.loop.node.reporter.groupsLed.isEmpty
             }
             let process = try #require(cluster.machines[2].process)
-            let digests = process.loop.node.reporter.digests(of: "music", now: cluster.now) ?? []
+            let digests =
+                process.loop.node.reporter.partitionDigests(of: "music", now: cluster.now) ?? []
             #expect(digests.map { $0.isLeader } == [false, false], "SEED=\(seed)")
-            #expect(process.loop.node.reporter.status(now: cluster.now).leading == 0, "SEED=\(seed)")
+            #expect(
+                process.loop.node.reporter.status(now: cluster.now).leading == 0,
+                "SEED=\(seed)"
+            )
         }
         #expect(hasLed)
     }

@@ -315,7 +315,7 @@ import Testing
             cluster.run(for: .seconds(1))
             cluster.insist(Requests.removeReplica("music", 0), of: 5)
             cluster.run(for: .seconds(10))
-            // As long as nobody has seen what is left there, it may hold what others lack.
+            // Until its remaining data has been inspected, it may hold what others lack.
             let isThere = cluster.status(of: "music", at: 0) != nil
             #expect(isThere, "SEED=\(seed)")
             cluster.startNode(3)
@@ -347,7 +347,7 @@ import Testing
             #expect(isBack != nil, "SEED=\(seed)")
             // So much happens that the late one is given the catalog as a whole.
             for number in 0..<70 { cluster.insist(Requests.create("more-\(number)"), of: 0) }
-            // Whoever has written anything tells it nothing but the catalog.
+            // A node that has written anything sends it only the catalog.
             cluster.filter = { message, _, to in
                 guard case .raft(let group, _, _, _) = message, to == 3 else { return true }
                 return group == .catalog

@@ -5,7 +5,7 @@ import Primitives
 import Simulation
 import Testing
 
-/// A laptop sleeps and is started anew, and its clocks are not what they were.
+/// A laptop sleeps and is restarted, and its clocks are not what they were.
 @Suite("The machine under a cluster") struct MachineTests {
     private static let night: Nanoseconds = .seconds(8 * 3_600)
 
@@ -22,7 +22,8 @@ import Testing
         try cluster.machines.flatMap { machine in
             let process = try #require(machine.process)
             return try process.loop.node.reporter.groupsLed.flatMap { id in
-                try process.loop.node.reporter.conflicts(of: id, after: 0, max: 10)?.map(\.record) ?? []
+                try process.loop.node.reporter.conflicts(of: id, after: 0, max: 10)?.map(\.record)
+                    ?? []
             }
         }
     }
@@ -42,7 +43,9 @@ import Testing
         cluster.insist(Requests.put("music", Requests.item("a", value: 2)), of: 3)
         let healedAt = cluster.machines[0].clock.time(at: cluster.now)
         cluster.healFault(cut)
-        #expect(cluster.run(within: .seconds(5)) { cluster.hasConverged(on: "music", in: 0..<2) } != nil)
+        #expect(
+            cluster.run(within: .seconds(5)) { cluster.hasConverged(on: "music", in: 0..<2) } != nil
+        )
         cluster.run(for: .seconds(1))
         let conflicts = try Self.conflicts(cluster)
         #expect(!conflicts.isEmpty)

@@ -87,7 +87,9 @@ import Testing
         )
     }
 
-    private static func page(_ first: HashToken, _ last: HashToken, after: [UInt8]?) -> NodeCore.Message {
+    private static func page(_ first: HashToken, _ last: HashToken, after: [UInt8]?)
+        -> NodeCore.Message
+    {
         let range = ScanRange(
             keys: KeyRange(first: first, last: last),
             after: after,
@@ -106,14 +108,26 @@ import Testing
         #expect(Self.fault(Self.respond(leader: 3, destination: 1)) == nil)
         #expect(Self.fault(.globalTable(.checkName(call: 1, from: far, table: "t"))) == .node)
         let report = { (region: UInt8, joined: HybridTimestamp) in
-            let report = PartitionProgressReport(.filled, Self.group, to: RegionID(region), since: joined)
+            let report = PartitionProgressReport(
+                .filled,
+                Self.group,
+                to: RegionID(region),
+                since: joined
+            )
             return NodeCore.Message.partitionReport(TableID(1), report)
         }
         #expect(Self.fault(report(1, Self.joined)) == nil)
         #expect(Self.fault(report(2, Self.joined)) == .region)
-        #expect(Self.fault(report(1, HybridTimestamp(time: .max, region: RegionID(0)))) == .timestamp)
+        #expect(
+            Self.fault(report(1, HybridTimestamp(time: .max, region: RegionID(0)))) == .timestamp
+        )
         let absent = { (region: UInt8) in
-            GlobalTableSyncResponse.absent(table: "t", Self.table, RegionID(region), listed: Self.joined)
+            GlobalTableSyncResponse.absent(
+                table: "t",
+                Self.table,
+                RegionID(region),
+                listed: Self.joined
+            )
         }
         #expect(Self.fault(.globalTableResponse(absent(1))) == nil)
         #expect(Self.fault(.globalTableResponse(absent(9))) == .region)
@@ -160,9 +174,9 @@ import Testing
         #expect(Self.fault(Self.page(1, 1, after: nil)) == nil)
         #expect(Self.fault(Self.page(0, .max, after: [1])) == .key)
         #expect(Self.fault(Self.page(0, .max, after: Self.key)) == nil)
-        let read = PartitionWork.read(keys: [Self.key, []], isConsistent: true)
+        let read = PartitionRequest.read(keys: [Self.key, []], isConsistent: true)
         #expect(Self.fault(.work(call: 1, Self.group, read)) == .key)
-        let page = PartitionWorkResult.page(items: [], next: [1, 2], bytes: 0)
+        let page = PartitionRequestResult.page(items: [], next: [1, 2], bytes: 0)
         #expect(Self.fault(.workDone(call: 1, page)) == .key)
     }
 
@@ -306,7 +320,8 @@ import Testing
             let machine = cluster.machines[sample.to]
             let sender = NodeID(UInt16(sample.from))
             let wall = machine.clock.time(at: cluster.now)
-            guard message.validationError(from: sender, in: cluster.plan.layout, wall: wall) == nil else {
+            guard message.validationError(from: sender, in: cluster.plan.layout, wall: wall) == nil
+            else {
                 refused += 1
                 continue
             }

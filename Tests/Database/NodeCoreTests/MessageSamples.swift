@@ -20,12 +20,17 @@ enum MessageSamples {
             .survive(Self.group, log: 1 << 60),
             .partitionReport(
                 TableID(3),
-                PartitionProgressReport(.survives, Self.group, in: RegionID(0), at: WallTime(seconds: 9))
+                PartitionProgressReport(
+                    .survives,
+                    Self.group,
+                    in: RegionID(0),
+                    at: WallTime(seconds: 9)
+                )
             ),
         ]
 
     /// Only voters make these, so they are read from bytes: a beat, a fence, an end, writes, a
-    /// rejection, and two wishes to survive.
+    /// rejection, and two requests to survive.
     static var quorum: [NodeCore.Message] {
         let time = [UInt8](repeating: 7, count: 8)
         let submitted = [3, 9, 1, 2, 5] + time
@@ -160,7 +165,7 @@ enum MessageSamples {
         createdAt: WallTime(nanoseconds: 1 << 60)
     )
     private static let version = VersionVector(HybridTimestamp(time: 3, region: RegionID(0)))
-        .successor(at: HybridTimestamp(time: 9, region: RegionID(1)))
+        .addingWrite(at: HybridTimestamp(time: 9, region: RegionID(1)))
 
     private static let throttle = ThrottlingReason(
         .write,
@@ -181,8 +186,12 @@ enum MessageSamples {
         .partitionLost(TableID(4), Self.group),
         .partitionEnded(Self.group),
         .moveReport(Self.group, since: 9, isDone: true),
-        .partitionLoad(PartitionLoadReport([.init(Self.group, LoadRate(reads: 5, writes: 7), bytes: 9)])),
-        .capacity(TokenBucketSyncMessage(.spending, [.init(TableID(4), .read, total: 500_000, peak: 0)])),
+        .partitionLoad(
+            PartitionLoadReport([.init(Self.group, LoadRate(reads: 5, writes: 7), bytes: 9)])
+        ),
+        .capacity(
+            TokenBucketSyncMessage(.spending, [.init(TableID(4), .read, total: 500_000, peak: 0)])
+        ),
         .capacity(TokenBucketSyncMessage(.levels, [Self.levels])),
         .workDone(call: 2, .throttled(Self.throttle)),
         .operationResponse(call: 2, .failure(ServiceError(Self.throttle))),
@@ -197,7 +206,12 @@ enum MessageSamples {
         .statementRequest(call: 7, request: [1, 2]),
         .partitionReport(
             TableID(4),
-            PartitionProgressReport(.passedOn, Self.group, to: RegionID(2), since: Self.version.timestamp)
+            PartitionProgressReport(
+                .passedOn,
+                Self.group,
+                to: RegionID(2),
+                since: Self.version.timestamp
+            )
         ),
         .replicate(
             ReplicationBatch(

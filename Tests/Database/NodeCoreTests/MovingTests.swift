@@ -53,7 +53,11 @@ private struct Region {
         until holds: () -> Bool
     ) {
         let took = self.cluster.run(within: .seconds(60), every: .milliseconds(10), until: holds)
-        #expect(took != nil, "\(what): \(self.cluster.ringViolation ?? "")", sourceLocation: location)
+        #expect(
+            took != nil,
+            "\(what): \(self.cluster.ringViolation ?? "")",
+            sourceLocation: location
+        )
     }
 
     /// Until a part of a snapshot has come to a node, and more is to come.
@@ -64,7 +68,9 @@ private struct Region {
 
     /// All comes to where the ring wants it, and every item is read at a node.
     func expectRest(at node: Int, _ location: SourceLocation = #_sourceLocation) {
-        self.wait("rest", location) { self.cluster.isFullyReplicated(0) && self.cluster.ringViolation == nil }
+        self.wait("rest", location) {
+            self.cluster.isFullyReplicated(0) && self.cluster.ringViolation == nil
+        }
         let found = (0..<Self.items).count { number in
             let get = Requests.get("things", Requests.key("key-\(number)"))
             return self.cluster.send(get, toNode: node).item?.value == number
@@ -116,7 +122,9 @@ private struct Region {
     func allReplaced(nodes: Int) {
         let region = Region(nodes: nodes, spares: nodes, copies: nodes)
         let new = Array(nodes..<2 * nodes)
-        region.cluster.changeMembership(NodeMembershipChange(adding: new, removing: Array(0..<nodes)))
+        region.cluster.changeMembership(
+            NodeMembershipChange(adding: new, removing: Array(0..<nodes))
+        )
         region.expectRest(at: nodes)
         #expect(region.status(nodes).members.filter(\.votes).map { Int($0.node.index) } == new)
         #expect((0..<nodes).allSatisfy { !region.cluster.machines[$0].isAlive })
@@ -145,7 +153,9 @@ private struct Region {
     @Test("a dead node is replaced", arguments: [NodeMembershipChange.RemovalMode.dead, .gone])
     func deadReplaced(end: NodeMembershipChange.RemovalMode) {
         let region = Region(spares: 1)
-        region.cluster.changeMembership(NodeMembershipChange(adding: [3], removing: [0], removalMode: end))
+        region.cluster.changeMembership(
+            NodeMembershipChange(adding: [3], removing: [0], removalMode: end)
+        )
         region.expectRest(at: 3)
         #expect(region.phase(of: 0, knownTo: 1) == .gone)
     }
@@ -197,12 +207,16 @@ private struct Region {
     @Test("a new node that is cut off does not pass for healthy where the founders have left")
     func cutOffAfterInitialMembers() {
         let region = Region(spares: 4)
-        region.cluster.changeMembership(NodeMembershipChange(adding: [3, 4, 5], removing: [0, 1, 2]))
+        region.cluster.changeMembership(
+            NodeMembershipChange(adding: [3, 4, 5], removing: [0, 1, 2])
+        )
         region.expectRest(at: 3)
         region.cluster.isolate(6)
         region.cluster.changeMembership(NodeMembershipChange(adding: [6]))
         region.cluster.run(for: .seconds(2))
-        let node = region.cluster.machines[6].process?.loop.node.reporter.reachability(now: region.cluster.now)
+        let node = region.cluster.machines[6].process?.loop.node.reporter.reachability(
+            now: region.cluster.now
+        )
         #expect(node == .byFew)
     }
 
@@ -212,9 +226,13 @@ private struct Region {
         for node in 3..<6 { region.cluster.crashNode(node) }
         region.cluster.run(for: .seconds(3))
         #expect(
-            region.cluster.machines[0].process?.loop.node.reporter.reachability(now: region.cluster.now) == .byAll
+            region.cluster.machines[0].process?.loop.node.reporter.reachability(
+                now: region.cluster.now
+            ) == .byAll
         )
-        #expect(region.cluster.send(Requests.get("things", Requests.key("key-7")), toNode: 0).isSuccess)
+        #expect(
+            region.cluster.send(Requests.get("things", Requests.key("key-7")), toNode: 0).isSuccess
+        )
         for node in 3..<6 { region.cluster.startNode(node) }
         region.expectRest(at: 3)
     }

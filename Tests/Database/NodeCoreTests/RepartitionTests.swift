@@ -184,7 +184,7 @@ import Testing
         let cluster = self.cluster()
         self.fill(cluster, 30)
         let parent = cluster.partitions()[0].id
-        // It follows the heirs' leaders, and is given nothing of the parent.
+        // It follows the children's leaders, and is given nothing of the parent.
         cluster.filter = { message, _, to in
             guard to == 2, case .raft(let id, _, _, RaftMessage.append(let append)) = message else {
                 return true

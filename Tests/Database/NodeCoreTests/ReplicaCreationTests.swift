@@ -64,7 +64,7 @@ import Testing
         plan.partitionsPerTable = 1
         plan.tune = { $0.bug = bug }
         let cluster = Cluster.withTable("music", plan)
-        var first: Event?
+        var first: NodeEvent?
         cluster.filter = { message, from, _ in
             if first == nil, case .globalTable(.state) = message {
                 first = .message(message, from: NodeID(UInt16(from)))
@@ -74,7 +74,9 @@ import Testing
         cluster.spread("music", to: 1..<2)
         cluster.insist(Requests.removeReplica("music", 1), of: 0)
         let leader = try #require(cluster.catalogLeader(knownTo: 3))
-        let isThere = { cluster.machines[leader].process?.loop.node.reporter.tableVersion("music") != 0 }
+        let isThere = {
+            cluster.machines[leader].process?.loop.node.reporter.tableVersion("music") != 0
+        }
         #expect(cluster.run(within: .seconds(10)) { !isThere() } != nil)
         cluster.deliverEvent(try #require(first), to: leader)
         #expect((cluster.run(within: .seconds(1), until: isThere) != nil) == (bug != nil))

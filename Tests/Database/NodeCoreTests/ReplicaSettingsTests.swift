@@ -73,7 +73,10 @@ private struct Replicated {
         let (plane, keys) = self.plane(region)
         do throws(ServiceError) {
             let free = (0..<3).map { RegionID(UInt8($0)) }
-            let decision = try plane.planOperation(try keys.resolvingKeys(in: .update(request)), nameFreeIn: free)
+            let decision = try plane.planOperation(
+                try keys.resolvingKeys(in: .update(request)),
+                nameFreeIn: free
+            )
             guard case .propose(let command, _, _) = decision,
                 case .changeTable(let next)? = try? CatalogCommand(decoding: command.encoded)
             else { return "no change" }

@@ -8,7 +8,7 @@ import Testing
     private static let delay: Nanoseconds = .milliseconds(400)
     private static let way: Nanoseconds = .milliseconds(30)
 
-    /// Two regions of one node each; nothing is under way.
+    /// Two regions of one node each; nothing is in flight.
     private func cluster(_ seed: UInt64) -> Cluster {
         var plan = Cluster.Plan(seed: seed)
         plan.regions = 2
@@ -34,8 +34,10 @@ import Testing
             let start = cluster.now
             for number in 0..<300 {
                 cluster.schedule(after: .milliseconds(UInt64(number))) {
-                    cluster.send(Requests.put("music", Requests.item("k\(number)", value: 1)), toNode: 0)
-                    { _ in }
+                    cluster.send(
+                        Requests.put("music", Requests.item("k\(number)", value: 1)),
+                        toNode: 0
+                    ) { _ in }
                 }
             }
             let first = try #require(
@@ -48,8 +50,11 @@ import Testing
             let all = cluster.now.since(start)
             #expect(all <= .milliseconds(300) + Self.delay + .milliseconds(100), "SEED=\(seed)")
             let lag = try #require(
-                cluster.machines[1].process?.loop.node.reporter.inboundLag(lastSeconds: 60, now: cluster.now)
-                    .first
+                cluster.machines[1].process?.loop.node.reporter.inboundLag(
+                    lastSeconds: 60,
+                    now: cluster.now
+                )
+                .first
             )
             #expect(lag.histogram.count == 300 && lag.untilSent.count == 300)
             #expect(lag.untilSent.min >= Self.delay)

@@ -19,7 +19,10 @@ enum Requests {
     }
 
     static func item(_ name: String, _ sort: Int? = nil, value: Int, padding: Int = 0) -> Item {
-        var item = self.key(name, sort).settingAttribute(Array("v".utf8), to: .number(DecimalNumber(value)))
+        var item = self.key(name, sort).settingAttribute(
+            Array("v".utf8),
+            to: .number(DecimalNumber(value))
+        )
         if padding > 0 {
             let bytes = [UInt8](repeating: 0x61, count: padding)
             item = item.settingAttribute(Array("w".utf8), to: .string(bytes))

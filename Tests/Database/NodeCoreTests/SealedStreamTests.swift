@@ -65,7 +65,7 @@ import Testing
     @Test("outlive every process and every disk, one after the other") func faults() throws {
         for seed in Seeds.first(4) {
             var plan = Self.plan(seed)
-            // Disks are refilled by snapshots.
+            // Disks are rebuilt by snapshots.
             plan.tune = { $0.logRetained = 8 }
             let cluster = self.cluster(plan, 1...40)
             let consumer = StreamConsumer(cluster: cluster)

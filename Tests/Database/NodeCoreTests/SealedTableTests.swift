@@ -8,7 +8,7 @@ import Testing
 @Suite("Sealed tables") struct SealedTableTests {
     private var catalog = CatalogSamples.catalog()
 
-    private mutating func apply(_ command: CatalogCommand) -> Catalog.CommandEffect {
+    private mutating func apply(_ command: CatalogCommand) -> Catalog.CommandResult {
         self.catalog.apply(command, at: self.catalog.version + 1)
     }
 
@@ -105,7 +105,7 @@ import Testing
             streamRetention: .seconds(10)
         )
         for (second, steps) in [14: [], 15: [.propose(.removeSealed(sealed))]]
-            as [UInt64: [CatalogReconciler.Step]]
+            as [UInt64: [CatalogReconciler.ReconcileAction]]
         {
             rounds.setTime(now: .zero, wall: WallTime(nanoseconds: second * 1_000_000_000))
             #expect(rounds.reconcile(self.catalog) == steps)

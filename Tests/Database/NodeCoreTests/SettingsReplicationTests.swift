@@ -7,7 +7,9 @@ import Testing
 @Suite("A table's settings replication mode") struct SettingsReplicationTests {
     @Test("is stored in a section, which other regions do not receive") func section() throws {
         let plain = CatalogSamples.record("music", Requests.plain, .active)
-        let sections = try GoldenBytes("settings-replication").lines(of: FormatVersions.recordSections)
+        let sections = try GoldenBytes("settings-replication").lines(
+            of: FormatVersions.recordSections
+        )
         try #require(sections.count == SettingsReplicationMode.allCases.count)
         for (mode, section) in zip(SettingsReplicationMode.allCases, sections) {
             var record = plain

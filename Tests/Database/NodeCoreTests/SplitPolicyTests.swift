@@ -56,7 +56,7 @@ private struct Region {
         self.apply(.lineage(.finish(id, at: self.wall)))
     }
 
-    /// All that is decided in so many seconds; none of it is carried out.
+    /// All that is decided in so many seconds; none of it is executed.
     mutating func run(seconds: Int, _ say: Say = { _, _, _ in }) -> [SplitPolicy.Decision] {
         var decisions: [SplitPolicy.Decision] = []
         for _ in 0..<seconds {

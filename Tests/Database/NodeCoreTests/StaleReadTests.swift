@@ -71,11 +71,16 @@ import Testing
         var current = Self.reads.map { _ in [[UInt8]]() }
         var previous = Self.reads.map { _ in [[UInt8]]?.none }
         for step in 0..<40 {
-            let (name, sort) = (["a", "a", "b", "c"][Int(random.next(below: 4))], Int(random.next(below: 3)))
+            let (name, sort) = (
+                ["a", "a", "b", "c"][Int(random.next(below: 4))], Int(random.next(below: 3))
+            )
             let write =
                 random.next(below: 4) == 0
                 ? Requests.delete("music", Requests.key(name, sort))
-                : Requests.put("music", Requests.item(name, sort, value: Int(random.next(below: 3))))
+                : Requests.put(
+                    "music",
+                    Requests.item(name, sort, value: Int(random.next(below: 3)))
+                )
             stepped.cluster.insist(write, of: 0)
             stepped.cluster.run(for: .milliseconds(isImmediate ? 1 : 200))
             for (place, read) in Self.reads.enumerated() {
@@ -103,7 +108,7 @@ import Testing
             Requests.get("music", Requests.key("a", 0)), Requests.query("music", "a"),
         ]
         let cases =
-            consistent.map { ($0, RequestEffect.staleRead) }
+            consistent.map { ($0, RequestFaultEffect.staleRead) }
             + [Self.get, Self.query(nil), Self.query("local")].map { ($0, .staleIndex) }
         for (read, effect) in cases {
             let (outcome, isStale) = stepped.read(read, effect, at: 0)

@@ -12,7 +12,7 @@ import Testing
 /// The table has a stream, and a global and a local index on `v`.
 final class SteppedCluster {
     let cluster: Cluster
-    private var effects: [Effect] = []
+    private var effects: [NodeSideEffect] = []
 
     init(regions: Int = 1, nodes: Int = 1, partitions: Int = 1, isImmediate: Bool = true) {
         var plan = Cluster.Plan(seed: 1)
@@ -61,7 +61,7 @@ final class SteppedCluster {
         self.cluster.machines.filter { $0.region.rank == 0 && $0.isAlive }.map(\.index)
     }
 
-    func send(_ event: Event) {
+    func send(_ event: NodeEvent) {
         for node in self.live { self.cluster.deliverEvent(event, to: node) }
         self.cluster.run(for: .milliseconds(5))
     }
@@ -94,7 +94,7 @@ final class SteppedCluster {
         self.cluster.run(for: .seconds(3))
     }
 
-    func read(_ operation: DynamoAPI.Operation, _ effect: RequestEffect, at node: Int) -> (
+    func read(_ operation: DynamoAPI.Operation, _ effect: RequestFaultEffect, at node: Int) -> (
         outcome: Outcome, isStale: Bool
     ) {
         self.effects = []

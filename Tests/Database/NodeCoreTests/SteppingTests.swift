@@ -11,13 +11,13 @@ import Simulation
 import Testing
 
 @Suite("Pauses and deliveries") struct SteppingTests {
-    private static let heal = Event.pauseFeeds(ChangeFeedPauses())
-    private static let pauseIndex = Event.pauseFeeds(
+    private static let heal = NodeEvent.pauseFeeds(ChangeFeedPauses())
+    private static let pauseIndex = NodeEvent.pauseFeeds(
         .init(indexes: [.init(table: "music", index: "global")])
     )
-    private static let pauseStream = Event.pauseFeeds(.init(streams: ["music"]))
+    private static let pauseStream = NodeEvent.pauseFeeds(.init(streams: ["music"]))
 
-    private func pause(key: String) throws -> Event {
+    private func pause(key: String) throws -> NodeEvent {
         .pauseFeeds(.init(keys: [.init(table: nil, to: RegionID(1), try KeyPattern(key))]))
     }
 
@@ -62,7 +62,9 @@ import Testing
     func anyOrder(killsLeader: Bool) throws {
         let stepped = SteppedCluster(regions: 2, nodes: 3)
         stepped.send(.pauseReplication(to: [RegionID(1)]))
-        for node in 3..<6 { stepped.cluster.deliverEvent(.pauseReplication(to: [RegionID(0)]), to: node) }
+        for node in 3..<6 {
+            stepped.cluster.deliverEvent(.pauseReplication(to: [RegionID(0)]), to: node)
+        }
         for (value, name) in ["a", "b", "b", "lost", "c"].enumerated() { stepped.put(name, value) }
         stepped.put("lost", 9, at: 3)
         let ids = try stepped.pending().map(\.id)
@@ -116,7 +118,9 @@ import Testing
         #expect(stepped.cluster.now.since(start) < .milliseconds(20))
         let ids = try stepped.pending().map(\.id)
         try #require(ids.count == 3 && stepped.indexed == [0])
-        let error = #expect(throws: ChangeDeliveryError.self) { try stepped.deliver(.ids([ids[1]])) }
+        let error = #expect(throws: ChangeDeliveryError.self) {
+            try stepped.deliver(.ids([ids[1]]))
+        }
         #expect("\(error as Any)".contains("cannot overtake \(ids[0])"))
         #expect(try stepped.deliver(.ids([ids[0], ids[1]])) == [1, 2])
         try stepped.killLeader()
@@ -169,7 +173,8 @@ import Testing
         stepped.send(.pauseFeeds(pauses))
         for value in 0..<4 { stepped.put("k\(value)", value) }
         let parent = try #require(
-            stepped.cluster.machines[0].process?.loop.node.reporter.digests(of: "music")?.first
+            stepped.cluster.machines[0].process?.loop.node.reporter.partitionDigests(of: "music")?
+                .first
         )
         stepped.send(.reshape(.split(parent.id, at: KeyBoundary(1 << 63))))
         stepped.cluster.run(for: .seconds(3))
@@ -193,7 +198,10 @@ import Testing
             if case .changes(let changes, _, _) = call.event {
                 batches.append(changes.map(\.current?.value))
             }
-            cluster.deliverEvent(.functionReturned(call.id, .done(failures: [], state: nil)), to: node)
+            cluster.deliverEvent(
+                .functionReturned(call.id, .done(failures: [], state: nil)),
+                to: node
+            )
         }
         let stream = try #require(StreamConsumer(cluster: stepped.cluster).list("music").first)
         stepped.cluster.insist(
@@ -201,7 +209,9 @@ import Testing
             of: 0
         )
         let filter = RequestFilter(table: "music", key: try KeyPattern("p=a"))
-        stepped.send(.duplicateDeliveries([DuplicateDeliveryRule(id: "f1", filter, FaultHitCounter(nth: 2))]))
+        stepped.send(
+            .duplicateDeliveries([DuplicateDeliveryRule(id: "f1", filter, FaultHitCounter(nth: 2))])
+        )
         stepped.send(Self.pauseStream)
         for (value, name) in ["a", "b", "a", "a"].enumerated() { stepped.put(name, value) }
         stepped.cluster.run(for: .seconds(1))

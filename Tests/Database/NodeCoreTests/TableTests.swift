@@ -80,7 +80,9 @@ import Testing
     @Test("many tables at once all become active") func createsManyTables() {
         let cluster = Cluster(self.plan(1))
         cluster.run(for: .seconds(2))
-        for number in 0..<20 { cluster.send(Requests.create("t\(number)"), toNode: number % 5) { _ in } }
+        for number in 0..<20 {
+            cluster.send(Requests.create("t\(number)"), toNode: number % 5) { _ in }
+        }
         let took = cluster.run(within: .seconds(5)) {
             (0..<20).allSatisfy { cluster.isActive("t\($0)", in: 0) }
         }
@@ -99,7 +101,9 @@ import Testing
         for number in 0..<300 {
             var update = UpdateTableRequest(table: "music")
             update.isDeletionProtected = number % 2 == 0
-            cluster.send(.table(.update(update)), toNode: number % 5) { changed += $0.isSuccess ? 1 : 0 }
+            cluster.send(.table(.update(update)), toNode: number % 5) {
+                changed += $0.isSuccess ? 1 : 0
+            }
         }
         #expect(cluster.run(within: .seconds(3)) { changed == 300 } != nil, "\(changed)")
         // A change that another overtook would have been in the log once more.
@@ -124,7 +128,10 @@ import Testing
                 #expect(add.attributes?.value == 2)
                 #expect(cluster.send(get, toNode: at(3)).item?.value == 2)
                 guard number % 2 == 0 else { continue }
-                let deleted = cluster.send(Requests.delete("music", Requests.key(name)), toNode: at(4))
+                let deleted = cluster.send(
+                    Requests.delete("music", Requests.key(name)),
+                    toNode: at(4)
+                )
                 #expect(deleted.isSuccess)
                 #expect(cluster.send(get, toNode: at(0)).item == nil)
             }
@@ -158,7 +165,10 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 3)
             #expect(cluster.send(.table(.delete("music")), toNode: 4).table?.status == .deleting)
             for machine in 0..<5 {
-                let outcome = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
+                let outcome = cluster.send(
+                    Requests.get("music", Requests.key("a")),
+                    toNode: machine
+                )
                 #expect(outcome.error == .requestedResourceNotFound, "SEED=\(seed)")
             }
             cluster.insist(Requests.create("music"), of: 1)
@@ -166,7 +176,10 @@ import Testing
                 cluster.run(within: .seconds(1)) { cluster.isActive("music", in: 0) } != nil
             )
             for machine in 0..<5 {
-                let outcome = cluster.send(Requests.get("music", Requests.key("a")), toNode: machine)
+                let outcome = cluster.send(
+                    Requests.get("music", Requests.key("a")),
+                    toNode: machine
+                )
                 #expect(outcome.isSuccess && outcome.item == nil)
             }
             #expect(cluster.violations == [])
@@ -297,7 +310,9 @@ import Testing
         }
         cluster.spread("films", to: 1..<2)
         #expect(cluster.status(of: "films", at: 1)?.partitions.count == plan.partitionsPerTable)
-        let agree = cluster.run(within: .seconds(5)) { cluster.hasConverged(on: "films", in: 0..<2) }
+        let agree = cluster.run(within: .seconds(5)) {
+            cluster.hasConverged(on: "films", in: 0..<2)
+        }
         #expect(agree != nil)
         #expect(cluster.violations == [])
     }
@@ -309,7 +324,8 @@ import Testing
             let whole = cluster.send(Requests.query("films", "p\(name)"), toNode: name % 5).page
             #expect((whole?.items ?? []).compactMap(\.value) == expected)
             #expect(whole?.lastEvaluatedKey == nil)
-            let part = cluster.send(Requests.query("films", "p\(name)", limit: 2), toNode: name % 5).page
+            let part = cluster.send(Requests.query("films", "p\(name)", limit: 2), toNode: name % 5)
+                .page
             #expect((part?.items ?? []).compactMap(\.value) == Array(expected.prefix(2)))
             #expect(part?.lastEvaluatedKey != nil)
         }
@@ -344,9 +360,13 @@ import Testing
         let keys = (0..<16).map { Requests.key("p\($0)") }
         // Each byte takes six in JSON.
         let text = AttributeValue.string([UInt8](repeating: 1, count: 400_000))
-        for key in keys { cluster.insist(Requests.put("films", key.settingAttribute([0x77], to: text)), of: 0) }
+        for key in keys {
+            cluster.insist(Requests.put("films", key.settingAttribute([0x77], to: text)), of: 0)
+        }
         let request = BatchGetItemRequest(tables: [BatchGetTable(table: "films", keys: keys)])
-        guard case .batchGetItem(let response)? = cluster.send(.batchGetItem(request), toNode: 0).response
+        guard
+            case .batchGetItem(let response)? = cluster.send(.batchGetItem(request), toNode: 0)
+                .response
         else {
             Issue.record("the batch failed")
             return
@@ -360,7 +380,10 @@ import Testing
         let number = AttributeValue.number(try DecimalNumber(text: "1e125"))
         let list = AttributeValue.list(Array(repeating: number, count: 130_000))
         for name in ["a", "b", "c"] {
-            cluster.insist(Requests.put("music", Requests.key(name).settingAttribute([0x77], to: list)), of: 0)
+            cluster.insist(
+                Requests.put("music", Requests.key(name).settingAttribute([0x77], to: list)),
+                of: 0
+            )
         }
         let response = cluster.send(TransactionTests.get(["a", "b", "c"]), toNode: 0)
         #expect(response.error?.message == "Payload in response is too large.")

@@ -13,7 +13,7 @@ enum TransactionSamples {
 
     private static let id = TransactionID(time: 1 << 60, number: .max)
     private static let timestamp = HybridTimestamp(time: 3, region: RegionID(0))
-    private static let use = IdempotencyTokenUse(token: [1, 2], fingerprint: .max)
+    private static let use = IdempotencyTokenAndHash(token: [1, 2], fingerprint: .max)
     private static let item = Requests.item("a", value: 1)
 
     private static let actions: [TransactionActionPlan] = {
@@ -51,10 +51,10 @@ enum TransactionSamples {
         [DecidedTransaction(Self.id, isCommitted: true, writes: 7, committedAt: Self.time)]
         + Self.decided.dropFirst()
 
-    private static let work: [TransactionWork] = [
+    private static let work: [TransactionStepRequest] = [
         .prepare(
             PrepareRequest(
-                TransactionTag(Self.id, writes: 100),
+                OriginTransactionInfo(Self.id, writes: 100),
                 home: MessageSamples.group,
                 token: Self.use,
                 isOnePhase: true,
@@ -71,7 +71,7 @@ enum TransactionSamples {
         ),
         .cancel(Self.id), .resolve([Self.id, Self.id]), .deleteRecords([]),
         .applyDecisions(Self.decided),
-        .read(keys: [[UInt8](repeating: 7, count: 12)], tellsItems: true),
+        .read(keys: [[UInt8](repeating: 7, count: 12)], returnsItems: true),
         .claimToken(Self.use, Self.id), .releaseToken(Self.use, Self.id),
         .recordToken(Self.use, Self.id),
         .commit(Self.id, writes: nil, nil, decidedAt: Self.time), .applyDecisions(Self.dated),
@@ -80,7 +80,10 @@ enum TransactionSamples {
     private static let response: TransactionActionResult = {
         var response = TransactionActionResult()
         response.reason = CancellationReason(.conditionalCheckFailed, "no", item: Self.item)
-        response.reason.version = ItemVersionInfo(previousTimestamp: Self.timestamp, previousWrite: [1])
+        response.reason.version = ItemVersionInfo(
+            previousTimestamp: Self.timestamp,
+            previousWrite: [1]
+        )
         response.rejectsRequest = true
         response.holder = Self.id
         response.cost = WriteCost(units: 3, collectionBytes: 9)

@@ -86,7 +86,10 @@ import Testing
     func allOrNothing(partitions: Int) throws {
         let cluster = Self.cluster(1, partitions: partitions)
         let names = partitions == 1 ? ["a", "b", "c"] : try Self.names(cluster, 3)
-        let first = cluster.send(Self.write(names.map { Self.put($0, 10, ifAbsent: true) }), toNode: 0)
+        let first = cluster.send(
+            Self.write(names.map { Self.put($0, 10, ifAbsent: true) }),
+            toNode: 0
+        )
         #expect(first.isSuccess)
         #expect(self.values(names, cluster) == [10, 10, 10])
         let again = cluster.send(
@@ -131,7 +134,7 @@ import Testing
             #expect(cluster.send(Self.write(adds, token: token), toNode: 0).isSuccess)
             // Where others look for the token it is on record with the next tick.
             cluster.run(for: .milliseconds(50))
-            // Whoever is asked, and whoever leads by then.
+            // This holds for any receiving node and any leader.
             let leader = try #require(cluster.leader(of: "music", partition: 0))
             cluster.crashNode(leader)
             cluster.run(for: .seconds(1))
@@ -184,7 +187,7 @@ import Testing
         #expect(self.values(names, cluster) == [1, 1])
     }
 
-    // MARK: Whoever dies
+    // MARK: Node failures
 
     /// What the coordinator sends for a transaction.
     private static func isWork(_ message: Message) -> Bool {
@@ -206,10 +209,15 @@ import Testing
                 guard from == coordinator, Self.isWork(message) else { return true }
                 sent += 1
                 guard sent > step else { return true }
-                if sent == step + 1 { cluster.schedule(after: .zero) { cluster.crashNode(coordinator) } }
+                if sent == step + 1 {
+                    cluster.schedule(after: .zero) { cluster.crashNode(coordinator) }
+                }
                 return false
             }
-            let outcome = cluster.send(Self.write(names.map { Self.put($0, 1) }), toNode: coordinator)
+            let outcome = cluster.send(
+                Self.write(names.map { Self.put($0, 1) }),
+                toNode: coordinator
+            )
             cluster.filter = nil
             let other = (coordinator + 1) % 3
             // Marks are looked into after two seconds.
@@ -228,7 +236,7 @@ import Testing
         #expect(outcomes.count == 2, "some steps are before the decision, some behind it")
     }
 
-    /// What a write is refused with, once somebody can tell.
+    /// The error that rejects a write, once a node can decide it.
     private func rejection(
         of write: Operation,
         _ cluster: Cluster,

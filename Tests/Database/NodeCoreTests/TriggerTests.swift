@@ -118,7 +118,9 @@ import Testing
     @Test("names count only for functions that are to give them") func unexpectedFailures() {
         let settings = TriggerSettings()
         var lane = self.calling(settings, changes: 4)
-        #expect(lane.handleResponse(.done(failures: [2], state: nil), settings, now: self.at(2)) == nil)
+        #expect(
+            lane.handleResponse(.done(failures: [2], state: nil), settings, now: self.at(2)) == nil
+        )
         #expect(lane.isEmpty)
     }
 

@@ -44,7 +44,10 @@ import Testing
             case .condition:
                 (Requests.item("a", 1, value: 0), Requests.add("music", key, least: 5))
             case .wrongType:
-                (key.settingAttribute(Array("v".utf8), to: .string([0x61])), Requests.add("music", key))
+                (
+                    key.settingAttribute(Array("v".utf8), to: .string([0x61])),
+                    Requests.add("music", key)
+                )
             case .collection: (large, Requests.put("music", neighbour))
             case .collectionInBatch: (large, Requests.write("music", [.put(neighbour)]))
             }

@@ -44,7 +44,7 @@ extension HeavyHitterSketch {
         for step in 0..<10_000 as Range<UInt64> {
             // The hot ones change half way, so that some were forgotten before.
             let number =
-                random.chance(1, outOf: 4)
+                random.randomBool(1, outOf: 4)
                 ? random.next(below: 4) + step / 5_000 * 4 : random.next(below: 3_000)
             let weight = 1 + random.next(below: 8)
             keys.read(key(number), weight)
@@ -120,8 +120,16 @@ extension HeavyHitterSketch {
         )
         var ledger = RequestMetricsRecorder()
         ledger.recordOperation(write, outcome: .success(.done, nil), latency: 5)
-        ledger.recordOperation(write, outcome: .failure(.transactionCancelled([held, .none, held])), latency: 5)
-        ledger.recordOperation(write, outcome: .failure(.transactionCancelled([.none, refused, .none])), latency: 5)
+        ledger.recordOperation(
+            write,
+            outcome: .failure(.transactionCancelled([held, .none, held])),
+            latency: 5
+        )
+        ledger.recordOperation(
+            write,
+            outcome: .failure(.transactionCancelled([.none, refused, .none])),
+            latency: 5
+        )
         #expect(ledger.rows.map(\.table) == ["one", "two"])
         #expect(ledger.rows.map(\.latencies.sum) == [5, 5])
         #expect(ledger.rows.map(\.conflicts) == [2, 0])

@@ -7,9 +7,9 @@ import Testing
 @Suite("Values that every request copies are small") struct ValueSizeTests {
     @Test("events, messages and the payloads of effects fit into four words")
     func inputsAndOutputs() {
-        #expect(MemoryLayout<Event>.size <= 24)
+        #expect(MemoryLayout<NodeEvent>.size <= 24)
         // An effect also has a tag byte.
-        #expect(MemoryLayout<Effect>.size <= 33)
+        #expect(MemoryLayout<NodeSideEffect>.size <= 33)
         #expect(MemoryLayout<Message>.size <= 17)
         #expect(MemoryLayout<OperationOrigin>.size <= 9)
         #expect(MemoryLayout<OperationOutcome>.size <= 16)

@@ -15,15 +15,20 @@ final class Leader {
     let store = MemoryStore()
     var partition: Partition
     var clocks = NodeClocks(HybridClock(mode: .hybrid, region: RegionID(0), unskewedOrigin: 0))
-    /// The vault has the log up to this entry.
+    /// The backup store has the log up to this entry.
     var stored: UInt64 = 0
     private(set) var file: ArchiveFile?
     private var term: UInt64 = 1
     private var watermark = WallTime(nanoseconds: 0)
     private var log: [[UInt8]] = []
 
-    /// Unless it is an heir it is archived from the time 1 on.
-    init(_ vault: MemoryBackupStore, id: UInt64 = 1, range: KeyRange = .whole, isChild: Bool = false)
+    /// Unless it is a child it is archived from the time 1 on.
+    init(
+        _ vault: MemoryBackupStore,
+        id: UInt64 = 1,
+        range: KeyRange = .whole,
+        isChild: Bool = false
+    )
         throws
     {
         self.vault = vault
@@ -55,7 +60,7 @@ final class Leader {
         self.log.append(payload)
         self.partition.didPropose(proposal, at: UInt64(self.log.count))
         try self.partition.applyLogEntry(payload, at: UInt64(self.log.count), self.store)
-        self.partition.persistMeta(into: self.store)
+        self.partition.persistMetadata(into: self.store)
         try self.store.commit()
         self.partition.storeDidCommit()
     }
@@ -65,11 +70,15 @@ final class Leader {
         let request = try Self.request(name, value)
         guard self.partition.range.contains(request.key.bytes) else { return }
         self.clocks.now = Instant(nanoseconds: time)
-        let decided = try self.partition.evaluateWrite(request, clocks: &self.clocks, store: self.store)
+        let decided = try self.partition.evaluateWrite(
+            request,
+            clocks: &self.clocks,
+            store: self.store
+        )
         if case .proposal(let proposal, _) = decided { try self.run(proposal) }
     }
 
-    // MARK: The vault
+    // MARK: The backup store
 
     /// Raises the watermark as far as it can be, and writes a block.
     func reach(_ time: UInt64) throws {
@@ -113,11 +122,13 @@ final class Leader {
         leaders[0].vault.addSnapshot(try #require(copy), stores)
     }
 
-    // MARK: Heirs
+    // MARK: Children
 
-    /// Closes, and gives heirs all that it has.
+    /// Closes, and gives children all that it has.
     func bequeath(to children: [Leader]) throws {
-        try self.run(self.partition.makeTransferProposal(.began(children[0].partition.id, catalog: 2)))
+        try self.run(
+            self.partition.makeTransferProposal(.began(children[0].partition.id, catalog: 2))
+        )
         let start = self.partition.appliedIndex
         let items = try self.partition.nextCopyChunk(
             from: .init(),
@@ -125,12 +136,16 @@ final class Leader {
             recordsMax: .max,
             self.store
         )
-        try self.run(try #require(self.partition.makeCloseProposal(cursor: start, clocks: self.clocks)))
+        try self.run(
+            try #require(self.partition.makeCloseProposal(cursor: start, clocks: self.clocks))
+        )
         try self.writeBlock()
         var collector = TransferChangeCollector(self.partition.id, after: start, bytesMax: .max)
         try collector.collectLogEntry(self.log[Int(start)], at: start + 1)
         for child in children {
-            for transferBatch in [items.transferBatch, self.partition.makeTransferBatch(from: collector)] {
+            for transferBatch in [
+                items.transferBatch, self.partition.makeTransferBatch(from: collector),
+            ] {
                 let share = transferBatch.filtered(toRange: child.partition.range)
                 let decided = try child.partition.evaluateTransferBatch(share, store: child.store)
                 if case .proposal(let proposal) = decided { try child.run(proposal) }
@@ -147,7 +162,9 @@ extension WallTime {
 extension MemoryBackupStore {
     var window: ClosedRange<UInt64>? {
         get throws {
-            try RestoreTimeline(self).window.map { $0.lowerBound.nanoseconds...$0.upperBound.nanoseconds }
+            try RestoreTimeline(self).window.map {
+                $0.lowerBound.nanoseconds...$0.upperBound.nanoseconds
+            }
         }
     }
 

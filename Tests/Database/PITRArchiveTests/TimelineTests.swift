@@ -121,7 +121,10 @@ import Testing
         leader.beginFile(after: 2)
         try leader.write("a", 5, at: 50)
         try leader.reach(55)
-        #expect(try RestoreTimeline(self.vault).pointInTimeTable(at: .at(55)).itemCountAndSize().items == 2)
+        #expect(
+            try RestoreTimeline(self.vault).pointInTimeTable(at: .at(55)).itemCountAndSize().items
+                == 2
+        )
         self.vault.files[file]?.removeLast(20)
         self.vault.files[file]?[80] ^= 1
         #expect(try self.vault.window == 10...55)
@@ -148,7 +151,7 @@ import Testing
 
     // MARK: Lineage and retention
 
-    /// Six items, all written anew at 20 by a parent, at 30 by its heirs and at 40 by theirs.
+    /// Six items, all rewritten at 20 by a parent, at 30 by its children and at 40 by theirs.
     private func lineage() throws -> Leader {
         func write(_ value: Int, _ leaders: [Leader]) throws {
             for leader in leaders {
@@ -192,10 +195,12 @@ import Testing
         let retention = ArchiveRetention(keptFor: 100, bytesMax: .max)
         let timeline = try RestoreTimeline(self.vault)
         #expect(timeline.obsoleteFiles == [])
-        #expect([144, 145].map { timeline.expiredSnapshotCount(retention, now: .at($0)) } == [0, 1])
+        #expect(
+            [144, 145].map { timeline.expiredSnapshotCount(retention, now: .at($0)) } == [0, 1]
+        )
         #expect([95, 96].map { timeline.needsSnapshot(retention, now: .at($0)) } == [false, true])
         self.vault.snapshots[1] = nil
-        // The heir's file may still grow.
+        // The child's file may still grow.
         #expect(try RestoreTimeline(self.vault).obsoleteFiles.map(\.partition.number) == [1, 2, 3])
         whole.beginFile()
         try whole.write("k0", nil, at: 50)
@@ -215,7 +220,7 @@ import Testing
     )
     func transaction(sleep: UInt64) throws {
         let leader = try self.leader()
-        let tag = TransactionTag(TransactionID(time: 1, requestHash: 1, nonce: 1), writes: 1)
+        let tag = OriginTransactionInfo(TransactionID(time: 1, requestHash: 1, nonce: 1), writes: 1)
         let share = PartitionSubtransaction(
             tag,
             home: PartitionID(9),
@@ -224,10 +229,16 @@ import Testing
             actions: [try Leader.request("c", 1)]
         )
         leader.clocks.now = Instant(nanoseconds: 50)
-        let prepared = try leader.partition.evaluatePrepare(share, clocks: &leader.clocks, store: leader.store)
+        let prepared = try leader.partition.evaluatePrepare(
+            share,
+            clocks: &leader.clocks,
+            store: leader.store
+        )
         if case .proposals(let proposals, _) = prepared { try proposals.forEach(leader.run) }
         // The machine sleeps, which only wall clocks count.
-        if sleep > 0 { leader.clocks.hybrid.setUnskewedOrigin(sleep, now: Instant(nanoseconds: 65)) }
+        if sleep > 0 {
+            leader.clocks.hybrid.setWallClockOrigin(sleep, now: Instant(nanoseconds: 65))
+        }
         try leader.reach(70)
         #expect(try #require(try self.vault.window).upperBound < 50)
         let committed = try leader.partition.evaluateCommit(

@@ -50,7 +50,9 @@ import Testing
             case 3: text.removeSubrange(position..<end)
             default:
                 let other = pick(self.seeds)
-                text = Array(text[..<position]) + other[Int(random.next(below: UInt64(other.count)))...]
+                text =
+                    Array(text[..<position])
+                    + other[Int(random.next(below: UInt64(other.count)))...]
             }
         }
         return text
@@ -82,7 +84,8 @@ import Testing
                 #expect(throws: Never.self) { try Item(validating: insertion.item.bytes) }
             }
             try? insertion.validateKey(against: self.schema)
-        case .update(let change), .delete(let change): _ = try? change.extractPrimaryKey(self.schema)
+        case .update(let change), .delete(let change):
+            _ = try? change.extractPrimaryKey(self.schema)
         }
         return true
     }

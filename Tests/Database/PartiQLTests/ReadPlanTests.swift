@@ -39,7 +39,8 @@ import Testing
             let key = ["pk", "sk"][Int(random.next(below: 2))]
             return "\(key) = size('\(["a", "bb"][Int(random.next(below: 2))])')"
         case 10:
-            return "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.next(below: 2))])"
+            return
+                "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.next(below: 2))])"
         case 11: return "NOT (\(self.condition(&random, depth: depth - 1)))"
         case 12, 13:
             let left = self.condition(&random, depth: depth - 1)
@@ -97,7 +98,7 @@ import Testing
             choices[Int(random.next(below: UInt64(choices.count)))]
         }
         func mostly(_ usual: [String], _ odd: [String]) -> String {
-            pick(random.chance(9, outOf: 10) ? usual : odd)
+            pick(random.randomBool(9, outOf: 10) ? usual : odd)
         }
         let values = ["''", "-1", "'it''s'", "NULL", "(1)", "missing", "b"]
         let names = ["x", "PK", "pk.a", "\"p\"\"k\"", "value"]
@@ -107,7 +108,7 @@ import Testing
                 "\(mostly(usual, names)) \(mostly(["="], ["<", "IN"])) "
                     + mostly(usual[0] == "pk" ? ["'a'", "?"] : ["?", "1", "1.50"], values)
             }
-            let count = random.chance(4, outOf: 5) ? 2 : 1 + 2 * Int(random.next(below: 2))
+            let count = random.randomBool(4, outOf: 5) ? 2 : 1 + 2 * Int(random.next(below: 2))
             let condition = conditions[..<count].joined(separator: mostly([" AND "], [" OR "]))
             let end = mostly(["", " "], [";", " AND", " -- why", " ORDER BY sk"])
             let table = mostly(["music", "\"music\""], ["music.i", "table", "\"music\".i"])

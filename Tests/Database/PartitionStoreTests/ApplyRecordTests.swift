@@ -33,7 +33,9 @@ struct ApplyRecordTests {
         #expect(records.map(\.write) == [Array("w1".utf8), Array("w2".utf8), nil])
         #expect(records.map(\.isDelete) == [false, false, true])
         #expect(records.map(\.decision) == [.applied, .applied, .applied])
-        #expect(records.map(\.previousTimestamp) == [nil, records[0].timestamp, records[1].timestamp])
+        #expect(
+            records.map(\.previousTimestamp) == [nil, records[0].timestamp, records[1].timestamp]
+        )
         #expect(records.allSatisfy { $0.initialPartition == PartitionID(3) && $0.table == "music" })
         #expect(records[0].key == Rig.key("a", 1).bytes)
         #expect(rig.partition.takeAppliedWriteRecords().isEmpty)

@@ -10,7 +10,7 @@ private struct Sea {
     struct Write {
         var key: ItemKey
         var timestamp: HybridTimestamp
-        /// The stamps of all versions in the write's past.
+        /// The timestamps of all versions in the write's past.
         var past: Set<HybridTimestamp>
         var image: Item?
     }
@@ -40,7 +40,7 @@ private struct Sea {
         let key = Rig.key(name, sort)
         let before = self.latest(key, region)
         let value = Int(self.random.next(below: 1_000))
-        let isDelete = self.random.chance(1, outOf: 3)
+        let isDelete = self.random.randomBool(1, outOf: 3)
         let request = isDelete ? Rig.delete(name, sort) : Rig.put(name, sort, value)
         switch try self.rigs[region].evaluate(request) {
         case .proposal(_, let outcome):
@@ -50,7 +50,12 @@ private struct Sea {
                 return
             }
             let past = before.map { self.writes[$0]!.past.union([$0]) } ?? []
-            self.writes[timestamp] = Write(key: key, timestamp: timestamp, past: past, image: outcome.new)
+            self.writes[timestamp] = Write(
+                key: key,
+                timestamp: timestamp,
+                past: past,
+                image: outcome.new
+            )
             self.held[region][key] = timestamp
         case .unchanged: break
         case .conditionFailed, .rejected: Issue.record("nothing can be refused")
@@ -66,7 +71,7 @@ private struct Sea {
         let (from, to) = (Int(self.random.next(below: 3)), Int(self.random.next(below: 3)))
         guard from != to else { return }
         // Ships from any point that was acknowledged, so batches overlap.
-        let bytesMax = self.random.chance(1, outOf: 2) ? Int.max : 300
+        let bytesMax = self.random.randomBool(1, outOf: 2) ? Int.max : 300
         let collector = try self.rigs[from].collect(
             after: self.cursors[from][to],
             bytesMax: bytesMax
@@ -77,9 +82,11 @@ private struct Sea {
                 epoch: self.rigs[from].partition.id
             )
         else { return }
-        for _ in 0..<self.random.next(below: 3) { self.flying.append((to, collector.cursor, batch)) }
+        for _ in 0..<self.random.next(below: 3) {
+            self.flying.append((to, collector.cursor, batch))
+        }
         // Read ahead as if it had been acknowledged: the next batch may leave a gap.
-        if self.random.chance(1, outOf: 3) { self.cursors[from][to] = collector.cursor }
+        if self.random.randomBool(1, outOf: 3) { self.cursors[from][to] = collector.cursor }
     }
 
     mutating func land() throws {
@@ -109,8 +116,8 @@ private struct Sea {
     mutating func turn() throws {
         let region = Int(self.random.next(below: 3))
         try self.rigs[region].apply(max: Int(self.random.next(below: 4)))
-        if self.random.chance(1, outOf: 2) { try self.rigs[region].commitTurn() }
-        if self.random.chance(1, outOf: 20) {
+        if self.random.randomBool(1, outOf: 2) { try self.rigs[region].commitTurn() }
+        if self.random.randomBool(1, outOf: 20) {
             // The whole log is committed, so nothing that was decided is lost.
             try self.rigs[region].restart()
         }
@@ -124,8 +131,10 @@ private struct Sea {
             for to in 0..<3 where to != from {
                 let collector = try self.rigs[from].collect(after: ReplicationCursor())
                 let source = RegionID(UInt8(from))
-                if let batch = collector.makeBatch(source: source, epoch: self.rigs[from].partition.id)
-                {
+                if let batch = collector.makeBatch(
+                    source: source,
+                    epoch: self.rigs[from].partition.id
+                ) {
                     try self.deliver(batch, to, collector.cursor)
                 }
             }
@@ -193,9 +202,11 @@ struct ConvergenceTests {
         }
         #expect(inversions == sea.lostCount, "seed \(seed)")
         if mode == .hybrid { #expect(inversions == 0) }
-        // Whoever was seen by nobody lost for good, except the winner.
+        // Except for the winner, a write that no other write saw is permanently lost.
         for write in sea.writes.values {
-            let rivals = sea.writes.values.filter { $0.key == write.key && $0.timestamp != write.timestamp }
+            let rivals = sea.writes.values.filter {
+                $0.key == write.key && $0.timestamp != write.timestamp
+            }
             let isSeen = rivals.contains { sea.isSeen(write.timestamp, by: $0.timestamp) }
             let isWinner = rivals.allSatisfy { $0.timestamp < write.timestamp }
             if !isSeen, !isWinner { #expect(losers.contains(write.timestamp), "seed \(seed)") }
@@ -213,9 +224,10 @@ struct ConvergenceTests {
             sources[region].wall += random.next(below: 1_000)
             for _ in 0..<6 {
                 let sort = Int(random.next(below: 2))
-                let isDelete = random.chance(1, outOf: 3)
+                let isDelete = random.randomBool(1, outOf: 3)
                 try sources[region].run(
-                    isDelete ? Rig.delete("a", sort) : Rig.put("a", sort, Int(random.next(below: 100)))
+                    isDelete
+                        ? Rig.delete("a", sort) : Rig.put("a", sort, Int(random.next(below: 100)))
                 )
                 sources[region].wall += random.next(below: 500)
             }

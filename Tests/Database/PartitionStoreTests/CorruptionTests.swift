@@ -18,7 +18,7 @@ struct CorruptionTests {
         _ = try target.receive(try #require(try source.batch(after: ReplicationCursor())))
         try target.run(Rig.put("a", 2, 3))
         let cursor = OutboundCursor(to: RegionID(1), since: .zero, ReplicationCursor())
-        target.append(target.partition.makeCursorProposal(cursor))
+        target.append(target.partition.makeReplicationCursorProposal(cursor))
         try target.settle()
         let (collection, _) = try target.partition.tombstonesToCollect(
             before: .max,
@@ -55,7 +55,7 @@ struct CorruptionTests {
     @Test("a record survives; its cut header is corrupt")
     func records() throws {
         let vector = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
-            .successor(at: HybridTimestamp(time: 9, region: RegionID(2)))
+            .addingWrite(at: HybridTimestamp(time: 9, region: RegionID(2)))
         let key = Rig.key("a", 1)
         let item = Rig.item("a", 1, 1)
         for version in [vector, VersionVector(vector.timestamp)] {
@@ -81,19 +81,25 @@ struct CorruptionTests {
         let place = PartitionStoreKeys.itemRecordKey(PartitionID(1), key)
         let item = Rig.item("a", 1, 1)
         let version = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
-            .successor(at: HybridTimestamp(time: 9, region: RegionID(2)))
+            .addingWrite(at: HybridTimestamp(time: 9, region: RegionID(2)))
         for image in [item.bytes, nil] {
             let size = image == nil ? 0 : item.size
             let record = ItemRecord(key: key, version: version, image: image, size: size)
             rig.store.put(.item, place, record.bytes)
             try rig.store.commit()
-            let page = try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
+            let page = try rig.partition.readPage(
+                RangeRead(tokens: 0...HashToken.max),
+                from: rig.store
+            )
             #expect(page.items == (image == nil ? [] : [item]) && page.scannedBytes == size)
             for end in 0..<record.bytes.count - (image?.count ?? 0) {
                 rig.store.put(.item, place, Array(record.bytes[..<end]))
                 try rig.store.commit()
                 #expect(throws: StoreError.self) {
-                    try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
+                    try rig.partition.readPage(
+                        RangeRead(tokens: 0...HashToken.max),
+                        from: rig.store
+                    )
                 }
             }
         }

@@ -60,7 +60,21 @@ struct DigestTests {
         let base = ItemRecord.digestHash(key: [1, 2], timestamp: timestamp, image: [3])
         #expect(base != ItemRecord.digestHash(key: [1, 3], timestamp: timestamp, image: [3]))
         #expect(base != ItemRecord.digestHash(key: [1, 2], timestamp: timestamp, image: [4]))
-        #expect(base != ItemRecord.digestHash(key: [1, 2], timestamp: HybridTimestamp(time: 6, region: RegionID(1)), image: [3]))
-        #expect(base != ItemRecord.digestHash(key: [1, 2], timestamp: HybridTimestamp(time: 5, region: RegionID(2)), image: [3]))
+        #expect(
+            base
+                != ItemRecord.digestHash(
+                    key: [1, 2],
+                    timestamp: HybridTimestamp(time: 6, region: RegionID(1)),
+                    image: [3]
+                )
+        )
+        #expect(
+            base
+                != ItemRecord.digestHash(
+                    key: [1, 2],
+                    timestamp: HybridTimestamp(time: 5, region: RegionID(2)),
+                    image: [3]
+                )
+        )
     }
 }

@@ -28,7 +28,9 @@ import Testing
             try rig.settle()
         }
         try write(1)
-        rig.append(rig.partition.makeStartIndexProposal(TableID(7), definition: Self.index, isAdded: true))
+        rig.append(
+            rig.partition.makeStartIndexProposal(TableID(7), definition: Self.index, isAdded: true)
+        )
         try write(2)
         rig.append(rig.partition.makeIndexCursorProposal(for: TableID(7), upTo: 5))
         let stream = Partition.DesiredStream(StreamID(WallTime(nanoseconds: 9)), [.old, .new])
@@ -46,10 +48,13 @@ import Testing
         rig.append(rig.partition.makeDropIndexProposal(TableID(7)))
         rig.append(rig.partition.makeRemoveReaderProposal(4 as UInt64))
         let place = OutboundCursor(to: RegionID(1), since: .zero, ReplicationCursor())
-        rig.append(rig.partition.makeCursorProposal(place))
+        rig.append(rig.partition.makeReplicationCursorProposal(place))
         rig.wall = 4 << 32
         for (number, isWhole) in [(1, true), (2, false)] {
-            let tag = TransactionTag(TransactionID(time: 5, number: UInt64(number)), writes: 2)
+            let tag = OriginTransactionInfo(
+                TransactionID(time: 5, number: UInt64(number)),
+                writes: 2
+            )
             let share = PartitionSubtransaction(
                 tag,
                 home: PartitionID(60),
@@ -57,7 +62,11 @@ import Testing
                 isSinglePartition: isWhole,
                 actions: [Rig.put("t", number, 1), Rig.put("u", number, 1)]
             )
-            let decided = try rig.partition.evaluatePrepare(share, clocks: &rig.clocks, store: rig.store)
+            let decided = try rig.partition.evaluatePrepare(
+                share,
+                clocks: &rig.clocks,
+                store: rig.store
+            )
             if case .proposals(let proposals, _) = decided {
                 for proposal in proposals { rig.append(proposal) }
             }
@@ -97,14 +106,24 @@ import Testing
     @Test("so do those of a partition that is archived, and its blocks") func archived() throws {
         var rig = Rig(region: 0, id: 60, mode: .wall)
         rig.wall = 1 << 32
-        rig.append(try #require(rig.partition.makeArchiveProposal(switchingTo: 7, catalog: 3, clocks: rig.clocks)))
-        let write = try rig.partition.evaluateWrite(Rig.put("a", 1, 1), clocks: &rig.clocks, store: rig.store)
+        rig.append(
+            try #require(
+                rig.partition.makeArchiveProposal(switchingTo: 7, catalog: 3, clocks: rig.clocks)
+            )
+        )
+        let write = try rig.partition.evaluateWrite(
+            Rig.put("a", 1, 1),
+            clocks: &rig.clocks,
+            store: rig.store
+        )
         guard case .proposal(let proposal, _) = write else {
             Issue.record("the write made no entry")
             return
         }
         let dated = rig.partition.makeLogPayload(for: proposal, clocks: rig.clocks)
-        let raised = rig.partition.makeArchiveProposal(.reached(WallTime(nanoseconds: 2 << 32), cursor: 1))
+        let raised = rig.partition.makeArchiveProposal(
+            .reached(WallTime(nanoseconds: 2 << 32), cursor: 1)
+        )
         var partition = Rig(region: 0, id: 60, mode: .wall).partition
         let entries = rig.log + [dated, raised.payload]
         var block = ArchiveBlock(of: partition, after: 0, watermark: WallTime(nanoseconds: 0))
@@ -112,7 +131,7 @@ import Testing
             try partition.applyLogEntry(entry, at: index, rig.store)
             try block.append(entry, at: index)
         }
-        partition.persistMeta(into: rig.store)
+        partition.persistMetadata(into: rig.store)
         try rig.store.commit(turn: 1)
         var copied = ByteWriter()
         try #require(try CheckpointedPartition(partition.id, in: rig.store)).encode(into: &copied)
@@ -138,7 +157,9 @@ import Testing
         rig.append(rig.partition.makeSharedLogProposal(named))
         try rig.settle()
         let later = try rig.log + self.records(rig)
-        #expect(try GoldenBytes("survivor").differences(later, from: FormatVersions.survivors) == [])
+        #expect(
+            try GoldenBytes("survivor").differences(later, from: FormatVersions.survivors) == []
+        )
     }
 
     @Test("what is of a later format is called so, and not corrupt") func later() throws {

@@ -119,7 +119,7 @@ private struct IndexRig {
             let next = self.table.appliedIndex + 1
             try self.table.applyLogEntry(self.log[Int(next) - 1], at: next, self.store)
         }
-        self.table.persistMeta(into: self.store)
+        self.table.persistMetadata(into: self.store)
         try self.store.commit()
         self.table.storeDidCommit()
     }
@@ -133,7 +133,7 @@ private struct IndexRig {
             let at = UInt64(self.indexLog.count)
             self.index.didPropose(proposal, at: at)
             try self.index.applyLogEntry(proposal.payload, at: at, self.indexStore)
-            self.index.persistMeta(into: self.indexStore)
+            self.index.persistMetadata(into: self.indexStore)
             try self.indexStore.commit()
             self.index.storeDidCommit()
         }
@@ -208,7 +208,13 @@ private struct IndexRig {
         var random = SplitMix64(seed: seed)
         var rig = IndexRig()
         for _ in 0..<10 { try rig.randomWrite(&random) }
-        rig.append(rig.table.makeStartIndexProposal(IndexRig.globalID, definition: IndexRig.global, isAdded: true))
+        rig.append(
+            rig.table.makeStartIndexProposal(
+                IndexRig.globalID,
+                definition: IndexRig.global,
+                isAdded: true
+            )
+        )
         try rig.settle()
         let start = rig.table.indexes[0].start
         #expect(start > 0)
@@ -264,7 +270,13 @@ private struct IndexRig {
     func formerKeysSurviveLeaders() throws {
         var rig = IndexRig()
         try rig.put(IndexRig.item("p", 1, g: .string([0x61]), n: 1))
-        rig.append(rig.table.makeStartIndexProposal(IndexRig.globalID, definition: IndexRig.global, isAdded: true))
+        rig.append(
+            rig.table.makeStartIndexProposal(
+                IndexRig.globalID,
+                definition: IndexRig.global,
+                isAdded: true
+            )
+        )
         try rig.settle()
         rig.table.resignedLeadership()
         rig.table.becameLeader()
@@ -285,7 +297,11 @@ private struct IndexRig {
             last: .all
         )
         var read = RangeRead(
-            bounds: try IndexRig.locals[1].localIndexKeyBounds(number: 2, condition: all, tableSchema: IndexRig.schema)
+            bounds: try IndexRig.locals[1].localIndexKeyBounds(
+                number: 2,
+                condition: all,
+                tableSchema: IndexRig.schema
+            )
         )
         read.space = .index
         read.itemsMax = 4
@@ -297,7 +313,10 @@ private struct IndexRig {
                 found.append(sk.int ?? -1)
             }
             guard let last = page.last else { break }
-            let keys = IndexRig.locals[1].decodeLocalEntryKey(last.bytes, tableSchema: IndexRig.schema)
+            let keys = IndexRig.locals[1].decodeLocalEntryKey(
+                last.bytes,
+                tableSchema: IndexRig.schema
+            )
             #expect(keys.count == 3)
             #expect(
                 IndexRig.locals[1].localEntryKey(

@@ -41,9 +41,9 @@ struct InvariantTests {
 
     @Test("a cursor on record for what is not applied is reported") func cursors() throws {
         var rig = Rig()
-        let cursor = ReplicationCursor(index: 7, totals: ChangeTotals(changes: 3, bytes: 3))
+        let cursor = ReplicationCursor(index: 7, totals: LocalWriteTotals(changes: 3, bytes: 3))
         rig.append(
-            rig.partition.makeCursorProposal(
+            rig.partition.makeReplicationCursorProposal(
                 OutboundCursor(to: RegionID(1), since: .zero, cursor)
             )
         )

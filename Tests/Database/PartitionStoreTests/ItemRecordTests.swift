@@ -7,15 +7,17 @@ import Testing
 struct ItemRecordTests {
     private static let key = ItemKey(trusted: [UInt8](repeating: 7, count: 12))
     private static let timestamp = HybridTimestamp(time: 0x0102_0304_0506_0708, region: RegionID(1))
-    private static let others = [0, 2].map { HybridTimestamp(time: 5 + UInt64($0), region: RegionID($0)) }
+    private static let others = [0, 2].map {
+        HybridTimestamp(time: 5 + UInt64($0), region: RegionID($0))
+    }
 
     @Test(arguments: 0..<8)
     func everyFieldIsReadBack(shape: Int) throws {
         let image: [UInt8]? = shape & 1 == 0 ? [9] : nil
         let others = shape & 2 == 0 ? [] : Self.others
         let version = try #require(VersionVector(timestamp: Self.timestamp, others: others))
-        var reader = ByteReader([UInt8](repeating: 3, count: TransactionTag.encodedSize))
-        let tag = shape & 4 == 0 ? nil : try TransactionTag(from: &reader)
+        var reader = ByteReader([UInt8](repeating: 3, count: OriginTransactionInfo.encodedSize))
+        let tag = shape & 4 == 0 ? nil : try OriginTransactionInfo(from: &reader)
         let size = image == nil ? 0 : 70_000
         let bytes = ItemRecord(
             key: Self.key,

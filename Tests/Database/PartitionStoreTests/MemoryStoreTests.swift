@@ -63,10 +63,10 @@ struct MemoryStoreTests {
                 try store.commit()
                 model = pending
                 #expect(store.pendingBytes == 0)
-            case 1 where random.chance(1, outOf: 3):
+            case 1 where random.randomBool(1, outOf: 3):
                 store.discardPending()
                 pending = model
-            case 2 where random.chance(1, outOf: 5):
+            case 2 where random.randomBool(1, outOf: 5):
                 let (a, b) = (Self.key(&random), Self.key(&random))
                 store.deleteRange(.item, from: a, to: b)
                 pending = pending.filter {
@@ -76,14 +76,14 @@ struct MemoryStoreTests {
                 let key = Self.key(&random)
                 store.delete(.item, key)
                 pending[key] = nil
-            case 5 where random.chance(1, outOf: 4):
+            case 5 where random.randomBool(1, outOf: 4):
                 if let view { store.closeSnapshot(view.id) }
                 view = (store.openSnapshot(), model)
             case 6:
                 let (from, to) = (
-                    Self.key(&random), random.chance(1, outOf: 4) ? nil : Self.key(&random)
+                    Self.key(&random), random.randomBool(1, outOf: 4) ? nil : Self.key(&random)
                 )
-                let reverse = random.chance(1, outOf: 2)
+                let reverse = random.randomBool(1, outOf: 2)
                 #expect(
                     try self.collect(store, from: from, to: to, reverse: reverse)
                         == self.expected(model, from, to, reverse),

@@ -99,6 +99,8 @@ struct OverlayTests {
         try rig.restart()
         #expect(rig.partition.storeCursor.index == 1, "the second was applied again, not committed")
         try rig.commitTurn()
-        #expect(rig.partition.storeCursor.index == 2 && rig.partition.storeCursor.totals.changes == 2)
+        #expect(
+            rig.partition.storeCursor.index == 2 && rig.partition.storeCursor.totals.changes == 2
+        )
     }
 }

@@ -106,7 +106,10 @@ struct PagingTests {
             let read = RangeRead(tokens: first...(first + (quarter - 1)))
             found += try rig.partition.readPage(read, from: rig.store).items
         }
-        let whole = try rig.partition.readPage(RangeRead(tokens: 0...HashToken.max), from: rig.store)
+        let whole = try rig.partition.readPage(
+            RangeRead(tokens: 0...HashToken.max),
+            from: rig.store
+        )
         #expect(found == whole.items && found.count == 13)
     }
 

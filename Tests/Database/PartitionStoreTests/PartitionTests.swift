@@ -57,7 +57,7 @@ struct PartitionTests {
     )
     func model(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
-        var rig = Rig(isGlobal: random.chance(1, outOf: 2))
+        var rig = Rig(isGlobal: random.randomBool(1, outOf: 2))
         var models = [Model()]
         for step in 0..<200 {
             switch random.next(below: 10) {
@@ -65,8 +65,8 @@ struct PartitionTests {
             case 1:
                 try rig.apply(max: Int(random.next(below: 3)))
                 try rig.commitTurn()
-            case 2 where random.chance(1, outOf: 4): try rig.restart()
-            case 3 where random.chance(1, outOf: 3):
+            case 2 where random.randomBool(1, outOf: 4): try rig.restart()
+            case 3 where random.randomBool(1, outOf: 3):
                 // Leadership is lost with some entries, and won again.
                 let kept =
                     rig.partition.appliedIndex
@@ -114,7 +114,9 @@ struct PartitionTests {
         #expect(page.end == .exhausted && page.scannedCount == items.count)
         #expect(page.items == items.keys.sorted().compactMap { items[$0] })
         if !rig.partition.descriptor.isGlobal {
-            #expect(rig.partition.tombstoneCount == 0 && rig.store.keyCount(in: .item) == items.count)
+            #expect(
+                rig.partition.tombstoneCount == 0 && rig.store.keyCount(in: .item) == items.count
+            )
         }
     }
 

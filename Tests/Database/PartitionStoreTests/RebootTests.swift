@@ -3,7 +3,7 @@ import PartitionStore
 import Primitives
 import Testing
 
-/// Log entries hold instants of the monotonic clock, which begins anew with the machine.
+/// Log entries hold instants of the monotonic clock, which restarts with the machine.
 @Suite("Changes from before the machine was started anew") struct RebootTests {
     private static let before = Instant(nanoseconds: .seconds(100_000))
     private static let after = Instant(nanoseconds: .seconds(20))
@@ -18,8 +18,16 @@ import Testing
     @Test("do not wait for their time to come again") func delay() throws {
         let rig = try Self.source()
         for (now, isHeld) in [(Self.before, true), (Self.after, false)] {
-            let pace = OutboundChangeCollector.DelayPolicy(ReplicationDelay(delay: .seconds(1)), link: 1, now: now)
-            var collector = OutboundChangeCollector(after: ReplicationCursor(), bytesMax: .max, pace: pace)
+            let pace = OutboundChangeCollector.DelayPolicy(
+                ReplicationDelay(delay: .seconds(1)),
+                link: 1,
+                now: now
+            )
+            var collector = OutboundChangeCollector(
+                after: ReplicationCursor(),
+                bytesMax: .max,
+                pace: pace
+            )
             try collector.collectLogEntry(rig.log[0], at: 1)
             #expect(collector.isEmpty == isHeld)
         }

@@ -40,7 +40,7 @@ struct RemoteTests {
         let cursor = ReplicationCursor(index: 3, totals: rig.partition.totals)
         let joined = HybridTimestamp(time: 7, region: RegionID(1))
         let record = OutboundCursor(to: RegionID(0), since: joined, cursor)
-        rig.append(rig.partition.makeCursorProposal(record))
+        rig.append(rig.partition.makeReplicationCursorProposal(record))
         try rig.settle()
         let first = try rig.collect(after: Self.start, bytesMax: 1)
         #expect(first.cursor.index == 1 && first.cursor.totals.changes == 1)
@@ -173,7 +173,11 @@ struct RemoteTests {
         let exact: UInt64 = 5_000_000
         func rig(_ region: UInt8, now: UInt64, lead: Int64) -> Rig {
             var rig = Rig(region: region, id: 50 + UInt64(region), mode: .wall)
-            rig.clocks.hybrid = HybridClock(mode: .wall, region: RegionID(region), unskewedOrigin: exact)
+            rig.clocks.hybrid = HybridClock(
+                mode: .wall,
+                region: RegionID(region),
+                unskewedOrigin: exact
+            )
             rig.clocks.now = Instant(nanoseconds: now)
             rig.wall = UInt64(Int64(exact + now) + lead)
             return rig
@@ -263,7 +267,7 @@ struct RemoteTests {
                 store: source.store
             )
             after = chunk.next
-            let extent: ChangeBatch.SequenceCoverage =
+            let extent: ChangeBatch.ChangeSequenceRange =
                 after == nil ? .backfilled(upTo: begin.totals.changes) : .backfill
             let batch = ChangeBatch(
                 source: RegionID(1),
@@ -272,13 +276,13 @@ struct RemoteTests {
                 changes: chunk.changes
             )
             _ = try target.receive(batch)
-            if random.chance(1, outOf: 4) { _ = try target.receive(batch) }
+            if random.randomBool(1, outOf: 4) { _ = try target.receive(batch) }
             try source.run(
-                random.chance(1, outOf: 2)
+                random.randomBool(1, outOf: 2)
                     ? Rig.delete("a", Int(random.next(below: 40)))
                     : Rig.put("a", Int(random.next(below: 40)), Int(random.next(below: 100)))
             )
-            if random.chance(1, outOf: 2) { try target.settle() }
+            if random.randomBool(1, outOf: 2) { try target.settle() }
         } while after != nil
         _ = try target.receive(try #require(try source.batch(after: begin)))
         try target.settle()
@@ -305,7 +309,12 @@ struct RemoteTests {
         let all = try target.partition.readBackfillChunk(
             after: nil,
             bytesMax: .max,
-            excluding: [ReplicaMembership(RegionID(1), since: HybridTimestamp(time: .max, region: RegionID(0)))],
+            excluding: [
+                ReplicaMembership(
+                    RegionID(1),
+                    since: HybridTimestamp(time: .max, region: RegionID(0))
+                )
+            ],
             store: target.store
         )
         #expect(all.changes.count > 1)

@@ -23,7 +23,12 @@ import Testing
         var parts: [PartitionTransferBatch] = []
         var position: PartitionCopyCursor? = PartitionCopyCursor()
         while let from = position {
-            let part = try rig.partition.nextCopyChunk(from: from, bytesMax: .max, recordsMax: 5, rig.store)
+            let part = try rig.partition.nextCopyChunk(
+                from: from,
+                bytesMax: .max,
+                recordsMax: 5,
+                rig.store
+            )
             parts.append(part.transferBatch)
             position = part.next
         }
@@ -45,7 +50,10 @@ import Testing
     private func give(_ bequests: [PartitionTransferBatch], to child: inout Rig) throws {
         for transferBatch in bequests {
             let share = transferBatch.filtered(toRange: child.partition.range)
-            if case .proposal(let proposal) = try child.partition.evaluateTransferBatch(share, store: child.store) {
+            if case .proposal(let proposal) = try child.partition.evaluateTransferBatch(
+                share,
+                store: child.store
+            ) {
                 child.append(proposal)
             }
             try child.settle()
@@ -75,7 +83,9 @@ import Testing
             logs += child.log
         }
         #expect(try records == parent.records() && records.count == 11)
-        #expect(try GoldenBytes("succession").differences(logs, from: FormatVersions.own.written) == [])
+        #expect(
+            try GoldenBytes("succession").differences(logs, from: FormatVersions.own.written) == []
+        )
     }
 
     @Test("the heir of a merge opens when both parents have closed") func merge() throws {
@@ -93,7 +103,11 @@ import Testing
         _ = try self.close(&parent)
         try parent.restart()
         let write = Rig.put("k1", 1, 100)
-        let decided = try parent.partition.evaluateWrite(write, clocks: &parent.clocks, store: parent.store)
+        let decided = try parent.partition.evaluateWrite(
+            write,
+            clocks: &parent.clocks,
+            store: parent.store
+        )
         guard case .proposal(let proposal, _) = decided else { throw StoreError.io("no proposal") }
         #expect(!parent.partition.allowsProposal(proposal))
     }
@@ -101,13 +115,17 @@ import Testing
     @Test("a partition with a mark does not close") func marked() throws {
         var parent = try self.parent()
         let share = PartitionSubtransaction(
-            TransactionTag(TransactionID(time: 5, number: 1), writes: 2),
+            OriginTransactionInfo(TransactionID(time: 5, number: 1), writes: 2),
             home: PartitionID(2),
             token: nil,
             isSinglePartition: false,
             actions: [Rig.put("k1", 1, 100)]
         )
-        let decided = try parent.partition.evaluatePrepare(share, clocks: &parent.clocks, store: parent.store)
+        let decided = try parent.partition.evaluatePrepare(
+            share,
+            clocks: &parent.clocks,
+            store: parent.store
+        )
         guard case .proposals(let marks, _) = decided else { throw StoreError.io("no marks") }
         parent.append(marks[0])
         #expect(parent.partition.makeCloseProposal(cursor: 0, clocks: parent.clocks) == nil)

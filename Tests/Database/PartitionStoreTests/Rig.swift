@@ -100,7 +100,11 @@ struct Rig {
 
     /// Decides and, if something is to be done, appends.
     mutating func evaluate(_ write: WriteRequest) throws -> WriteEvaluation {
-        let decided = try self.partition.evaluateWrite(write, clocks: &self.clocks, store: self.store)
+        let decided = try self.partition.evaluateWrite(
+            write,
+            clocks: &self.clocks,
+            store: self.store
+        )
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
         return decided
     }
@@ -112,7 +116,11 @@ struct Rig {
 
     /// Decides another region's batch and appends.
     mutating func receive(_ batch: ChangeBatch) throws -> RemoteBatchEvaluation {
-        let decided = try self.partition.evaluateRemoteBatch(batch, clocks: &self.clocks, store: self.store)
+        let decided = try self.partition.evaluateRemoteBatch(
+            batch,
+            clocks: &self.clocks,
+            store: self.store
+        )
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
         return decided
     }
@@ -131,7 +139,7 @@ struct Rig {
     }
 
     mutating func commitTurn() throws {
-        self.partition.persistMeta(into: self.store)
+        self.partition.persistMetadata(into: self.store)
         try self.store.commit()
         self.partition.storeDidCommit()
     }
@@ -166,7 +174,9 @@ struct Rig {
     // MARK: Shipping
 
     /// The changes behind a cursor as one batch.
-    func collect(after cursor: ReplicationCursor, bytesMax: Int = .max) throws -> OutboundChangeCollector {
+    func collect(after cursor: ReplicationCursor, bytesMax: Int = .max) throws
+        -> OutboundChangeCollector
+    {
         var collector = OutboundChangeCollector(after: cursor, bytesMax: bytesMax)
         while collector.cursor.index < self.partition.appliedIndex, !collector.isDone {
             let index = collector.cursor.index + 1
@@ -188,7 +198,8 @@ struct Rig {
         var found: [ItemKey: ItemRecord] = [:]
         var failure: (any Error)?
         let (from, to) = (
-            PartitionStoreKeys.prefix(self.partition.id), PartitionStoreKeys.upperBound(of: self.partition.id)
+            PartitionStoreKeys.prefix(self.partition.id),
+            PartitionStoreKeys.upperBound(of: self.partition.id)
         )
         try self.store.scan(.item, from: from, to: to, reverse: false) { key, value in
             do {

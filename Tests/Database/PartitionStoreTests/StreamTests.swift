@@ -184,7 +184,10 @@ import Testing
             let sealed = self.rig.partition
             #expect(sealed.streams.isSealed && sealed.streams.all == [shard])
             #expect(sealed.itemCount + sealed.tombstoneCount + sealed.sizeBytes == 0)
-            #expect(sealed.shardBytes == former.shardBytes && sealed.newestTimestamp == former.newestTimestamp)
+            #expect(
+                sealed.shardBytes == former.shardBytes
+                    && sealed.newestTimestamp == former.newestTimestamp
+            )
             #expect(try sealed.verifyAgainstStore(self.rig.store) == [])
             #expect(sealed.checkInvariants() == [])
             try self.rig.restart()

@@ -6,14 +6,14 @@ import Primitives
 import Testing
 
 @Suite("What transactions mark and make in a partition") struct TransactionTests {
-    private static let tag = TransactionTag(TransactionID(time: 5, number: 1), writes: 2)
-    private static let other = TransactionTag(TransactionID(time: 6, number: 2), writes: 1)
+    private static let tag = OriginTransactionInfo(TransactionID(time: 5, number: 1), writes: 2)
+    private static let other = OriginTransactionInfo(TransactionID(time: 6, number: 2), writes: 1)
 
     private static func share(
-        _ tag: TransactionTag,
+        _ tag: OriginTransactionInfo,
         home: UInt64 = 9,
         isWhole: Bool = false,
-        token: IdempotencyTokenUse? = nil,
+        token: IdempotencyTokenAndHash? = nil,
         _ actions: WriteRequest...
     ) -> PartitionSubtransaction {
         PartitionSubtransaction(
@@ -126,7 +126,10 @@ import Testing
         try rig.run(Rig.put("a", 1, 2))
         let batch = try #require(try rig.batch(after: ReplicationCursor()))
         #expect(batch.changes.map(\.transaction) == [Self.tag, nil])
-        #expect(batch.changes.last?.coalescedTransactions == [Self.tag], "the later change stands for both")
+        #expect(
+            batch.changes.last?.coalescedTransactions == [Self.tag],
+            "the later change stands for both"
+        )
         var target = Rig(region: 1)
         _ = try target.receive(batch)
         let applied = try #require(try target.apply().first?.inbound)
@@ -136,17 +139,22 @@ import Testing
     @Test("what was decided, and which tokens were used, is forgotten when it is old")
     func forgetting() throws {
         var rig = Rig()
-        let use = IdempotencyTokenUse(token: [1, 2, 3], fingerprint: 7)
+        let use = IdempotencyTokenAndHash(token: [1, 2, 3], fingerprint: 7)
         let share = Self.share(Self.tag, home: 1, isWhole: true, token: use, Rig.put("a", 1, 1))
         #expect(try rig.prepare(share))
         try rig.settle()
-        #expect(try rig.partition.idempotencyRecord(for: use.token, in: rig.store)?.readUnits == [2])
+        #expect(
+            try rig.partition.idempotencyRecord(for: use.token, in: rig.store)?.readUnits == [2]
+        )
         #expect(try !rig.prepare(share), "a repetition changes nothing")
         let early = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         #expect(early.proposal == nil && early.next == nil)
         // One clock alone may have been set, or have stood while the machine slept.
         rig.wall += TransactionLimits.retention
-        #expect(try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store).proposal == nil)
+        #expect(
+            try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store).proposal
+                == nil
+        )
         rig.clocks.now = rig.clocks.now + TransactionLimits.retention
         let late = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         rig.append(try #require(late.proposal))
@@ -158,7 +166,7 @@ import Testing
     func unfinished() throws {
         var rig = Rig()
         #expect(try rig.prepare(Self.share(Self.tag, home: 1, Rig.put("a", 1, 1))))
-        // Of a large transaction, carried out in several entries, some may be lost with a leader.
+        // Of a large transaction, executed in several entries, some may be lost with a leader.
         let command = rig.partition.evaluateAbort(
             of: TransactionID(time: 1, number: 1),
             recordsAbort: true,
@@ -177,11 +185,16 @@ import Testing
     @Test("a token is whose request came first, until nobody who made that request is left")
     func claims() throws {
         var rig = Rig()
-        let first = IdempotencyTokenUse(token: [1], fingerprint: 7)
-        let second = IdempotencyTokenUse(token: [1], fingerprint: 8)
+        let first = IdempotencyTokenAndHash(token: [1], fingerprint: 7)
+        let second = IdempotencyTokenAndHash(token: [1], fingerprint: 8)
         let ids = (1...4).map { TransactionID(time: $0, number: 1) }
-        func claim(_ use: IdempotencyTokenUse, _ id: TransactionID) throws -> UInt64 {
-            try rig.partition.claimIdempotencyToken(use, by: id, clocks: rig.clocks, store: rig.store)
+        func claim(_ use: IdempotencyTokenAndHash, _ id: TransactionID) throws -> UInt64 {
+            try rig.partition.claimIdempotencyToken(
+                use,
+                by: id,
+                clocks: rig.clocks,
+                store: rig.store
+            )
         }
         #expect(try claim(first, ids[0]) == 7)
         #expect(try claim(first, ids[1]) == 7, "the same request again")
@@ -191,7 +204,7 @@ import Testing
         #expect(try claim(second, ids[2]) == 7, "the other one is still under way")
         rig.partition.releaseIdempotencyToken(first, by: ids[1])
         #expect(try claim(second, ids[2]) == 8)
-        // Whoever asks again and again does not keep it from being forgotten.
+        // Repeated queries do not keep it from expiring.
         for _ in 0..<10 {
             rig.clocks.now = rig.clocks.now + .seconds(10)
             _ = try claim(first, ids[3])
@@ -203,13 +216,17 @@ import Testing
 extension Rig {
     /// Decides a share and appends what comes of it; whether it is prepared, or done.
     fileprivate mutating func prepare(_ share: PartitionSubtransaction) throws -> Bool {
-        let decided = try self.partition.evaluatePrepare(share, clocks: &self.clocks, store: self.store)
+        let decided = try self.partition.evaluatePrepare(
+            share,
+            clocks: &self.clocks,
+            store: self.store
+        )
         guard case .proposals(let proposals, _) = decided else { return false }
         for proposal in proposals { self.append(proposal) }
         return true
     }
 
-    /// Carries out what is marked; whether there was anything.
+    /// Commits the write intents, and returns whether there were any.
     fileprivate mutating func commit(_ id: TransactionID) throws -> Bool {
         let decided = try self.partition.evaluateCommit(
             of: id,

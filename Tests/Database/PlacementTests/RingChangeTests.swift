@@ -10,7 +10,9 @@ import Testing
         }
     }
 
-    private static func change(_ before: String, _ after: String, copies: Int = 3) -> RingChangeImpact {
+    private static func change(_ before: String, _ after: String, copies: Int = 3)
+        -> RingChangeImpact
+    {
         let ring = HashRing(Self.members(before))
         var random = SplitMix64(seed: 1)
         let groups = (0..<1_200).map { _ in
@@ -69,7 +71,10 @@ import Testing
             for (id, nodes) in zip(ids, nodes) {
                 _ = map.setReplicas(of: id, to: nodes.map { replicas[$0] })
             }
-            return LeaderBalancer.planTransfers(for: map.partitions(of: TableID(1)) ?? [], limit: 10)
+            return LeaderBalancer.planTransfers(
+                for: map.partitions(of: TableID(1)) ?? [],
+                limit: 10
+            )
         }
         #expect(
             shifts([[0, 1], [0, 1], [1, 2]]) == [

@@ -6,7 +6,7 @@ import Raft
 import RaftGroups
 import Testing
 
-/// A follower whose leader, far ahead, sends it everything anew.
+/// A follower whose leader, far ahead, sends it everything again.
 private struct Follower {
     static let own = ReplicaID(node: NodeID(0), incarnation: 1)
     static let leader = ReplicaID(node: NodeID(1), incarnation: 1)
@@ -69,7 +69,7 @@ private struct Follower {
 
     /// Ends the turn, and returns what the leader was told since the last time.
     mutating func acknowledged() -> [LogIndex] {
-        if self.group.flushRaft(&self.turn) { self.group.endFlush(&self.turn) }
+        if self.group.flushRaft(&self.turn) { self.group.finishRaftFlush(&self.turn) }
         return self.turn.takeOutputs().compactMap { output in
             guard case .send(.appendResponse(let response), to: Self.leader) = output,
                 case .matched(let index) = response.outcome
@@ -110,7 +110,11 @@ private struct Follower {
                 commit: .zero,
                 wantsResponse: true
             )
-            _ = follower.group.receiveRaftMessage(.append(takeover), from: Follower.other, &follower.turn)
+            _ = follower.group.receiveRaftMessage(
+                .append(takeover),
+                from: Follower.other,
+                &follower.turn
+            )
         }
         _ = follower.group.handleConnectionReset(sender, &follower.turn)
         let told = follower.acknowledged()

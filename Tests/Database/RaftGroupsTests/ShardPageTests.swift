@@ -54,9 +54,9 @@ private struct Loner {
     /// Ends turns until nothing is left to do.
     mutating func settle() throws {
         for _ in 0..<3 {
-            if self.group.flushRaft(&self.turn) { self.group.endFlush(&self.turn) }
+            if self.group.flushRaft(&self.turn) { self.group.finishRaftFlush(&self.turn) }
             try self.turn.storage.commit(sync: false)
-            self.group.turnCommitted()
+            self.group.storeDidCommit()
             _ = self.turn.takeOutputs()
         }
     }

@@ -160,7 +160,7 @@ struct Group: Sendable {
         self.endTurn(target)
     }
 
-    /// Delivers until nobody says anything any more.
+    /// Delivers messages until none is left.
     mutating func stabilize() {
         var count = 0
         while self.deliverNext() {
@@ -193,6 +193,6 @@ struct Group: Sendable {
 
     var leaders: [Int] { self.numbers.filter { self[$0].replica.isLeader } }
 
-    /// Nobody needs to be told the time.
+    /// No replica needs a tick.
     var isQuiet: Bool { self.hosts.values.allSatisfy { !$0.replica.needsTick } }
 }

@@ -56,7 +56,7 @@ struct Host: Sendable {
         self.disk.write(.compact(self.replica.base))
     }
 
-    /// Installs what another host applied, and begins anew from it; false when it is of no use any
+    /// Installs what another host applied, and restarts from it; false when it is of no use any
     /// more.
     mutating func install(_ snapshot: Snapshot) -> Bool {
         guard self.replica.wantsSnapshot(at: snapshot.position, self.disk) else { return false }

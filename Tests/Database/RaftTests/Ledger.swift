@@ -82,7 +82,7 @@ struct Ledger {
         }
     }
 
-    /// Whoever believes to hold a lease has applied everything that anyone acknowledged, which is
+    /// A replica that claims a lease has applied every acknowledged entry, which is
     /// checked where the transport keeps what leases rely on.
     mutating func check(leaseHolders: [Int], _ nodes: [World.Node]) {
         if leaseHolders.count > 1 {

@@ -273,7 +273,7 @@ import Testing
     }
 }
 
-/// Storage that nobody may read.
+/// Storage that must not be read.
 private struct UnreadableLog: LogStorage {
     func entries(_ from: LogIndex, through: LogIndex, bytesMax: Int) -> [Entry]? {
         Issue.record("entry \(from.value) was read")

@@ -45,17 +45,17 @@ import Testing
     func confirmation() {
         var group = Group(voters: 3)
         group.campaign(1)
-        #expect(!group[1].replica.isConfirmed(by: Group.id(2)))
+        #expect(!group[1].replica.isLeadershipConfirmed(by: Group.id(2)))
         group.stabilize()
-        #expect(group[1].replica.isConfirmed(by: Group.id(2)))
+        #expect(group[1].replica.isLeadershipConfirmed(by: Group.id(2)))
         group.peerReset(1, 2)
-        #expect(!group[1].replica.isConfirmed(by: Group.id(2)))
+        #expect(!group[1].replica.isLeadershipConfirmed(by: Group.id(2)))
         #expect(group[1].replica.needsTick)
         group.stabilize()
-        #expect(group[1].replica.isConfirmed(by: Group.id(2)))
+        #expect(group[1].replica.isLeadershipConfirmed(by: Group.id(2)))
         group.peerDown(1, 2)
-        #expect(!group[1].replica.isConfirmed(by: Group.id(2)))
-        #expect(!group[1].replica.isConfirmed(by: Group.id(9)))
+        #expect(!group[1].replica.isLeadershipConfirmed(by: Group.id(2)))
+        #expect(!group[1].replica.isLeadershipConfirmed(by: Group.id(9)))
     }
 
     @Test(

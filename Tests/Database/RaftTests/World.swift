@@ -11,7 +11,7 @@ struct World {
     enum Transport: CaseIterable {
         /// As TCP: in order, and after a loss the connection is new and both ends are told.
         case streams
-        /// Anything may be lost, doubled or overtaken, and nobody is told.
+        /// Any message may be silently lost, duplicated or reordered.
         case datagrams
     }
 
@@ -62,7 +62,7 @@ struct World {
     var lossPerMillion: UInt64 = 0
     var delayMax: UInt64 = 4
     var cut: Set<Int> = []
-    /// Pairs whose connection was lost and is not yet made anew.
+    /// Pairs whose connection was lost and is not yet reopened.
     private var broken: [Int] = []
     var ledger = Ledger()
 
@@ -95,14 +95,14 @@ struct World {
         guard !self.broken.contains(Self.pair(source, target)) else { return }
         let isLost =
             self.isCut(source, target)
-            || self.random.chance(self.lossPerMillion, outOf: 1_000_000)
+            || self.random.randomBool(self.lossPerMillion, outOf: 1_000_000)
         if isLost {
             if self.transport == .streams { self.breakConnection(source, target) }
             return
         }
         let copies =
             self.transport == .datagrams
-                && self.random.chance(self.lossPerMillion / 2, outOf: 1_000_000) ? 2 : 1
+                && self.random.randomBool(self.lossPerMillion / 2, outOf: 1_000_000) ? 2 : 1
         for _ in 0..<copies {
             let delay = self.random.next(below: self.delayMax) * Self.round
             self.packets.append(
@@ -120,7 +120,7 @@ struct World {
         min(one, other) * 100 + max(one, other)
     }
 
-    /// Everything under way is lost, and nothing goes until there is a new connection.
+    /// Everything in flight is lost, and nothing goes until there is a new connection.
     private mutating func breakConnection(_ one: Int, _ other: Int) {
         let pair = Self.pair(one, other)
         self.packets.removeAll { Self.pair($0.source, $0.target) == pair }
@@ -138,7 +138,7 @@ struct World {
         }
     }
 
-    /// Makes connections anew where that is possible, and tells both ends.
+    /// Reconnects where possible, and notifies both ends.
     private mutating func reconnect() {
         for pair in self.broken {
             let (one, other) = (pair / 100, pair % 100)
@@ -235,7 +235,7 @@ struct World {
         guard node.isUp, replica.leaderReady else { return false }
         let supporters = replica.configuration.voters.count { voter in
             voter == replica.id
-                || (replica.isConfirmed(by: voter)
+                || (replica.isLeadershipConfirmed(by: voter)
                     && self.now < node.peers[Int(voter.node.index)].leaseUntil)
         }
         return supporters >= replica.configuration.majority
@@ -292,7 +292,7 @@ struct World {
     mutating func crash(_ number: Int) {
         guard self.nodes[number].isUp else { return }
         self.nodes[number].isUp = false
-        if self.random.chance(1, outOf: 2) {
+        if self.random.randomBool(1, outOf: 2) {
             // Everything was decided and nothing made durable, let alone sent.
             let now = self.now
             self.nodes[number].host.input { $0.flush(now: now, $1, into: &$2) }

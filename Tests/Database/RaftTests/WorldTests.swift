@@ -118,7 +118,7 @@ struct Trial {
         self.world.endTurn(first)
         for _ in 0..<Self.chaosRounds {
             self.disturb()
-            if self.random.chance(self.proposalRate, outOf: 16) { self.propose() }
+            if self.random.randomBool(self.proposalRate, outOf: 16) { self.propose() }
             self.world.runRound()
             self.observe()
         }
@@ -183,7 +183,7 @@ struct Trial {
         if let voter = members.voters.firstIndex(of: id) {
             guard members.voters.count > 2 else { return }
             members.voters.remove(at: voter)
-            if self.random.chance(1, outOf: 2) { members.learners.append(id) }
+            if self.random.randomBool(1, outOf: 2) { members.learners.append(id) }
         } else if let learner = members.learners.firstIndex(of: id) {
             members.learners.remove(at: learner)
             members.voters.append(id)
@@ -194,7 +194,7 @@ struct Trial {
         self.marks.configurations += 1
     }
 
-    /// Offers commands to whoever believes to lead, also to two at once.
+    /// Proposes commands to every replica that claims to lead, even to two at once.
     private mutating func propose() {
         for number in self.world.nodes.indices where self.world.nodes[number].isUp {
             guard self.world.nodes[number].host.replica.isLeader else { continue }

@@ -5,7 +5,10 @@ import Testing
 
 @Suite("Rewriting requests and responses") struct RewritingTests {
     @Test func unprocessedPositions() throws {
-        #expect(UnprocessedItemsSplit.chooseUnprocessed(among: [0, 1, 2, 3], filter: RequestFilter()) == [2, 3])
+        #expect(
+            UnprocessedItemsSplit.chooseUnprocessed(among: [0, 1, 2, 3], filter: RequestFilter())
+                == [2, 3]
+        )
         #expect(UnprocessedItemsSplit.chooseUnprocessed(among: [4], filter: RequestFilter()) == [4])
         let keyed = RequestFilter(key: try KeyPattern("pk=*"))
         #expect(UnprocessedItemsSplit.chooseUnprocessed(among: [0, 3], filter: keyed) == [0, 3])
@@ -53,17 +56,25 @@ import Testing
             """
         ).serialized()
         let batch = try OperationDecoder.decode(.batchWriteItem, body: bytes.indices, in: bytes)
-        #expect(UnprocessedItemsSplit.fitsSchemas(batch, tables: ["shop": table]) == fits)
-        #expect(!UnprocessedItemsSplit.fitsSchemas(batch, tables: [:]))
+        #expect(
+            UnprocessedItemsSplit.isBatchValidForSchemas(batch, tables: ["shop": table]) == fits
+        )
+        #expect(!UnprocessedItemsSplit.isBatchValidForSchemas(batch, tables: [:]))
     }
 
     @Test func shortPages() {
         #expect(
-            ShortPageFault.limitRequestToOneItem(["Limit": 9, "TableName": "t"]) == ["Limit": 1, "TableName": "t"]
+            ShortPageFault.limitRequestToOneItem(["Limit": 9, "TableName": "t"]) == [
+                "Limit": 1, "TableName": "t",
+            ]
         )
         #expect(ShortPageFault.limitRequestToOneItem(["Limit": 1]) == nil)
         #expect(ShortPageFault.makeClientResponse(from: ["Items": []]) == nil)
-        #expect(ShortPageFault.makeClientResponse(from: ["LastEvaluatedKey": 1]) == ["LastEvaluatedKey": 1])
+        #expect(
+            ShortPageFault.makeClientResponse(from: ["LastEvaluatedKey": 1]) == [
+                "LastEvaluatedKey": 1
+            ]
+        )
         let select: JSONValue = ["NextToken": "n", "LastEvaluatedKey": 1]
         #expect(ShortPageFault.makeClientResponse(from: select) == ["NextToken": "n"])
     }
@@ -87,10 +98,17 @@ import Testing
         ]
         let provisioned = query.makeThrottlingError(at: [0], region: "r", table: table)
         #expect(provisioned.throttling?.reason == "TableReadProvisionedThroughputExceeded")
-        let named = query.makeThrottlingError(at: [0], region: "r", table: table, name: "RequestLimitExceeded")
+        let named = query.makeThrottlingError(
+            at: [0],
+            region: "r",
+            table: table,
+            name: "RequestLimitExceeded"
+        )
         #expect(named.kind == .requestLimitExceeded)
         let actions = try summary("TransactWriteItems", transaction)
-        let codes = actions.makeThrottlingError(at: [0], region: "r", table: nil).reasons.map(\.code.rawValue)
+        let codes = actions.makeThrottlingError(at: [0], region: "r", table: nil).reasons.map(
+            \.code.rawValue
+        )
         #expect(codes == ["ThrottlingError", "None", "None"])
     }
 }

@@ -3,7 +3,9 @@ import Testing
 
 @Suite("Validating rules") struct RuleTests {
     private func rejection(_ make: () throws -> RequestFaultRule) -> String {
-        do { _ = try make() } catch { return (error as? RequestFaultRule.ValidationError)?.message ?? "" }
+        do { _ = try make() } catch {
+            return (error as? RequestFaultRule.ValidationError)?.message ?? ""
+        }
         return "accepted"
     }
 
@@ -21,12 +23,15 @@ import Testing
         ("transaction-conflict", "TransactGetItems", "accepted"),
     ])
     func operations(effect: String, operation: String, expected: String) {
-        let message = self.rejection { try RequestFaultRule(effect: effect, operations: [operation]) }
+        let message = self.rejection {
+            try RequestFaultRule(effect: effect, operations: [operation])
+        }
         #expect(message.contains(expected))
     }
 
-    @Test(arguments: RequestEffect.allCases) func noEffectNeedsOptions(effect: RequestEffect) throws
-    {
+    @Test(arguments: RequestFaultEffect.allCases) func noEffectNeedsOptions(
+        effect: RequestFaultEffect
+    ) throws {
         #expect(try RequestFaultRule(effect: effect.rawValue).effect == effect)
     }
 
@@ -50,7 +55,10 @@ import Testing
             ("no latency", { try RequestFaultRule(effect: "throttle", latencyUs: 1) }),
             ("no error", { try RequestFaultRule(effect: "stale-read", error: "500") }),
             ("unknown error", { try RequestFaultRule(effect: "error", error: "Oops") }),
-            ("unknown error", { try RequestFaultRule(effect: "lost-response", error: "Throttling") }),
+            (
+                "unknown error",
+                { try RequestFaultRule(effect: "lost-response", error: "Throttling") }
+            ),
             ("unknown error", { try RequestFaultRule(effect: "throttle", error: "500") }),
             (
                 "only for write transactions",
@@ -67,7 +75,7 @@ import Testing
     }
 
     @Test func defaultFailures() throws {
-        let internalError = try #require(InjectedErrorResponse.named("500"))
+        let internalError = try #require(InjectedErrorResponse.find(named: "500"))
         #expect(try RequestFaultRule(effect: "lost-response").failure == .error(internalError))
         #expect(try RequestFaultRule(effect: "late-write").failure == .timeout)
         #expect(try RequestFaultRule(effect: "refuse").failure == .reset)

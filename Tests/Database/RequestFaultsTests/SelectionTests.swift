@@ -65,16 +65,23 @@ import Testing
         let filter = RequestFilter(region: "r", operations: ["Query", "Scan"], index: "by-day")
         #expect(filter.matchingItemPositions(in: scan, region: "r") == [0])
         #expect(filter.matchingItemPositions(in: scan, region: "other") == nil)
-        #expect(RequestFilter(operations: ["Query"]).matchingItemPositions(in: scan, region: "r") == nil)
+        #expect(
+            RequestFilter(operations: ["Query"]).matchingItemPositions(in: scan, region: "r") == nil
+        )
         #expect(RequestFilter(index: "other").matchingItemPositions(in: scan, region: "r") == nil)
     }
 
     @Test func requestsWithoutParts() throws {
         let request = try summary("DescribeTable", "{'TableName': 'shop'}")
         #expect(RequestFilter(table: "shop").matchingItemPositions(in: request, region: "r") == [])
-        #expect(RequestFilter(table: "other").matchingItemPositions(in: request, region: "r") == nil)
         #expect(
-            RequestFilter(key: try KeyPattern("pk=*")).matchingItemPositions(in: request, region: "r") == nil
+            RequestFilter(table: "other").matchingItemPositions(in: request, region: "r") == nil
+        )
+        #expect(
+            RequestFilter(key: try KeyPattern("pk=*")).matchingItemPositions(
+                in: request,
+                region: "r"
+            ) == nil
         )
     }
 
@@ -98,14 +105,20 @@ import Testing
         let hits = self.hits(FaultHitCounter(sharePpm: 250_000, seed: 1), of: 4_000)
         #expect((900...1_100).contains(hits.count))
         #expect(hits != self.hits(FaultHitCounter(sharePpm: 250_000, seed: 2), of: 4_000))
-        let later = self.hits(FaultHitCounter(nth: 50, times: 5, sharePpm: 250_000, seed: 1), of: 200)
+        let later = self.hits(
+            FaultHitCounter(nth: 50, times: 5, sharePpm: 250_000, seed: 1),
+            of: 200
+        )
         #expect(later == Array(hits.drop { $0 < 50 }.prefix(5)))
         #expect(self.hits(FaultHitCounter(sharePpm: 0)).isEmpty)
     }
 
     @Test("a reservation blocks its hit until it is returned") func reservations() {
         var counter = FaultHitCounter(nth: 1)
-        var numbers = [counter.countAndReserveHit(isAvailable: false), counter.countAndReserveHit(), counter.countAndReserveHit()]
+        var numbers = [
+            counter.countAndReserveHit(isAvailable: false), counter.countAndReserveHit(),
+            counter.countAndReserveHit(),
+        ]
         counter.endReservation(isHit: false)
         numbers.append(counter.countAndReserveHit())
         counter.endReservation(isHit: true)

@@ -128,6 +128,6 @@ import Throttling
         ] as [(String, String?)]
     )
     func scale(text: String, read: String?) {
-        #expect(CapacityScale(text)?.text == read)
+        #expect(CapacityScaleFactor(text)?.text == read)
     }
 }

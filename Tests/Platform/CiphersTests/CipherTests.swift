@@ -36,7 +36,9 @@ struct CipherTests {
         )
         let cipher = try #require(try FileCipher(header: header, self.keys))
         let hidden = Self.bytes(hex: "92846c13226a92003bbb3af379f8076c4c67d29d211bba3f37ee13")
-        #expect(cipher.applyingKeystream(to: hidden, at: 0) == Array("what lies behind the header".utf8))
+        #expect(
+            cipher.applyingKeystream(to: hidden, at: 0) == Array("what lies behind the header".utf8)
+        )
         let sealed = Self.bytes(
             hex: "77a0623c000102030405060708090a0bfd87c473da392314807ec8104d23179c90379ff43970db"
         )
@@ -50,7 +52,10 @@ struct CipherTests {
         let text = [UInt8](0..<70)
         let hidden = cipher.applyingKeystream(to: text, at: 0)
         for start in text.indices {
-            #expect(cipher.applyingKeystream(to: Array(hidden[start...]), at: start) == Array(text[start...]))
+            #expect(
+                cipher.applyingKeystream(to: Array(hidden[start...]), at: start)
+                    == Array(text[start...])
+            )
         }
         #expect(FileCipher(self.keys).applyingKeystream(to: text, at: 0) != hidden)
     }

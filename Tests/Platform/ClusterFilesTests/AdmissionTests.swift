@@ -86,7 +86,7 @@ private final class StoppedCluster {
         let same = try cluster.admit("regions: [ap, us, eu]\npartitions-per-table: 9")
         #expect(same.membership == cluster.membership && !same.startsFresh && same.discarded == [])
         let more = try cluster.admit("regions: [sa, ap, us, eu]")
-        #expect(more.joining == ["sa"] && more.membership.rank(ofRegion: "sa") == 3)
+        #expect(more.joining == ["sa"] && more.membership.regionIndex(named: "sa") == 3)
     }
 
     @Test("what would lose data is refused, every reason at once, with ways out")
@@ -117,7 +117,10 @@ private final class StoppedCluster {
         let again = try cluster.admit("regions: [{name: us, nodes: 4}, eu, ap]", renewed: ["us"])
         #expect(again.membership.regionNames == ["us#0", "eu", "ap", "us"] && !again.startsFresh)
         #expect(again.joining == ["us"] && again.discarded == ["us-a", "us-b", "us-c"])
-        #expect(!again.membership.isRegionBootstrapped("us") && again.membership.isRegionBootstrapped("eu"))
+        #expect(
+            !again.membership.isRegionBootstrapped("us")
+                && again.membership.isRegionBootstrapped("eu")
+        )
         #expect(throws: ClusterError.self) { try cluster.admit(Self.file, renewed: ["su"]) }
     }
 
@@ -131,7 +134,10 @@ private final class StoppedCluster {
         let changed = try cluster.admit("regions: [us, {name: ap, nodes: 4}, eu]")
         #expect(changed.membership.regionNames == ["us", "eu", "ap#2", "ap"])
         #expect(changed.discarded == ["ap-a", "ap-b", "ap-c"])
-        #expect(!changed.membership.isRegionBootstrapped("ap") && changed.membership.isRegionBootstrapped("us"))
+        #expect(
+            !changed.membership.isRegionBootstrapped("ap")
+                && changed.membership.isRegionBootstrapped("us")
+        )
     }
 
     @Test("without tables, or when asked to, everything begins anew")
@@ -149,7 +155,9 @@ private final class StoppedCluster {
     func lostData() throws {
         let cluster = try StoppedCluster(Self.file)
         try FileManager.default.removeItem(atPath: cluster.path("ap-c"))
-        #expect(try cluster.rejection("regions: [us, eu]").message.contains("list the tables of ap"))
+        #expect(
+            try cluster.rejection("regions: [us, eu]").message.contains("list the tables of ap")
+        )
     }
 
     @Test("a copy under another name is refused")

@@ -39,8 +39,12 @@ struct CompressionTests {
         let two = try #require(Deflater.compress(Array("Name\":1}".utf8), as: .gzip))
         let whole = Array("{\"TableName\":1}".utf8)
         #expect(try Inflater.decompressGzip((one + two)[...], limit: 100) == whole)
-        #expect(try Inflater.decompressGzip((one + two + Array("junk".utf8))[...], limit: 100) == whole)
-        #expect(try Inflater.decompressGzip(([1, 2] + one)[2...], limit: 100) == Array("{\"Table".utf8))
+        #expect(
+            try Inflater.decompressGzip((one + two + Array("junk".utf8))[...], limit: 100) == whole
+        )
+        #expect(
+            try Inflater.decompressGzip(([1, 2] + one)[2...], limit: 100) == Array("{\"Table".utf8)
+        )
     }
 
     @Test("members are counted, also those that hold nothing") func manyMembers() throws {

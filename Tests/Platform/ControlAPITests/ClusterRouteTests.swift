@@ -4,9 +4,11 @@ import JSON
 import Testing
 
 @Suite struct ClusterRouteTests {
-    private static let types: [String: any Message.Type] = [
-        "status": ClusterStatus.self, "copies": CopyStatus.self, "dax": DaxClusterList.self,
-        "routing": GatewayAPI.Routing.self, "change": ChangeStatus.self, "plan": ChangePlan.self,
+    private static let types: [String: any ControlAPIMessage.Type] = [
+        "status": ClusterStatus.self, "copies": ReplicaHealthStatus.self,
+        "dax": DaxClusterList.self,
+        "routing": GatewayAPI.RoutingStatus.self, "change": TopologyChangeStatus.self,
+        "plan": TopologyChangePreview.self,
         "saveSnapshot": SavedSnapshot.self,
     ]
 
@@ -48,7 +50,11 @@ import Testing
             "supervisor": "s", "shape": "1f", "sequence": 3, "wish": "frozen", "deed": "erase",
             "keys": ["savedAtNs": 9, "regions": []],
         ]
-        let request = try AgentAPI.order.decodeRequest(path: "/agent", query: [], body: order.serialized())
+        let request = try AgentAPI.order.decodeRequest(
+            path: "/agent",
+            query: [],
+            body: order.serialized()
+        )
         #expect(request.keys?.savedAt == 9 && JSONValue(encoding: request) == order)
         var json: JSONValue = [
             "shape": "1f", "file": "2e", "keysAtNs": 0, "disk": "d", "process": "p", "pid": 7,

@@ -4,11 +4,11 @@ import JSON
 import Testing
 
 @Suite struct RouteTests {
-    struct Filter: Message, Equatable {
+    struct Filter: ControlAPIMessage, Equatable {
         var name = ""
-        @Omitted var limit: Int?
-        @Omitted var verbose: Bool?
-        @Omitted var prefix: String?
+        @OmitIfNil var limit: Int?
+        @OmitIfNil var verbose: Bool?
+        @OmitIfNil var prefix: String?
     }
 
     private let get = Route<Filter, Acknowledgment>(.get, "/tables/{name}", "")
@@ -24,8 +24,13 @@ import Testing
         let filter = Filter { ($0.name, $0.limit, $0.verbose, $0.prefix) = ("t", 5, true, "1&2") }
         let (target, body) = self.get.encodeRequest(filter)
         #expect(target == "/tables/t?limit=5&verbose=1&prefix=1%262" && body == nil)
-        #expect(self.get.matches(method: .get, path: "/tables/t") && !self.get.matches(method: .post, path: "/tables/t"))
-        let query = PercentCoding.parseQueryParameters(in: Array(target.utf8.drop { $0 != 63 })[1...])
+        #expect(
+            self.get.matches(method: .get, path: "/tables/t")
+                && !self.get.matches(method: .post, path: "/tables/t")
+        )
+        let query = PercentCoding.parseQueryParameters(
+            in: Array(target.utf8.drop { $0 != 63 })[1...]
+        )
         #expect(try self.get.decodeRequest(path: "/tables/t", query: query, body: []) == filter)
     }
 
@@ -70,6 +75,6 @@ import Testing
 
     @Test func nullAndAbsenceStayDistinct() throws {
         let json: JSONValue = ["items": [["item": .null], ["stamp": "1.0"], .null]]
-        #expect(JSONValue(encoding: try json.decoded(as: NodeAPI.Peek.self)) == json)
+        #expect(JSONValue(encoding: try json.decoded(as: NodeAPI.ItemLookupResponse.self)) == json)
     }
 }

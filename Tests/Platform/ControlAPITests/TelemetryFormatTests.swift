@@ -6,15 +6,18 @@ import Testing
 @Suite struct TelemetryFormatTests {
     private typealias API = SupervisorAPI
 
-    private static let types: [String: any Message.Type] = [
-        "lag": API.Lag.self, "indexLag": API.IndexLag.self, "conflicts": API.Conflicts.self,
-        "conflict": API.Conflict.self, "transactions": API.Transactions.self,
-        "diff": API.Diff.self, "verify": API.Diff.self, "streams": API.Streams.self,
-        "rollShards": API.RolledShards.self, "triggers": API.Triggers.self,
-        "partitions": API.Partitions.self, "splitPartition": API.Reshape.self,
-        "capacity": API.Capacity.self, "daxUse": API.DaxUse.self, "flushDax": API.DaxFlush.self,
-        "filmSize": API.FilmSize.self, "createSample": API.Sample.self,
-        "node.usage": NodeAPI.Usage.self,
+    private static let types: [String: any ControlAPIMessage.Type] = [
+        "lag": API.ReplicationLagReport.self, "indexLag": API.IndexLag.self,
+        "conflicts": API.WriteConflictList.self,
+        "conflict": API.WriteConflictInfo.self, "transactions": API.TransactionStats.self,
+        "diff": API.RegionDiffReport.self, "verify": API.RegionDiffReport.self,
+        "streams": API.StreamList.self,
+        "rollShards": API.ShardRolloverResult.self, "triggers": API.TriggerList.self,
+        "partitions": API.PartitionsResponse.self, "splitPartition": API.SplitOrMergeResponse.self,
+        "capacity": API.CapacityUsageReport.self, "daxUse": API.DaxUsage.self,
+        "flushDax": API.DaxFlushResult.self,
+        "filmSize": API.TimelineSize.self, "createSample": API.SampleItemState.self,
+        "node.usage": NodeAPI.UsageMetrics.self,
     ]
 
     /// The path and the value of every scalar, null and empty array.
@@ -22,7 +25,9 @@ import Testing
         if let members = json.members {
             return Set(members.flatMap { self.leaves($0.value, at: "\(path).\($0.name)") })
         }
-        guard let array = json.array, !array.isEmpty else { return ["\(path) = \(json.prettyPrinted())"] }
+        guard let array = json.array, !array.isEmpty else {
+            return ["\(path) = \(json.prettyPrinted())"]
+        }
         return Set(array.indices.flatMap { self.leaves(array[$0], at: "\(path)[\($0)]") })
     }
 

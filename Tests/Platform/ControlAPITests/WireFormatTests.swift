@@ -4,21 +4,27 @@ import JSON
 import Testing
 
 @Suite struct WireFormatTests {
-    private static let types: [String: any Message.Type] = [
-        "node.status": NodeAPI.Status.self, "node.lag": NodeAPI.Lag.self,
-        "node.changes": NodeAPI.Changes.self, "node.conflicts": NodeAPI.Conflicts.self,
-        "node.transactions": NodeAPI.Transactions.self, "node.triggers": NodeAPI.Triggers.self,
-        "node.streams": NodeAPI.Streams.self, "node.digests": NodeAPI.Digests.self,
-        "node.digestKeys": NodeAPI.DigestKeys.self, "node.copies": NodeAPI.Copies.self,
-        "node.ring": NodeAPI.Ring.self, "node.partitions": NodeAPI.Partitions.self,
-        "node.survey": Acknowledgment.self, "node.probe": NodeAPI.Probe.self,
-        "node.load": NodeAPI.Load.self, "node.arrivals": NodeAPI.Arrivals.self,
-        "node.setClock": NodeAPI.WallClock.self, "node.setReplication": NodeAPI.Paused.self,
-        "node.relief": NodeAPI.Relief.self, "node.reload": NodeAPI.Reloaded.self,
-        "node.usage": NodeAPI.Usage.self, "node.resources": NodeAPI.Resources.self,
-        "node.access": NodeAPI.Access.self, "node.peek": NodeAPI.Peek.self,
-        "gateway.status": GatewayAPI.Status.self, "gateway.usage": GatewayAPI.Usage.self,
-        "gateway.drain": GatewayAPI.Drain.self, "gateway.setEndpoint": GatewayAPI.Region.self,
+    private static let types: [String: any ControlAPIMessage.Type] = [
+        "node.status": NodeAPI.Status.self, "node.lag": NodeAPI.ReplicationLagReport.self,
+        "node.changes": NodeAPI.ReplicationProgress.self,
+        "node.conflicts": NodeAPI.WriteConflictList.self,
+        "node.transactions": NodeAPI.TransactionStats.self,
+        "node.triggers": NodeAPI.TriggerList.self,
+        "node.streams": NodeAPI.StreamList.self, "node.digests": NodeAPI.PartitionDigests.self,
+        "node.digestKeys": NodeAPI.ItemDigestPage.self, "node.copies": NodeAPI.ReplicaHealth.self,
+        "node.ring": NodeAPI.HashRingStatus.self,
+        "node.partitions": NodeAPI.PartitionsResponse.self,
+        "node.survey": Acknowledgment.self, "node.probe": NodeAPI.LatencyProbeResult.self,
+        "node.load": NodeAPI.LinkLoadTestRun.self, "node.arrivals": NodeAPI.ProbeDeliveryStats.self,
+        "node.setClock": NodeAPI.WallClockReading.self,
+        "node.setReplication": NodeAPI.PauseReplicationResponse.self,
+        "node.relief": NodeAPI.LeaderDrainStatus.self,
+        "node.reload": NodeAPI.MembershipReloadResult.self,
+        "node.usage": NodeAPI.UsageMetrics.self, "node.resources": NodeAPI.TableAndIndexList.self,
+        "node.access": NodeAPI.TableAccessInfo.self, "node.peek": NodeAPI.ItemLookupResponse.self,
+        "gateway.status": GatewayAPI.Status.self, "gateway.usage": GatewayAPI.ErrorCountReport.self,
+        "gateway.drain": GatewayAPI.NodeDrainStatus.self,
+        "gateway.setEndpoint": GatewayAPI.RegionStatus.self,
     ]
 
     private func text(of path: String) throws -> String {
@@ -59,10 +65,10 @@ import Testing
             if case .array(let element) = shape { return names(element) }
             return shape.members.flatMap { [$0.name] + names($0.shape.nonNull) }
         }
-        let source = try self.text(of: "Sources/Processes/NodeHost/UsagePages.swift")
+        let source = try self.text(of: "Sources/Processes/NodeHost/UsageReportBuffer.swift")
         let written = source.components(separatedBy: "(\"").dropFirst().map {
             String($0.prefix { $0 != "\"" })
         }
-        #expect(Set(written) == Set(names(JSONShape(of: NodeAPI.Usage.self))))
+        #expect(Set(written) == Set(names(JSONShape(of: NodeAPI.UsageMetrics.self))))
     }
 }

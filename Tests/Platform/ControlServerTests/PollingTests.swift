@@ -6,7 +6,7 @@ import HTTPClient
 import JSON
 import Testing
 
-private struct Count: Message { var value = 0 }
+private struct Count: ControlAPIMessage { var value = 0 }
 
 private let read = Route<NoParameters, Count>(.get, "/count", "")
 private let write = Route<NoParameters, Count>(.post, "/count", "")
@@ -139,7 +139,11 @@ private final class ScriptedServer {
     @Test func theCacheFollowsEveryChange() {
         var cache = ResponseCache(read)
         let values = [(200, "1"), (200, "1"), (500, "1"), (200, "2"), (200, "x"), (200, "2")].map {
-            let response = HTTPClientResponse(status: $0, body: Array(#"{"value":\#($1)}"#.utf8), elapsed: 0)
+            let response = HTTPClientResponse(
+                status: $0,
+                body: Array(#"{"value":\#($1)}"#.utf8),
+                elapsed: 0
+            )
             return cache.decodeResponse(.success(response), port: 1)?.value
         }
         #expect(values == [1, 1, nil, 2, nil, 2])

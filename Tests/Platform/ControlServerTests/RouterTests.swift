@@ -5,18 +5,18 @@ import HTTP
 import JSON
 import Testing
 
-private struct Query: Message {
+private struct Query: ControlAPIMessage {
     var id = ""
     var table = ""
-    @Omitted var limit: UInt8?
+    @OmitIfNil var limit: UInt8?
 }
 
-private struct Report: Message {
-    struct Row: Message { var counts: [String: Bool] = [:] }
+private struct Report: ControlAPIMessage {
+    struct Row: ControlAPIMessage { var counts: [String: Bool] = [:] }
 
     var rows: [Row] = []
-    @IfPresent var leader: String??
-    @IfPresent var item: JSONValue?
+    @AbsentOrNullable var leader: String??
+    @AbsentOrNullable var item: JSONValue?
 }
 
 @Suite struct RouterTests {
@@ -38,7 +38,9 @@ private struct Report: Message {
                 .control(ControlResponse(200, [:]))
             }
             let request = ControlRequest(method, path, body: Array(body.utf8), isRemote: isRemote)
-            guard case .control(let response) = await router.respond(to: request) else { return nil }
+            guard case .control(let response) = await router.respond(to: request) else {
+                return nil
+            }
             return response
         }
         return try #require(response)

@@ -12,7 +12,7 @@ import Testing
         try String(contentsOf: URL(fileURLWithPath: path), encoding: .utf8)
     }
 
-    private static func add(_ text: String, to file: AppendFile) {
+    private static func add(_ text: String, to file: AppendOnlyFile) {
         file.append { $0.append(contentsOf: text.utf8) }
     }
 
@@ -20,13 +20,13 @@ import Testing
     func flushes() throws {
         let path = Self.path()
         defer { try? FileManager.default.removeItem(atPath: path) }
-        let file = try AppendFile(path, emptied: true)
+        let file = try AppendOnlyFile(path, emptied: true)
         #expect(file.isEmpty)
         Self.add("one\n", to: file)
         #expect(try Self.text(path).isEmpty)
         file.flush()
         #expect(try Self.text(path) == "one\n")
-        let long = String(repeating: "x", count: AppendFile.bytesMax)
+        let long = String(repeating: "x", count: AppendOnlyFile.bytesMax)
         Self.add(long, to: file)
         #expect(try Self.text(path) == "one\n" + long)
         Self.add("\nlast\n", to: file)
@@ -48,7 +48,7 @@ import Testing
         let path = Self.path()
         defer { try? FileManager.default.removeItem(atPath: path) }
         try before.write(toFile: path, atomically: false, encoding: .utf8)
-        let file = try AppendFile(path, emptied: false)
+        let file = try AppendOnlyFile(path, emptied: false)
         #expect(file.isEmpty == isEmpty)
         Self.add("next\n", to: file)
         file.close()
@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test("a full disk is told once, and nothing is taken afterwards") func full() throws {
-        let file = try AppendFile("/dev/full", emptied: false)
+        let file = try AppendOnlyFile("/dev/full", emptied: false)
         var told: [LoopError] = []
         file.onFailure = { told.append($0) }
         for _ in 0..<3 {
@@ -69,6 +69,6 @@ import Testing
     }
 
     @Test("a file in no directory is refused") func nowhere() {
-        #expect(throws: LoopError.self) { try AppendFile("/no/such/place", emptied: true) }
+        #expect(throws: LoopError.self) { try AppendOnlyFile("/no/such/place", emptied: true) }
     }
 }

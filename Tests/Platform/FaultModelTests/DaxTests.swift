@@ -16,7 +16,10 @@ import Topology
             dax: {nodes: 2, item-ttl: 1s}
             """
         )
-        return DaxClusterLayout.declaredClusters(in: topology, ports: try #require(ClusterPorts(topology, offset: 100)))
+        return DaxClusterLayout.declaredClusters(
+            in: topology,
+            ports: try #require(ClusterPorts(topology, offset: 100))
+        )
     }
 
     @Test("a region's keys go over the file's, and its ports are those of its place")
@@ -50,7 +53,12 @@ import Topology
 
     @Test("without DAX its ports are free for others") func absent() throws {
         let topology = try self.read("regions: [one]\nports: {nodes: 8299}")
-        #expect(DaxClusterLayout.declaredClusters(in: topology, ports: try #require(ClusterPorts(topology, offset: 0))) == [])
+        #expect(
+            DaxClusterLayout.declaredClusters(
+                in: topology,
+                ports: try #require(ClusterPorts(topology, offset: 0))
+            ) == []
+        )
     }
 
     @Test("of faults that overlap each heals alone, and a restart ends only kills by name")
@@ -59,10 +67,10 @@ import Topology
         var holds = DaxProcessFaults()
         holds.add(fault: 1, .killed, region: "one", nodes: ["one-dax-a"])
         holds.add(fault: 2, .stopped, region: "one")
-        #expect(nodes.map(holds.effect) == [.killed, .stopped, nil])
-        holds.clearKills(of: "one-dax-a")
-        #expect(nodes.map(holds.effect) == [.stopped, .stopped, nil])
+        #expect(nodes.map(holds.processEffect) == [.killed, .stopped, nil])
+        holds.removeKillFaults(of: "one-dax-a")
+        #expect(nodes.map(holds.processEffect) == [.stopped, .stopped, nil])
         holds.remove(fault: 2)
-        #expect(nodes.map(holds.effect) == [nil, nil, nil])
+        #expect(nodes.map(holds.processEffect) == [nil, nil, nil])
     }
 }

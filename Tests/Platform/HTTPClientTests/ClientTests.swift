@@ -98,6 +98,8 @@ extension ReceivedResponse {
             try #require(loop.run { served == count })
             #expect(try connection.receive(60_000)?.text == "call\(count)")
         }
-        #expect(throws: LoopError.self) { try connection.sendAndReceive(request, timeoutMilliseconds: 1) }
+        #expect(throws: LoopError.self) {
+            try connection.sendAndReceive(request, timeoutMilliseconds: 1)
+        }
     }
 }

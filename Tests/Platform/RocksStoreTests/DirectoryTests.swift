@@ -199,7 +199,7 @@ struct DirectoryTests {
             store.put(.item, bytes("key \(number)"), [UInt8](repeating: 7, count: 1000))
         }
         try store.commit(turn: 1)
-        // Whoever reads a range has RocksDB told of all that is committed.
+        // A range read first writes all committed rows to RocksDB.
         #expect(try store.texts(.item, limit: 1).count == 1)
         #expect(store.memoryUsage.memtables > 1_000_000)
         #expect(store.diskBytes == 0)

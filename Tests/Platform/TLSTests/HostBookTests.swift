@@ -14,7 +14,7 @@ struct HostBookTests {
         }
         let port = try #require(free)
         let key = [UInt8](repeating: 7, count: 32)
-        loop.hostDirectory = try HostDirectory(hosts: [port: host], listensAt: .loopback, key: key)
+        loop.hostDirectory = try HostPortMap(hosts: [port: host], listensAt: .loopback, key: key)
         return (loop, port)
     }
 
@@ -49,7 +49,11 @@ struct HostBookTests {
         let (loop, port) = try Self.loop(host: "127.0.0.1")
         _ = try loop.listen(port: port) { _ in Issue.record("a stranger was let in") }
         let other = [UInt8](repeating: 8, count: 32)
-        loop.hostDirectory = try HostDirectory(hosts: [port: "127.0.0.1"], listensAt: .loopback, key: other)
+        loop.hostDirectory = try HostPortMap(
+            hosts: [port: "127.0.0.1"],
+            listensAt: .loopback,
+            key: other
+        )
         var failure: LoopError?
         loop.connect(port: port) { result in
             if case .failure(let error) = result { failure = error }

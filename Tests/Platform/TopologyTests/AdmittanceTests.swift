@@ -3,10 +3,10 @@ import Topology
 
 @Suite("What a program that Atoll starts is given")
 struct AdmittanceTests {
-    static func door(users: String) throws -> ClusterClientAccess {
+    static func door(users: String) throws -> ClusterClientCredentials {
         let settings = try Topology.load(nameOrPath: "closed", defaultName: "atoll").security
         let file = #"{"root": {"key": "ROOT", "secret": "s"}, "users": {\#(users)}}"#
-        return ClusterClientAccess(settings, directory: "") { _ in Array(file.utf8) }
+        return ClusterClientCredentials(settings, directory: "") { _ in Array(file.utf8) }
     }
 
     @Test("a stranger's key gives way to the root's, and one that was taken away does not")
@@ -15,7 +15,9 @@ struct AdmittanceTests {
         let before = try Self.door(users: #""alice": {"key": "ALICE"}"#)
         let after = try Self.door(users: "")
         #expect(after.addingCredentials(to: alice)["AWS_ACCESS_KEY_ID"] == "ROOT")
-        let node = alice.settingVariables([ClusterClientAccess.keyAtStartVariable: try #require(before.nonRootKey(in: alice))])
+        let node = alice.settingVariables([
+            ClusterClientCredentials.keyAtStartVariable: try #require(before.nonRootKey(in: alice))
+        ])
         #expect(after.addingCredentials(to: node)["AWS_ACCESS_KEY_ID"] == "ALICE")
         #expect(before.nonRootKey(in: after.addingCredentials(to: alice)) == nil)
     }

@@ -68,7 +68,10 @@ import Topology
         #expect(membership.mismatches(with: topology).map(\.key) == ["nodes of ap"])
         let admitted = try #require(membership.addingRegions(of: topology))
         #expect(admitted.regionNames == ["us", "eu#1", "ap", "sa", "eu"])
-        #expect(admitted.descends(from: membership) && !membership.descends(from: admitted))
+        #expect(
+            admitted.isSameOrLaterVersion(of: membership)
+                && !membership.isSameOrLaterVersion(of: admitted)
+        )
         #expect(admitted.id(ofNode: "us-c") == 2)
         #expect(admitted.id(ofNode: "eu-a") == nil)
         #expect(admitted.id(ofNode: "eu-x3") == 15)
@@ -95,7 +98,9 @@ import Topology
             regions: [{name: us, nodes: 2}, {name: ap, nodes: 4, zones: [a, c]}, sa]
             """
         )
-        let found = membership.mismatches(with: topology).map { "\($0.key): \($0.stored), \($0.requested)" }
+        let found = membership.mismatches(with: topology).map {
+            "\($0.key): \($0.stored), \($0.requested)"
+        }
         #expect(
             found == [
                 "replication-factor: 3, 2", "nodes of us: 3, 2", "regions: eu, without it",
@@ -108,8 +113,8 @@ import Topology
     func continues() throws {
         let membership = try self.founded()
         for other in ["regions: [eu, us, ap]", "regions: [us, eu]", "regions: [us]"] {
-            #expect(!(try self.founded(other)).descends(from: membership), "\(other)")
+            #expect(!(try self.founded(other)).isSameOrLaterVersion(of: membership), "\(other)")
         }
-        #expect(membership.descends(from: membership))
+        #expect(membership.isSameOrLaterVersion(of: membership))
     }
 }

@@ -57,7 +57,10 @@ struct QuantityTests {
                 expected += count * unit.milliseconds * 1_000_000
             }
             #expect(try Quantity.parseDuration(text) == expected, "\(text)")
-            let words = Quantity.splitWords(of: "--for \(text) --count 3 days", joiningAfter: ["--for"])
+            let words = Quantity.splitWords(
+                of: "--for \(text) --count 3 days",
+                joiningAfter: ["--for"]
+            )
             #expect(words.dropFirst(2) == ["--count", "3", "days"], "\(text)")
             #expect(try Quantity.parseDuration(words[1]) == expected, "\(text)")
         }

@@ -97,7 +97,8 @@ struct TopologyFuzzTests {
                 #expect(topology.nodes.count >= topology.replicationFactor)
             } catch {
                 let isSound =
-                    !error.diagnostics.isEmpty && error.diagnostics.count <= TopologyLimits.errorsMax + 1
+                    !error.diagnostics.isEmpty
+                    && error.diagnostics.count <= TopologyLimits.errorsMax + 1
                     && error.diagnostics.allSatisfy { !$0.message.contains("\n") }
                 if !isSound { Issue.record("seed \(seed) input \(number): \(error)") }
             }

@@ -2,7 +2,7 @@ import Placement
 import Testing
 import Topology
 
-/// A cluster that has served, and whose plans are carried out at once.
+/// A cluster that has served, and whose plans are executed at once.
 private struct Cluster {
     var file: Topology
     var membership: ClusterMembership
@@ -25,17 +25,21 @@ private struct Cluster {
 
     var topology: Topology { self.file.applying(self.membership) }
 
-    func adding(_ count: Int = 1, to region: String = "us", zone: String? = nil) -> TopologyPlan {
-        TopologyPlan(adding: count, to: region, zone: zone, self.topology, self.membership)
+    func adding(_ count: Int = 1, to region: String = "us", zone: String? = nil)
+        -> TopologyChangePlan
+    {
+        TopologyChangePlan(adding: count, to: region, zone: zone, self.topology, self.membership)
     }
 
-    func removing(_ node: String, isReplaced: Bool = false) -> TopologyPlan {
-        TopologyPlan(removing: node, isReplaced: isReplaced, self.topology, self.membership)
+    func removing(_ node: String, isReplaced: Bool = false) -> TopologyChangePlan {
+        TopologyChangePlan(removing: node, isReplaced: isReplaced, self.topology, self.membership)
     }
 
-    func plan(_ text: String, nodes: TopologyPlan.NodeScope = .all) throws -> TopologyPlan {
+    func plan(_ text: String, nodes: TopologyChangePlan.NodeReconcileScope = .all) throws
+        -> TopologyChangePlan
+    {
         let holdings = RegionTableInventory(self.tables, strong: self.strong)
-        return TopologyPlan(
+        return TopologyChangePlan(
             try Self.read(text),
             self.membership,
             running: self.file,
@@ -44,13 +48,13 @@ private struct Cluster {
         )
     }
 
-    mutating func begin(_ plan: TopologyPlan) {
-        #expect(plan.rejections == [] && plan.membership.descends(from: self.membership))
+    mutating func begin(_ plan: TopologyChangePlan) {
+        #expect(plan.rejections == [] && plan.membership.isSameOrLaterVersion(of: self.membership))
         #expect(ClusterMembership(text: plan.membership.text) == plan.membership)
         self.membership = plan.membership
     }
 
-    mutating func finish(_ plan: TopologyPlan) {
+    mutating func finish(_ plan: TopologyChangePlan) {
         self.begin(plan)
         for node in self.membership.nodes where !node.isGone {
             self.membership.setState(of: node.name, to: node.stays ? .member : .gone)
@@ -58,7 +62,7 @@ private struct Cluster {
     }
 }
 
-extension TopologyPlan {
+extension TopologyChangePlan {
     fileprivate var rows: [String] {
         self.differences.map { "\($0.subject): \($0.current), \($0.desired)" }
     }
@@ -104,7 +108,10 @@ struct TopologyPlanTests {
         cluster.finish(cluster.removing("us-a"))
         #expect(cluster.topology.nodes(matching: "all")?.count == 3)
         cluster.finish(cluster.adding(zone: "a"))
-        #expect(cluster.membership.id(ofNode: "us-a") == 4 && cluster.membership.nodeNames[0] == "us-a#0")
+        #expect(
+            cluster.membership.id(ofNode: "us-a") == 4
+                && cluster.membership.nodeNames[0] == "us-a#0"
+        )
         #expect(cluster.topology.nodes.map(\.peerPort) == [0, 8201, 8202, 8203, 8200])
         #expect(cluster.membership.origin == origin)
     }
@@ -149,7 +156,10 @@ struct TopologyPlanTests {
             cluster.adding(TopologyLimits.nodesPerRegionMax - 2).reasons.contains("the limit is")
         )
         cluster.begin(cluster.adding())
-        #expect(cluster.removing("us-a").rejections.count == 1, "who is still joining holds nothing")
+        #expect(
+            cluster.removing("us-a").rejections.count == 1,
+            "who is still joining holds nothing"
+        )
         cluster.membership.setState(of: "us-a2", to: .member)
         #expect(cluster.removing("us-a").rejections == [])
         #expect(cluster.removing("us-b").reasons.contains("last node of zone b"))

@@ -111,7 +111,9 @@ struct TopologyTests {
         #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "eu-west-1") == 69_650_000)
         #expect(RegionLatencies.roundTripTime(from: "eu-west-1", to: "us-east-1") == 69_650_000)
         #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "us-east-1") == 0)
-        #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "ap-northeast-1") == 149_600_000)
+        #expect(
+            RegionLatencies.roundTripTime(from: "us-east-1", to: "ap-northeast-1") == 149_600_000
+        )
         #expect(RegionLatencies.roundTripTime(from: "us-east-1", to: "mars") == nil)
         for source in RegionLatencies.regions {
             for target in RegionLatencies.regions where source != target {

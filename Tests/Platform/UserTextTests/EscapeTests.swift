@@ -3,8 +3,11 @@ import UserText
 
 @Suite("Escaping users' text") struct EscapeTests {
     @Test("a terminal gets one line without control characters") func terminal() {
-        #expect(Escape.terminal("é\u{1B}[2J\r\n\u{202E}") == #"é\u{1b}[2J\u{d}\u{a}\u{202e}"#)
-        #expect(Escape.terminal("abcd", max: 3) == "abc…")
+        #expect(
+            TextEscaper.escapeForTerminal("é\u{1B}[2J\r\n\u{202E}")
+                == #"é\u{1b}[2J\u{d}\u{a}\u{202e}"#
+        )
+        #expect(TextEscaper.escapeForTerminal("abcd", max: 3) == "abc…")
     }
 
     @Test(
@@ -14,14 +17,19 @@ import UserText
             ("'\u{301}", "''\\''\u{301}'"), ("a\n'\\", #"$'a\x0A\x27\x5C'"#),
         ]
     )
-    func shell(word: String, expected: String) { #expect(Escape.shell(word) == expected) }
+    func shell(word: String, expected: String) {
+        #expect(TextEscaper.quoteForShell(word) == expected)
+    }
 
     @Test("XML stays well-formed") func xml() {
-        #expect(Escape.xml("<a b=\"&\">\u{FFFE}\u{1}") == "&lt;a b=&quot;&amp;&quot;&gt;??")
+        #expect(
+            TextEscaper.escapeForXML("<a b=\"&\">\u{FFFE}\u{1}")
+                == "&lt;a b=&quot;&amp;&quot;&gt;??"
+        )
     }
 
     @Test("an annotation stays one workflow command") func annotation() {
-        #expect(Escape.gitHubAnnotation("5%\r\n::a,\u{1B}") == #"5%25%0D%0A::a,\u{1b}"#)
-        #expect(Escape.gitHubAnnotation("a:b,c", isProperty: true) == "a%3Ab%2Cc")
+        #expect(TextEscaper.escapeForGitHubActions("5%\r\n::a,\u{1B}") == #"5%25%0D%0A::a,\u{1b}"#)
+        #expect(TextEscaper.escapeForGitHubActions("a:b,c", isProperty: true) == "a%3Ab%2Cc")
     }
 }

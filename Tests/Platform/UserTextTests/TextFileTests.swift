@@ -5,7 +5,7 @@ import Testing
 import UserText
 
 @Suite("Reading users' text files") struct TextFileTests {
-    static let limit = InputLimit("a sample", mebibytes: 1)
+    static let limit = FileSizeLimit("a sample", mebibytes: 1)
 
     /// Archives of `a.csv` with the text `id\n1\n1\n1\n1\n1\n`, as Python's zipfile writes them.
     static let zips = [

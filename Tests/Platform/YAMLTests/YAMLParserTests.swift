@@ -78,15 +78,15 @@ struct YAMLParserTests {
 
     @Test("depth, count and size are bounded")
     func bounds() {
-        let depth = YAMLRules.topology.depthMax
+        let depth = YAMLParserOptions.topology.depthMax
         let deepest = String(repeating: "[", count: depth) + String(repeating: "]", count: depth)
         #expect(throws: Never.self) { try parse(deepest) }
         for text in [
             "[" + deepest + "]", String(repeating: "[", count: 900_000),
             String(repeating: "{a: ", count: 200_000), String(repeating: "- ", count: 500_000),
             "a: " + String(repeating: "&a [*a, ", count: 100_000),
-            "[" + String(repeating: "1,", count: YAMLRules.topology.nodesMax) + "]",
-            String(repeating: " ", count: YAMLRules.topology.bytesMax + 1),
+            "[" + String(repeating: "1,", count: YAMLParserOptions.topology.nodesMax) + "]",
+            String(repeating: " ", count: YAMLParserOptions.topology.bytesMax + 1),
         ] {
             #expect(throws: YAMLError.self) { try parse(text) }
         }

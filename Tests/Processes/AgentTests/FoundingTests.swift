@@ -17,17 +17,22 @@ struct FoundingTests {
     func late() {
         let first = Word(disk: "a", initialMembers: ["a", "b", "c"])
         #expect(
-            BootstrapDecision(alone: 2, among: [first, nil, Word(disk: "c")]) == .bootstrap(["a", "b", "c"])
+            BootstrapDecision(alone: 2, among: [first, nil, Word(disk: "c")])
+                == .bootstrap(["a", "b", "c"])
         )
         #expect(
-            BootstrapDecision(alone: 2, among: [first, nil, Word(disk: "d")]) == .rejoin(["a", "b", "c"])
+            BootstrapDecision(alone: 2, among: [first, nil, Word(disk: "d")])
+                == .rejoin(["a", "b", "c"])
         )
     }
 
     @Test("data whose list is lost, and lists that differ, make nobody a founder")
     func doubt() {
         let own = Word(disk: "c")
-        #expect(BootstrapDecision(alone: 1, among: [Word(disk: "a", initialMembers: []), own]) == .rejoin([]))
+        #expect(
+            BootstrapDecision(alone: 1, among: [Word(disk: "a", initialMembers: []), own])
+                == .rejoin([])
+        )
         let lists = [["a", "b", "c"], ["a", "b", "x"]].map { Word(disk: "a", initialMembers: $0) }
         #expect(BootstrapDecision(alone: 2, among: lists + [own]) == .rejoin(["a", "b", "x"]))
     }
@@ -38,17 +43,24 @@ struct FoundingTests {
         let new = Word(disk: "b", initialMembers: ["a", "b", "c", "d"])
         #expect(BootstrapDecision(alone: 0, among: [old, new, new, new]) == .foreign)
         #expect(
-            BootstrapDecision(of: 0, in: [0, 1, 2], among: [old, new, new, nil]) == .noRegionQuorum(without: [1, 2])
+            BootstrapDecision(of: 0, in: [0, 1, 2], among: [old, new, new, nil])
+                == .noRegionQuorum(without: [1, 2])
         )
         #expect(!BootstrapDecision.isConfirmedByMajority(1, among: [old, new, new, nil]))
         #expect(BootstrapDecision.isConfirmedByMajority(1, among: [old, new, new, new]))
-        #expect(BootstrapDecision(alone: 1, among: [old, new, nil, nil]) == .resume(["a", "b", "c", "d"]))
+        #expect(
+            BootstrapDecision(alone: 1, among: [old, new, nil, nil])
+                == .resume(["a", "b", "c", "d"])
+        )
         #expect(
             BootstrapDecision(alone: 3, among: [old, new, new, Word(disk: "e")])
                 == .rejoin(["a", "b", "c", "d"])
         )
         let lost = Word(disk: "f", initialMembers: [])
-        #expect(BootstrapDecision(alone: 0, among: [lost, new, nil, nil]) == .resume(["a", "b", "c", "d"]))
+        #expect(
+            BootstrapDecision(alone: 0, among: [lost, new, nil, nil])
+                == .resume(["a", "b", "c", "d"])
+        )
         #expect(BootstrapDecision(alone: 0, among: [lost, nil, nil, nil]) == .resume([]))
     }
 
@@ -56,13 +68,16 @@ struct FoundingTests {
     func region() {
         let list = ["a", "b", "c", "d"]
         let (a, b, d) = (
-            Word(disk: "a", initialMembers: list), Word(disk: "b"), Word(disk: "d", initialMembers: list)
+            Word(disk: "a", initialMembers: list), Word(disk: "b"),
+            Word(disk: "d", initialMembers: list)
         )
         #expect(
-            BootstrapDecision(of: 0, in: [0, 1, 2], among: [a, nil, nil, d]) == .noRegionQuorum(without: [1, 2])
+            BootstrapDecision(of: 0, in: [0, 1, 2], among: [a, nil, nil, d])
+                == .noRegionQuorum(without: [1, 2])
         )
         #expect(
-            BootstrapDecision(of: 1, in: [0, 1, 2], among: [nil, b, nil, d]) == .noRegionQuorum(without: [0, 2])
+            BootstrapDecision(of: 1, in: [0, 1, 2], among: [nil, b, nil, d])
+                == .noRegionQuorum(without: [0, 2])
         )
         #expect(BootstrapDecision(of: 0, in: [0, 1, 2], among: [a, b, nil, nil]) == .resume(list))
     }
@@ -72,11 +87,15 @@ struct FoundingTests {
         var known = PeerStartCounts()
         known.recordStartCount(4, of: "a", disk: "first")
         known.recordStartCount(2, of: "a", disk: "first")
-        #expect(known.startCount(of: "a", disk: "first") == 4 && known.startCount(of: "a", disk: "next") == 0)
+        #expect(
+            known.startCount(of: "a", disk: "first") == 4
+                && known.startCount(of: "a", disk: "next") == 0
+        )
         known.recordStartCount(1, of: "a", disk: "next")
         known.recordStartCount(5, of: "a", disk: "first")
         #expect(
-            known.startCount(of: "a", disk: "first") == .max && known.startCount(of: "a", disk: "next") == 1
+            known.startCount(of: "a", disk: "first") == .max
+                && known.startCount(of: "a", disk: "next") == 1
         )
     }
 
@@ -89,11 +108,15 @@ struct FoundingTests {
         for step in 0..<200 {
             let node = Int(random.next(below: 4))
             // Until another has the list, nothing can have been promised to anybody.
-            if node != 0, words[0].initialMembers != nil || initialMembers.isEmpty, random.next(below: 5) == 0 {
+            if node != 0, words[0].initialMembers != nil || initialMembers.isEmpty,
+                random.next(below: 5) == 0
+            {
                 words[node] = Word(disk: "disk of step \(step)")
             }
             guard words[node].initialMembers == nil else { continue }
-            let heard = words.indices.map { $0 == node || random.next(below: 3) > 0 ? words[$0] : nil }
+            let heard = words.indices.map {
+                $0 == node || random.next(below: 3) > 0 ? words[$0] : nil
+            }
             switch BootstrapDecision(alone: node, among: heard) {
             case .waitForAgents, .noRegionQuorum, .resume, .foreign: break
             case .rejoin(let list): words[node].initialMembers = list

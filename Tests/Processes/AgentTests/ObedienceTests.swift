@@ -6,10 +6,14 @@ import Testing
 
 @Suite("Whose orders an agent takes")
 struct ObedienceTests {
-    private static func order(_ from: String, _ sequence: UInt64, _ action: AgentOrder.Deed? = nil)
-        -> AgentOrder
+    private static func order(
+        _ from: String,
+        _ sequence: UInt64,
+        _ action: AgentDesiredState.OneTimeAction? = nil
+    )
+        -> AgentDesiredState
     {
-        AgentOrder { ($0.supervisor, $0.sequence, $0.deed) = (from, sequence, action) }
+        AgentDesiredState { ($0.supervisor, $0.sequence, $0.deed) = (from, sequence, action) }
     }
 
     @Test("an order that comes after a later one is void, also after its supervisor has left")
@@ -26,9 +30,18 @@ struct ObedienceTests {
     func repartition() {
         var obedience = SupervisorLease(timeout: .seconds(60))
         #expect(obedience.admitCommand(Self.order("a", 1), now: 0) == .accept)
-        #expect(obedience.admitCommand(Self.order("b", 1), now: SupervisorLease.takeoverDelay - 1) == .reject("a"))
-        #expect(obedience.admitCommand(Self.order("b", 2), now: SupervisorLease.takeoverDelay) == .accept)
-        #expect(obedience.admitCommand(Self.order("a", 2), now: SupervisorLease.takeoverDelay + 1) == .reject("b"))
+        #expect(
+            obedience.admitCommand(Self.order("b", 1), now: SupervisorLease.takeoverDelay - 1)
+                == .reject("a")
+        )
+        #expect(
+            obedience.admitCommand(Self.order("b", 2), now: SupervisorLease.takeoverDelay)
+                == .accept
+        )
+        #expect(
+            obedience.admitCommand(Self.order("a", 2), now: SupervisorLease.takeoverDelay + 1)
+                == .reject("b")
+        )
     }
 
     @Test("orders lapse once, and hold again when their supervisor is back")

@@ -52,7 +52,9 @@ import Topology
     @Test("a link stays cut until the last fault that cuts it is healed") func overlap() throws {
         try self.run { faults in
             let far = faults.processes.nodes.count - 1
-            let whole = try await faults.injectFault(Self.partition("us-east-1", "eu-west-1")) { true }
+            let whole = try await faults.injectFault(Self.partition("us-east-1", "eu-west-1")) {
+                true
+            }
             let one = try await faults.injectFault(Self.partition("us-east-1-a", "rest")) { true }
             #expect(faults.activeFaults.map(\.id) == [whole.id, one.id])
             #expect(whole.measurements.map(\.unproved).contains("no node there responds"))

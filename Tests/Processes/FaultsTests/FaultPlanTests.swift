@@ -103,10 +103,13 @@ import Topology
             fault: 2,
             clocks: [0: ClockSettings(offsetNanoseconds: 30), 1: ClockSettings(driftPPM: -1)]
         )
-        #expect(plan.clock(of: 0) == ClockSettings(offsetNanoseconds: -65, driftPPM: 40))
-        #expect(plan.clock(of: 1) == ClockSettings(driftPPM: -1))
+        #expect(
+            plan.effectiveClockSettings(of: 0)
+                == ClockSettings(offsetNanoseconds: -65, driftPPM: 40)
+        )
+        #expect(plan.effectiveClockSettings(of: 1) == ClockSettings(driftPPM: -1))
         plan.remove(fault: 1)
-        #expect(plan.clock(of: 0) == ClockSettings(offsetNanoseconds: 35))
+        #expect(plan.effectiveClockSettings(of: 0) == ClockSettings(offsetNanoseconds: 35))
     }
 
     @Test("a process is dead or stopped while one fault wants it so; death outweighs a stop")
@@ -129,11 +132,11 @@ import Topology
         var plan = self.plan
         plan.add(fault: 1, .killed, nodes: [0, 1])
         plan.add(fault: 2, .killed, nodes: [0])
-        plan.add(fault: 2, endpoint: 0, EndpointEffect(rejects: true))
-        plan.clearKills(of: 0)
+        plan.add(fault: 2, endpoint: 0, EndpointFaultEffect(rejects: true))
+        plan.removeKillFaults(of: 0)
         #expect((0..<2).map(plan.processEffect) == [nil, .killed])
         #expect(plan.faults == [1, 2])
-        plan.clearKills(of: 1)
+        plan.removeKillFaults(of: 1)
         #expect(plan.faults == [2], "the endpoint still refuses")
     }
 
@@ -147,9 +150,9 @@ import Topology
     @Test("a silent endpoint delivers writes only if every silencing fault says so")
     func inFlight() {
         var plan = self.plan
-        plan.add(fault: 1, endpoint: 0, EndpointEffect(latency: 1))
-        plan.add(fault: 2, endpoint: 0, EndpointEffect(isSilent: true))
-        plan.add(fault: 3, endpoint: 0, EndpointEffect(isSilent: true, inFlight: .deliver))
+        plan.add(fault: 1, endpoint: 0, EndpointFaultEffect(latency: 1))
+        plan.add(fault: 2, endpoint: 0, EndpointFaultEffect(isSilent: true))
+        plan.add(fault: 3, endpoint: 0, EndpointFaultEffect(isSilent: true, inFlight: .deliver))
         #expect(plan.endpointEffect(of: 0).inFlight == .drop)
         plan.remove(fault: 2)
         #expect(plan.endpointEffect(of: 0).inFlight == .deliver)
@@ -181,14 +184,18 @@ import Topology
     @Test("endpoint faults: delays add, the latest error answers, one refusal is enough")
     func endpoints() {
         var plan = self.plan
-        plan.add(fault: 1, endpoint: 2, EndpointEffect(error: "503", latency: 10))
-        plan.add(fault: 2, endpoint: 2, EndpointEffect(rejects: true, error: "500", latency: 5))
+        plan.add(fault: 1, endpoint: 2, EndpointFaultEffect(error: "503", latency: 10))
+        plan.add(
+            fault: 2,
+            endpoint: 2,
+            EndpointFaultEffect(rejects: true, error: "500", latency: 5)
+        )
         #expect(
             plan.endpointEffect(of: 2)
-                == EndpointEffect(rejects: true, error: "500", latency: 15)
+                == EndpointFaultEffect(rejects: true, error: "500", latency: 15)
         )
         plan.remove(fault: 2)
-        #expect(plan.endpointEffect(of: 2) == EndpointEffect(error: "503", latency: 10))
+        #expect(plan.endpointEffect(of: 2) == EndpointFaultEffect(error: "503", latency: 10))
         #expect(plan.endpointEffect(of: 1) == .none)
     }
 }
@@ -231,7 +238,11 @@ import Topology
 
     @Test("a link that was cut may be busy with what had to wait, but is no faster than it was")
     func healedCut() {
-        let healed = ExpectedLinkBehavior(forward: self.plain, backward: self.plain, former: self.cut)
+        let healed = ExpectedLinkBehavior(
+            forward: self.plain,
+            backward: self.plain,
+            former: self.cut
+        )
         #expect(healed.matchesProbe(self.probe([350_000], arrived: 1)))
         #expect(!healed.matchesProbe(self.probe([50_000], arrived: 1)))
         #expect(!healed.matchesProbe(self.probe([], arrived: 0)))
@@ -247,7 +258,11 @@ import Topology
     func loss(lost: Int, among: Int, isAccepted: Bool) {
         let lossy = LinkSettings(latency: .milliseconds(50), lossPerMillion: 100_000)
         var probe = self.probe([100_000], arrived: 5)
-        let injected = ExpectedLinkBehavior(forward: lossy, backward: self.plain, former: self.plain)
+        let injected = ExpectedLinkBehavior(
+            forward: lossy,
+            backward: self.plain,
+            former: self.plain
+        )
         #expect(!injected.matchesProbe(probe), "not measured")
         #expect(injected.lossFrames == 500)
         probe.losses = PacketLossReading(lost: lost, total: among)
@@ -261,7 +276,8 @@ import Topology
         let chances: [UInt32] = [0, 1, 1_000, 10_000, 500_000]
         let frames = chances.map { chance in
             let lossy = LinkSettings(lossPerMillion: chance)
-            return ExpectedLinkBehavior(forward: lossy, backward: .instant, former: .instant).lossFrames
+            return ExpectedLinkBehavior(forward: lossy, backward: .instant, former: .instant)
+                .lossFrames
         }
         #expect(frames == [0, 8_000, 8_000, 2_400, 500])
     }
@@ -269,7 +285,11 @@ import Topology
     @Test("a bandwidth is proved by a burst that takes its time, and refuted by a faster one")
     func throughput() {
         let narrow = LinkSettings(latency: .milliseconds(50), bandwidth: 1_000_000)
-        let injected = ExpectedLinkBehavior(forward: narrow, backward: self.plain, former: self.plain)
+        let injected = ExpectedLinkBehavior(
+            forward: narrow,
+            backward: self.plain,
+            former: self.plain
+        )
         let healed = ExpectedLinkBehavior(forward: self.plain, backward: self.plain, former: narrow)
         let readings: [ThroughputReading] = [
             .nothing, .atOnce, .bytesPerSecond(400_000), .bytesPerSecond(900_000),

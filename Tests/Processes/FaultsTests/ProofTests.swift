@@ -21,7 +21,8 @@ import Topology
         )
     }
 
-    private func tells(from former: LinkSettings, to new: LinkSettings, _ after: LinkProbeResult) -> Bool
+    private func tells(from former: LinkSettings, to new: LinkSettings, _ after: LinkProbeResult)
+        -> Bool
     {
         let old = ExpectedLinkBehavior(forward: former, backward: self.plain)
         let expectation = ExpectedLinkBehavior(forward: new, backward: self.plain, former: former)
@@ -76,18 +77,26 @@ import Topology
     @Test("an endpoint's misbehaviour, unless a client would have met the same before")
     func endpoints() {
         func respond(_ status: Int, _ milliseconds: UInt64) -> HTTPResult {
-            .success(HTTPClientResponse(status: status, body: [], elapsed: milliseconds * 1_000_000))
+            .success(
+                HTTPClientResponse(status: status, body: [], elapsed: milliseconds * 1_000_000)
+            )
         }
-        let silent = EndpointEffect(isSilent: true)
-        let slow = EndpointEffect(latency: .seconds(1))
+        let silent = EndpointFaultEffect(isSilent: true)
+        let slow = EndpointFaultEffect(latency: .seconds(1))
         let well = EndpointProbeResult(respond(200, 1), under: .none)
         let hung = EndpointProbeResult(.failure(.timedOut), under: .none)
         let silenced = EndpointProbeResult(.failure(.timedOut), under: silent)
         let late = EndpointProbeResult(respond(200, 1_001), under: slow)
-        let both = EndpointProbeResult(respond(200, 2_001), under: EndpointEffect(latency: .seconds(2)))
+        let both = EndpointProbeResult(
+            respond(200, 2_001),
+            under: EndpointFaultEffect(latency: .seconds(2))
+        )
         #expect([well, silenced, late, both].allSatisfy(\.isAsExpected) && !hung.isAsExpected)
         #expect(silenced.showsChange(from: .none) && well.showsChange(from: silent))
-        #expect(late.showsChange(from: .none) && well.showsChange(from: slow) && both.showsChange(from: slow))
+        #expect(
+            late.showsChange(from: .none) && well.showsChange(from: slow)
+                && both.showsChange(from: slow)
+        )
         #expect(!silenced.showsChange(from: silent) && !late.showsChange(from: slow))
     }
 
@@ -104,8 +113,8 @@ import Topology
 
     @Test("what is wrong is not called unproved")
     func measurement() {
-        func measurement(_ ok: Bool) -> Measurement {
-            Measurement(
+        func measurement(_ ok: Bool) -> FaultMeasurement {
+            FaultMeasurement(
                 "x",
                 before: "a",
                 after: "a",

@@ -52,7 +52,7 @@ private struct Pair {
         return probe
     }
 
-    /// What of a burst arrives before patience ends.
+    /// The part of a burst that arrives before the timeout.
     private mutating func burst(
         _ expectation: ExpectedLinkBehavior,
         _ frames: Int,

@@ -63,7 +63,9 @@ private final class Cluster {
     func send(_ operation: String, _ body: String) throws -> FakeClient {
         let client = FakeClient(port: self.gateway?.port ?? 0, on: self.loop)
         let count = self.received.count
-        client.send(HTTPRequestBuilder.dynamoDB(operation, host: "h").serialize(body: Array(body.utf8)))
+        client.send(
+            HTTPRequestBuilder.dynamoDB(operation, host: "h").serialize(body: Array(body.utf8))
+        )
         try #require(self.loop.run { self.received.count > count })
         return client
     }
@@ -181,19 +183,21 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
             var cache = LeaderCache()
             func leader(_ table: String = "music") -> Int? {
                 let body = #"{"TableName":"\#(table)","Item":{"a":{"L":[]},"pk":\#(value)}}"#
-                return Array(body.utf8).withUnsafeBytes { cache.findLeader(forRequestBody: $0, isRead: false) }
+                return Array(body.utf8).withUnsafeBytes {
+                    cache.findLeader(forRequestBody: $0, isRead: false)
+                }
             }
-            cache.recordHint(hint(token + 1...UInt64.max), node: 0)
-            cache.recordHint(hint(0...token - 1), node: 1)
+            cache.recordLeaderHint(hint(token + 1...UInt64.max), node: 0)
+            cache.recordLeaderHint(hint(0...token - 1), node: 1)
             #expect(leader() == nil)
-            cache.recordHint(hint(token...token), node: 2)
+            cache.recordLeaderHint(hint(token...token), node: 2)
             #expect(leader() == 2)
             #expect(leader("other") == nil)
             // A merge replaces the ranges that it covers.
-            cache.recordHint(hint(1...UInt64.max), node: 3)
+            cache.recordLeaderHint(hint(1...UInt64.max), node: 3)
             #expect(leader() == 3)
             // The table was created again with another key.
-            cache.recordHint(hint(0...UInt64.max, attribute: "id"), node: 4)
+            cache.recordLeaderHint(hint(0...UInt64.max, attribute: "id"), node: 4)
             #expect(leader() == nil)
         }
     }

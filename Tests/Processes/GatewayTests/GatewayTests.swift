@@ -238,7 +238,7 @@ import Testing
         #expect(world.wait { world.east.allSatisfy { $0.requests == 1 } })
         world.east[0].heartbeat = "not heard by all of "
         try world.waitForHealth(0, ["partial", "healthy"])
-        // The rest of its answer; a health check that gets it only begins anew.
+        // The rest of its answer; a health check that gets it only restarts.
         for connection in world.east[0].connections.values { connection.write([0x21]) }
         #expect(world.wait { clients.contains { !$0.responses.isEmpty } })
         _ = try world.status()
@@ -353,7 +353,7 @@ import Testing
     func error(text: String, status: Int, name: String) throws {
         let world = try World()
         var faults = EndpointFaults.none
-        let response: InjectedErrorResponse = try #require(InjectedErrorResponse.named(text))
+        let response: InjectedErrorResponse = try #require(InjectedErrorResponse.find(named: text))
         faults.errorResponse = response
         try world.gateway.setFaults(faults, of: "us-east-1")
         let client = world.client()

@@ -129,7 +129,9 @@ final class Recording {
 
     private func isHealthy() throws -> Bool {
         let client = FakeClient(port: self.gateway.port, on: self.loop)
-        client.send(HTTPRequestBuilder.controlRequest("GET", "/_atoll/status", host: "x").serialize())
+        client.send(
+            HTTPRequestBuilder.controlRequest("GET", "/_atoll/status", host: "x").serialize()
+        )
         try #require(self.wait { !client.responses.isEmpty })
         client.tcp?.abort()
         let response = client.responses[0].body
@@ -207,7 +209,7 @@ private let getK =
     @Test("the gateway that follows one that died goes on with its history")
     func goesOn() throws {
         let recording = try Recording()
-        // Without a name of its own, at the stamp 18.1.
+        // Without a name of its own, at the timestamp 18.1.
         let unnamed = putK.replacing(",\"w\":{\"S\":\"w9\"}", with: "")
         #expect(try recording.ask("PutItem", unnamed).status == 200)
         try recording.restart()
@@ -306,9 +308,13 @@ private let getK =
         #expect(request.prefix.map { names.displayName($0) } == "x" && request.limit == 1)
         #expect(request.isBackward && !request.isConsistent && !request.isPartial)
         #expect(
-            request.range?.relation == .more && request.range.map { names.displayName($0.from) } == "1"
+            request.range?.relation == .more
+                && request.range.map { names.displayName($0.from) } == "1"
         )
-        #expect(names.displayName(row.key) == "tab/k" && row.indexKey.map { names.displayName($0) } == "x|1.5")
+        #expect(
+            names.displayName(row.key) == "tab/k"
+                && row.indexKey.map { names.displayName($0) } == "x|1.5"
+        )
         #expect(row.write.name.map { names.displayName($0) } == "w7")
         #expect(end.last.map { names.displayName($0) } == "k|x|1.5")
     }
@@ -364,7 +370,7 @@ private let getK =
         #expect(birth.region == 1 && birth.origin == nil)
     }
 
-    /// Its items would look like those of a table in which nobody wrote them.
+    /// Its items would appear in a table without any recorded write.
     @Test("where a replica has followed a deleted table, a table that is refused is not told")
     func tableBesideReplica() throws {
         let recording = try Recording()
@@ -410,7 +416,7 @@ private let getK =
         let recording = try Recording()
         _ = try recording.ask("PutItem", putK)
         var faults = EndpointFaults.none
-        faults.errorResponse = InjectedErrorResponse.named("503")
+        faults.errorResponse = InjectedErrorResponse.find(named: "503")
         try recording.gateway.setFaults(faults, of: "us-east-1")
         #expect(try recording.ask("PutItem", putK).status == 503)
         let history = try recording.history()
@@ -446,10 +452,10 @@ private let getK =
     @Test("equal stamps of different items are different versions")
     func equalTimestamps() throws {
         let recording = try Recording()
-        // Without a name of its own, at the stamp 18.1.
+        // Without a name of its own, at the timestamp 18.1.
         let unnamed = putK.replacing(",\"w\":{\"S\":\"w9\"}", with: "")
         #expect(try recording.ask("PutItem", unnamed).status == 200)
-        // This replaced a version of the same stamp, whose writer nobody knows.
+        // This replaced a version of the same timestamp, whose writer is unknown.
         let other = "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"other\"}}}"
         #expect(try recording.ask("UpdateItem", other).status == 200)
         let history = try recording.history()
@@ -488,7 +494,9 @@ private let getK =
         let gateway = Gateway(.init(port: 0, regions: [region], limits: .forFakeNodes), on: loop)
         try gateway.start()
         let client = FakeClient(port: gateway.port, on: loop)
-        client.send(HTTPRequestBuilder.dynamoDB("GetItem", host: "x").serialize(body: [0x7B, 0x7D]))
+        client.send(
+            HTTPRequestBuilder.dynamoDB("GetItem", host: "x").serialize(body: [0x7B, 0x7D])
+        )
         #expect(loop.run { client.responses.count == 1 })
         #expect(node.historyHeaders.allSatisfy { !$0 })
     }

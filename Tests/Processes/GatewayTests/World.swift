@@ -49,7 +49,9 @@ final class World {
 
     func status() throws -> JSONValue {
         let client = self.client()
-        client.send(HTTPRequestBuilder.controlRequest("GET", "/_atoll/status", host: "x").serialize())
+        client.send(
+            HTTPRequestBuilder.controlRequest("GET", "/_atoll/status", host: "x").serialize()
+        )
         try #require(self.wait { !client.responses.isEmpty })
         client.tcp?.abort()
         return try JSONValue(parsing: Array(client.responses[0].body.utf8))

@@ -52,7 +52,12 @@ private final class World {
     func wait(_ condition: @escaping () -> Bool) -> Bool { self.loop.run(until: condition) }
 
     func respond(_ index: Int, _ text: String) {
-        self.front.respond(to: self.requests[index].id, status: 200, contentType: .json, body: Array(text.utf8))
+        self.front.respond(
+            to: self.requests[index].id,
+            status: 200,
+            contentType: .json,
+            body: Array(text.utf8)
+        )
     }
 
     func respond(operation index: Int, bytes: Int = 2) {
@@ -153,7 +158,9 @@ private final class World {
         let client = world.crowd(1, World.getItem)[0]
         world.respond(operation: 0, bytes: 1_001)
         #expect(world.wait { client.responses.count == 1 })
-        #expect(client.responses[0].status == 400 && client.responses[0].body.contains("fewer items"))
+        #expect(
+            client.responses[0].status == 400 && client.responses[0].body.contains("fewer items")
+        )
     }
 
     @Test("a turn takes in a slice of what is ready, however much that is")

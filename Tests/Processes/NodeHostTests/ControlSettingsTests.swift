@@ -12,7 +12,9 @@ import Topology
     }
 
     private static func clock(_ body: String) throws -> ClockSettings {
-        try ClockSettings(NodeAPI.setClock.decodeRequest(path: "", query: [], body: Array(body.utf8)))
+        try ClockSettings(
+            NodeAPI.setClock.decodeRequest(path: "", query: [], body: Array(body.utf8))
+        )
     }
 
     @Test func links() throws {
@@ -71,7 +73,10 @@ import Topology
         #expect(clock.now(monotonic: .max).nanoseconds == UInt64(Int64.max))
         clock.setSkew(ClockSettings(offsetNanoseconds: .min, driftPPM: .min), monotonic: 1)
         #expect(clock.now(monotonic: .max).nanoseconds == 0)
-        clock.setSkew(ClockSettings(offsetNanoseconds: 0, driftPPM: 1_000), monotonic: 1_000_000_000)
+        clock.setSkew(
+            ClockSettings(offsetNanoseconds: 0, driftPPM: 1_000),
+            monotonic: 1_000_000_000
+        )
         let exact = SkewedClock(.exact)
         let before = exact.now(monotonic: 1).nanoseconds
         let later = clock.now(monotonic: 1_001_000_000_000).nanoseconds

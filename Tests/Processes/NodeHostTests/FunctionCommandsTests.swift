@@ -19,7 +19,14 @@ import Testing
         for call in [1, 2] as [UInt64] {
             let words = call == 1 ? ["/nonexistent/command"] : ["/bin/true"]
             commands.enqueue(
-                .init(call: call, function: "f", arguments: words, directory: "/", path: "", event: [])
+                .init(
+                    call: call,
+                    function: "f",
+                    arguments: words,
+                    directory: "/",
+                    path: "",
+                    event: []
+                )
             )
         }
         // The first would have failed at once.

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @Suite("Reads for other nodes") struct PeerLanesTests {
-    private static func work(_ work: PartitionWork, from node: UInt16) -> NodeCore.Event {
+    private static func work(_ work: PartitionRequest, from node: UInt16) -> NodeCore.NodeEvent {
         .message(.work(call: 1, .catalog, work), from: NodeID(node))
     }
 
@@ -14,8 +14,10 @@ import Testing
     func backlog() throws {
         let loop = try EventLoop()
         var backlog = PeerAdmissionControl.backlogBytesMax + 1
-        let lanes = PeerAdmissionControl(loop, nodes: 2, bytesRead: { 0 }) { $0.index == 0 ? backlog : 0 }
-        let read = PartitionWork.read(keys: [], isConsistent: true)
+        let lanes = PeerAdmissionControl(loop, nodes: 2, bytesRead: { 0 }) {
+            $0.index == 0 ? backlog : 0
+        }
+        let read = PartitionRequest.read(keys: [], isConsistent: true)
         let heartbeat = Message.heartbeat(sentAt: .zero, boot: 1)
         #expect(lanes.queue(for: .message(heartbeat, from: NodeID(0))) == nil)
         #expect(lanes.queue(for: Self.work(.shards, from: 0)) == nil)

@@ -58,7 +58,11 @@ private final class World {
             names: members.map(\.name),
             links: members.map { _ in LinkSettings(latency: latency) },
             validate: { message, sender in
-                message.validationError(from: sender, in: layout, wall: WallTime(nanoseconds: 1 << 60))
+                message.validationError(
+                    from: sender,
+                    in: layout,
+                    wall: WallTime(nanoseconds: 1 << 60)
+                )
             },
             deliver: { message, sender, _ in
                 guard case .probe(let id, _) = message else { return }
@@ -66,7 +70,9 @@ private final class World {
             },
             onConnectionEvent: { event in
                 if case .connected(let node) = event { seen.events.append("\(node.index) dialled") }
-                if case .inboundConnected(let node) = event { seen.events.append("\(node.index) connected") }
+                if case .inboundConnected(let node) = event {
+                    seen.events.append("\(node.index) connected")
+                }
             },
             report: { seen.reports.append($0) }
         )
@@ -207,11 +213,15 @@ private final class World {
     @Test("the format of a stream is the latest that both have, once the other has answered")
     func agreement() throws {
         let world = try World(formats: FormatVersions(oldest: 10, written: 10, newest: 12))
-        let agreed = { [1, 2].compactMap { world.network.negotiatedFormat(with: NodeID($0)) }.sorted() }
+        let agreed = {
+            [1, 2].compactMap { world.network.negotiatedFormat(with: NodeID($0)) }.sorted()
+        }
         #expect(world.wait { world.dialled.count == 2 } && agreed() == [])
         for (dialled, newest) in zip(world.dialled, [11, 14] as [UInt16]) {
             dialled.stream.write(
-                FrameFormat.encodeHelloResponse(FormatVersions(oldest: 10, written: 10, newest: newest))
+                FrameFormat.encodeHelloResponse(
+                    FormatVersions(oldest: 10, written: 10, newest: newest)
+                )
             )
         }
         #expect(world.wait { agreed() == [11, 12] })
@@ -242,10 +252,14 @@ private final class World {
         sendAll()
         for (dialled, newest) in zip(world.dialled, [12, 13] as [UInt16]) {
             dialled.stream.write(
-                FrameFormat.encodeHelloResponse(FormatVersions(oldest: 10, written: 10, newest: newest))
+                FrameFormat.encodeHelloResponse(
+                    FormatVersions(oldest: 10, written: 10, newest: newest)
+                )
             )
         }
-        let agreed = { [1, 2].compactMap { world.network.negotiatedFormat(with: NodeID($0)) }.sorted() }
+        let agreed = {
+            [1, 2].compactMap { world.network.negotiatedFormat(with: NodeID($0)) }.sorted()
+        }
         #expect(world.wait { agreed() == [12, 13] })
         sendAll()
         let expected = [stream([probe, reading, probe]), stream([probe, news, reading, probe])]

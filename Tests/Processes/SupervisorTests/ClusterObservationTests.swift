@@ -40,8 +40,14 @@ import Testing
             ("a cannot write: full", { $0.nodes[0].report?.diskError = "full" }),
             ("a has no catalog leader", { $0.nodes[0].report?.ready = false }),
             ("a has not negotiated a format with b", { $0.nodes[0].report?.program.agreed = [] }),
-            ("east has 2 partitions without a leader", { $0.leaderless = [("east", 2), ("west", 0)] }),
-            ("b has not caught up: 4 of 5 replicas in sync", { $0.nodes[1].rebuildProgress?.whole = 4 }),
+            (
+                "east has 2 partitions without a leader",
+                { $0.leaderless = [("east", 2), ("west", 0)] }
+            ),
+            (
+                "b has not caught up: 4 of 5 replicas in sync",
+                { $0.nodes[1].rebuildProgress?.whole = 4 }
+            ),
             ("b has not caught up: no replica status", { $0.nodes[1].rebuildProgress = nil }),
         ]
         for (doubt, change) in cases {
@@ -69,6 +75,10 @@ import Testing
         #expect(later.rejectedPeerConnections(since: self.observation()) == [])
         later.nodes[0].report?.pid = 8
         later.nodes[1].report?.program.refusals = 2
-        #expect(later.rejectedPeerConnections(since: self.observation()) == ["a closed a stream", "b closed a stream"])
+        #expect(
+            later.rejectedPeerConnections(since: self.observation()) == [
+                "a closed a stream", "b closed a stream",
+            ]
+        )
     }
 }

@@ -26,7 +26,7 @@ import Testing
         state.rebuildProgress = .init()
         state.rebuildProgress?.refilling = 1
         #expect(state.text == "refilling")
-        // The leader of what is refilled has died.
+        // The leader of what is rebuilt has died.
         state.rebuildProgress?.refilling = 0
         #expect(state.text == "ready")
         state.isRebuilt = false
@@ -95,7 +95,7 @@ import Testing
 
 @Suite("The progress of a refill goes back only when a copy is lost") struct RebuildMarkTests {
     private func whole(_ looks: [(whole: Int, rebuilding: Int, placed: Int)]) -> [Int] {
-        var mark = RebuildWatermark()
+        var mark = NodeRebuildHighWaterMark()
         return looks.map { look in
             var filling = RebuildProgress()
             (filling.whole, filling.refilling, filling.placed) = look

@@ -29,7 +29,7 @@ import Testing
     private static func sample(_ entry: JSONValue, _ stored: JSONValue?) -> CacheStalenessSample {
         CacheStalenessSample(
             [entry.filled()],
-            stored: [stored.map { $0.filled() as NodeAPI.Peek.Item }],
+            stored: [stored.map { $0.filled() as NodeAPI.ItemLookupResponse.Item }],
             again: [entry.filled()]
         )
     }
@@ -67,7 +67,7 @@ import Testing
         for again in [[inFlight], [younger], [Self.entry(Self.item(12), timestamp: "2.1")], []] {
             let sample = CacheStalenessSample(
                 [old.filled()],
-                stored: [Self.newer.filled() as NodeAPI.Peek.Item],
+                stored: [Self.newer.filled() as NodeAPI.ItemLookupResponse.Item],
                 again: again.map { $0.filled() }
             )
             #expect(sample.stale.isEmpty && sample.compared == 0)
@@ -104,7 +104,7 @@ import Testing
         var ledger = CacheCounterTracker()
         ledger.recordReports([report], now: 0)
         #expect(ledger.recentHitsAndMisses(of: report) == nil)
-        let cluster = SupervisorAPI.DaxUse.Cluster(report, .init { $0.totals = report.totals })
+        let cluster = SupervisorAPI.DaxUsage.Cluster(report, .init { $0.totals = report.totals })
         let text = CacheView(.init { $0.clusters = [cluster] }, .plain).text
         for words in ["75 %", "counters are missing for b", "stale: unknown"] {
             #expect(text.firstRange(of: words) != nil)
@@ -147,14 +147,20 @@ import Testing
         let old = Self.entry(Self.item(10))
         let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))
         let fresh = Self.sample(old, ["stamp": "1.0"])
-        let looks: [(primary: JSONValue, sample: CacheStalenessSample?, at: UInt64, [TimelineEvent.Kind])] = [
-            ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
-            ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
-            ("b", stale, 6, []), ("b", stale, 11, [.cache]),
-        ]
+        let looks:
+            [(primary: JSONValue, sample: CacheStalenessSample?, at: UInt64, [TimelineEvent.Kind])] =
+                [
+                    ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
+                    ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
+                    ("b", stale, 6, []), ("b", stale, 11, [.cache]),
+                ]
         var news = CacheEventDetector()
         for (primary, sample, at, kinds) in looks {
-            let told = news.detectEvents(in: Self.report(primary: primary), sample: sample, now: at * Self.second)
+            let told = news.detectEvents(
+                in: Self.report(primary: primary),
+                sample: sample,
+                now: at * Self.second
+            )
             #expect(told.map(\.kind) == kinds)
         }
     }

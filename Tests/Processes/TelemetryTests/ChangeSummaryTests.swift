@@ -66,9 +66,9 @@ private struct Node {
 }
 
 extension ClusterReplicationSummary {
-    mutating func take(json responses: [JSONValue?], askedAt: UInt64, heardAt: UInt64) {
-        let reports = responses.map { $0.map { $0.filled() as NodeAPI.Changes } }
-        self.recordPoll(reports, polledAt: askedAt, receivedAt: heardAt)
+    mutating func take(json responses: [JSONValue?], requestedAt: UInt64, heardAt: UInt64) {
+        let reports = responses.map { $0.map { $0.filled() as NodeAPI.ReplicationProgress } }
+        self.recordPoll(reports, polledAt: requestedAt, receivedAt: heardAt)
     }
 }
 
@@ -84,7 +84,11 @@ extension ClusterReplicationSummary {
     private func summary(_ rounds: [(at: UInt64, nodes: [Node?])]) -> ClusterReplicationSummary {
         var summary = ClusterReplicationSummary(regions: regions)
         for (at, nodes) in rounds {
-            summary.take(json: nodes.map { $0?.json }, askedAt: at * second, heardAt: at * second)
+            summary.take(
+                json: nodes.map { $0?.json },
+                requestedAt: at * second,
+                heardAt: at * second
+            )
         }
         return summary
     }
@@ -96,7 +100,11 @@ extension ClusterReplicationSummary {
         #expect(backlogs.count == 6)
         #expect(
             backlogs[self.route("us", "eu")]
-                == ReplicationBacklog(changes: .exact(100), bytes: .exact(1_000), age: .exact(4_000_000))
+                == ReplicationBacklog(
+                    changes: .exact(100),
+                    bytes: .exact(1_000),
+                    age: .exact(4_000_000)
+                )
         )
         #expect(backlogs[self.route("eu", "us")] == ReplicationBacklog.none)
         #expect(summary.unreplicatedData(now: 6 * second).isEmpty)
@@ -111,7 +119,11 @@ extension ClusterReplicationSummary {
         let backlogs = summary.backlogs(now: 6 * second)
         #expect(
             backlogs[self.route("us", "eu")]
-                == ReplicationBacklog(changes: .exact(96), bytes: .atMost(1_000), age: .atMost(4_000_000))
+                == ReplicationBacklog(
+                    changes: .exact(96),
+                    bytes: .atMost(1_000),
+                    age: .atMost(4_000_000)
+                )
         )
         #expect(backlogs[self.route("us", "ap")] == ReplicationBacklog.none)
         let cut = ReplicationWatermarks(summary.replicaSets(among: Set(regions)), summary)
@@ -120,12 +132,14 @@ extension ClusterReplicationSummary {
 
     @Test("what a region holds that died nobody knows: the backlog is a bound")
     func towardsTheDead() throws {
-        let summary = self.summary([(5, [self.us, self.eu, self.ap]), (9, [self.us, nil, self.ap])])
+        let summary = self.summary([
+            (5, [self.us, self.eu, self.ap]), (9, [self.us, nil, self.ap]),
+        ])
         let backlog = try #require(summary.backlogs(now: 9 * second)[self.route("us", "eu")])
         #expect(backlog.changes == .atMost(100) && backlog.changes.formatted() == "≤ 100")
-        let json = JSONValue(encoding: backlog.encodeBounds(now: 9 * second))
+        let json = JSONValue(encoding: backlog.makeBacklogBounds(now: 9 * second))
         #expect(json["backlogChanges"] == JSONValue.null && json["backlogChangesMax"] == 100)
-        #expect(backlog.encodeBounds(now: 9 * second).changes == .atMost(100))
+        #expect(backlog.makeBacklogBounds(now: 9 * second).changes == .atMost(100))
     }
 
     @Test("a region that died leaves what it had counted, less what others hold by now")
@@ -183,10 +197,12 @@ extension ClusterReplicationSummary {
         let eu = Node(region: 1, held: ["us": 0], linked: others).json
         let ap = Node(region: 2, held: ["us": 0], linked: others).json
         var summary = ClusterReplicationSummary(regions: regions)
-        summary.take(json: [us, eu, ap], askedAt: 1, heardAt: 5 * second)
+        summary.take(json: [us, eu, ap], requestedAt: 1, heardAt: 5 * second)
         #expect(summary.unreplicatedData(now: 5 * second).isEmpty)
-        summary.take(json: [nil, eu, ap], askedAt: 2, heardAt: 17 * second)
-        let stranded = summary.unreplicatedData(now: 17 * second).map { $0.makeReport(now: 17 * second) }
+        summary.take(json: [nil, eu, ap], requestedAt: 2, heardAt: 17 * second)
+        let stranded = summary.unreplicatedData(now: 17 * second).map {
+            $0.makeReport(now: 17 * second)
+        }
         #expect(stranded.first?.ownTables.count == count)
         #expect(UnreplicatedDataView.render(stranded, style: .plain) == text)
         #expect(LagView.renderNoGlobalTables(stranded, style: .plain).hasSuffix("\n" + text))
@@ -209,7 +225,7 @@ extension ClusterReplicationSummary {
         let summary = self.summary([(5, [nil, self.eu, self.ap])])
         let backlog = try #require(summary.backlogs(now: 9 * second)[self.route("us", "eu")])
         #expect(backlog == ReplicationBacklog.unknown(lastResponseAt: nil))
-        let json = JSONValue(encoding: backlog.encodeBounds(now: 9 * second))
+        let json = JSONValue(encoding: backlog.makeBacklogBounds(now: 9 * second))
         for name in ["backlogChanges", "backlogChangesMin", "watermarkAgeUs", "sourceHeardMs"] {
             #expect(json[name] == JSONValue.null, "\(name)")
         }
@@ -271,10 +287,14 @@ extension ClusterReplicationSummary {
         var follower = self.us
         follower.leads = false
         let others = [self.eu.json, self.ap.json]
-        summary.take(json: [self.us.json, follower.json] + others, askedAt: 1, heardAt: 5 * second)
+        summary.take(
+            json: [self.us.json, follower.json] + others,
+            requestedAt: 1,
+            heardAt: 5 * second
+        )
         // Whichever node it is, and also when it did not answer for a while.
         for (at, nodes) in [[self.emptied, nil], [nil, nil], [nil, self.emptied]].enumerated() {
-            summary.take(json: nodes + others, askedAt: 2 + UInt64(at), heardAt: 9 * second)
+            summary.take(json: nodes + others, requestedAt: 2 + UInt64(at), heardAt: 9 * second)
             let stranded = try #require(summary.unreplicatedData(now: 9 * second).first)
             #expect(stranded.region == "us", "\(nodes)")
             #expect(stranded.backlog.changes != .exact(0), "\(nodes)")
@@ -292,7 +312,7 @@ extension ClusterReplicationSummary {
         let ap = self.ap.json
         var summary = ClusterReplicationSummary(regions: regions)
         func lacking(_ responses: [JSONValue?], at: UInt64) -> [String] {
-            summary.take(json: responses, askedAt: at, heardAt: at)
+            summary.take(json: responses, requestedAt: at, heardAt: at)
             return summary.regionsWithUnreadableLedgers
         }
         #expect(lacking([self.us.json, own, ap], at: 1) == [])
@@ -307,10 +327,12 @@ extension ClusterReplicationSummary {
 
     @Test("an answer that was overtaken changes nothing")
     func overtaken() {
-        var summary = self.summary([(5, [self.us, self.eu, self.ap]), (9, [nil, self.eu, self.ap])])
+        var summary = self.summary([
+            (5, [self.us, self.eu, self.ap]), (9, [nil, self.eu, self.ap]),
+        ])
         summary.take(
             json: [self.us.json, self.eu.json, self.ap.json],
-            askedAt: 8 * second,
+            requestedAt: 8 * second,
             heardAt: 10 * second
         )
         #expect(!summary.isResponding("us"))
@@ -333,7 +355,7 @@ extension ClusterReplicationSummary {
         among: Set<String> = Set(regions)
     ) -> [TableReplicaSet] {
         var summary = ClusterReplicationSummary(regions: regions)
-        summary.take(json: nodes.map { $0?.json }, askedAt: 1, heardAt: 1)
+        summary.take(json: nodes.map { $0?.json }, requestedAt: 1, heardAt: 1)
         return summary.replicaSets(among: among)
     }
 
@@ -350,9 +372,13 @@ extension ClusterReplicationSummary {
     @Test("a silent region that the others have removed since has no table of its own")
     func removed() {
         var summary = ClusterReplicationSummary(regions: regions)
-        summary.take(json: regions.indices.map { Node(region: $0).json }, askedAt: 1, heardAt: 1)
+        summary.take(
+            json: regions.indices.map { Node(region: $0).json },
+            requestedAt: 1,
+            heardAt: 1
+        )
         let others = [1, 2].map { Node(region: $0, linked: ["eu", "ap"]).json }
-        summary.take(json: [nil] + others, askedAt: 2, heardAt: 2)
+        summary.take(json: [nil] + others, requestedAt: 2, heardAt: 2)
         #expect(summary.replicaSets(among: Set(regions)).map(\.present) == [["eu", "ap"]])
     }
 
@@ -373,9 +399,9 @@ extension ClusterReplicationSummary {
     func lost() {
         var summary = ClusterReplicationSummary(regions: regions)
         let nodes = regions.indices.map { Node(region: $0).json }
-        summary.take(json: nodes, askedAt: 1, heardAt: 1)
+        summary.take(json: nodes, requestedAt: 1, heardAt: 1)
         let empty: JSONValue = ["catalogVersion": 0, "tables": [], "replicas": []]
-        summary.take(json: [empty, nodes[1], nodes[2]], askedAt: 2, heardAt: 2)
+        summary.take(json: [empty, nodes[1], nodes[2]], requestedAt: 2, heardAt: 2)
         let found = summary.replicaSets(among: Set(regions), lost: ["us"])
         #expect(found.map(\.present) == [["eu", "ap"]])
         #expect(found.first?.members.map(\.state) == [.lost, .present, .present])
@@ -397,7 +423,7 @@ extension ClusterReplicationSummary {
         let eu = Node(region: 1, held: ["us": 0])
         let ap = Node(region: 2, held: ["us": 0])
         func hear(_ us: Node, at: UInt64) {
-            summary.take(json: [us.json, eu.json, ap.json], askedAt: at, heardAt: at)
+            summary.take(json: [us.json, eu.json, ap.json], requestedAt: at, heardAt: at)
         }
         hear(Node(region: 0, changes: 10, backlog: ["eu": 4, "ap": 1]), at: 1)
         let cut = ReplicationWatermarks(summary.replicaSets(among: Set(regions)), summary)
@@ -424,7 +450,7 @@ extension ClusterReplicationSummary {
         nodes[0].changes = 1
         nodes[0].backlog = ["eu": 1, "ap": 1]
         var summary = ClusterReplicationSummary(regions: regions)
-        summary.take(json: nodes.map(\.json), askedAt: 1, heardAt: 1)
+        summary.take(json: nodes.map(\.json), requestedAt: 1, heardAt: 1)
         let cut = ReplicationWatermarks(summary.replicaSets(among: Set(regions)), summary)
         let responses = nodes.map { node -> JSONValue in
             guard tables.contains(node.region) else {
@@ -434,7 +460,7 @@ extension ClusterReplicationSummary {
             node.linked = linked
             return node.json
         }
-        summary.take(json: responses, askedAt: 2, heardAt: 2)
+        summary.take(json: responses, requestedAt: 2, heardAt: 2)
         let ways = cut.laggingRoutes(in: summary).map {
             "\($0.table) \($0.position ?? -1) \($0.source) \($0.destination) \($0.missing)"
         }

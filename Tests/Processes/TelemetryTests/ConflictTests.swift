@@ -15,7 +15,7 @@ private func conflict(
     relation: String = "concurrent",
     leads: (winner: JSONValue, loser: JSONValue) = (.null, .null),
     margin: Int = 5_000_000
-) -> NodeAPI.Conflict {
+) -> NodeAPI.WriteConflictInfo {
     func side(_ region: String, _ time: Int, _ lead: JSONValue, _ value: String) -> JSONValue {
         [
             "time": .string("\(time)"), "region": .string(region), "leadNs": lead, "kind": "put",
@@ -64,7 +64,9 @@ private func conflict(
         #expect(entry.positions == [self.eu: 1] && entry.regions == ["eu", "us"])
         // What cannot be asked now does not hide what others tell.
         #expect(
-            index.latestConflicts { $0 == self.us }.entries.map(\.positions) == [[self.us: 2], [self.us: 1]]
+            index.latestConflicts { $0 == self.us }.entries.map(\.positions) == [
+                [self.us: 2], [self.us: 1],
+            ]
         )
         let text = index.text
         #expect(text.split(separator: "\n").count == 3, "the next number and two writes")
@@ -139,16 +141,20 @@ private func conflict(
 
 @Suite("A conflict tells who won, what was lost and whose clock was off")
 struct ConflictStoryTests {
-    private func story(_ json: NodeAPI.Conflict, _ clocks: [WrongClock] = []) throws
-        -> SupervisorAPI.Conflict
+    private func story(_ json: NodeAPI.WriteConflictInfo, _ clocks: [WrongClock] = []) throws
+        -> SupervisorAPI.WriteConflictInfo
     {
         var index = ConflictIndex()
         index.append([json], of: .init(region: "us", partition: 1))
         _ = index.assignConflictIDs { _, _ in true }
-        return ConflictReportBuilder.makeReport(for: try #require(index.entry(numbered: 1)), record: json, clocks: WrongClock.log(clocks))
+        return ConflictReportBuilder.makeReport(
+            for: try #require(index.entry(numbered: 1)),
+            record: json,
+            clocks: WrongClock.log(clocks)
+        )
     }
 
-    private func text(_ story: SupervisorAPI.Conflict) -> String? {
+    private func text(_ story: SupervisorAPI.WriteConflictInfo) -> String? {
         ConflictView.clockSkewNote(story)
     }
 
@@ -168,12 +174,12 @@ struct ConflictStoryTests {
             (5_000, 3, [WrongClock("eu", 5)], "clock of eu 5.0 s ahead"),
             (0, -5_000, [WrongClock("us", -5)], "clock of us 5.0 s behind"),
             (nil, -2_000, [WrongClock("us", -2)], "clock of us 2.0 s behind"),
-            // Held up by a stamp that it had seen, and right again before it showed that time.
+            // Held up by a timestamp that it had seen, and right again before it showed that time.
             (0, -2_000, [WrongClock("us", -5, until: 103)], "clock of us 5.0 s behind"),
             (2_000, nil, [WrongClock("eu", 2)], "clock of eu 2.0 s ahead"),
             (2_000, nil, [WrongClock("eu", 2, node: "eu-b")], "clock of eu-b 2.0 s ahead"),
             (0, 0, [], nil), (nil, nil, [], nil), (nil, 9, [], nil),
-            // Both have seen a stamp of the future; or the machine's own clock was set back.
+            // Both have seen a timestamp of the future; or the machine's own clock was set back.
             (5_000, 5_000, [WrongClock("ap", 9)], "clock of ap 9.0 s ahead"),
             (5_000, 5_000, [], nil),
         ] as [(Int?, Int?, [WrongClock], String?)]
@@ -187,13 +193,13 @@ struct ConflictStoryTests {
         #expect(self.text(try self.story(self.skewed(winner, loser), clocks)) == text)
     }
 
-    /// "eu" wins, at 100 s and 5 ms by its stamp; leads are in milliseconds.
-    private func skewed(_ winner: Int?, _ loser: Int?) -> NodeAPI.Conflict {
+    /// "eu" wins, at 100 s and 5 ms by its timestamp; leads are in milliseconds.
+    private func skewed(_ winner: Int?, _ loser: Int?) -> NodeAPI.WriteConflictInfo {
         let leads = [winner, loser].map { $0.map { JSONValue.integer($0 * 1_000_000) } ?? .null }
         return conflict(1, key: "x", at: 1, leads: (leads[0], leads[1]))
     }
 
-    /// What "eu" wrote at 98 s has the stamp of 100 s, although its clock was right.
+    /// What "eu" wrote at 98 s has the timestamp of 100 s, although its clock was right.
     @Test(
         "a region that carried another one's stamps on is not blamed for them",
         arguments: [
@@ -204,7 +210,7 @@ struct ConflictStoryTests {
                 [WrongClock("ap", 5, node: "ap-a"), WrongClock("ap", 5, node: "ap-b")],
                 "clock of ap 5.0 s ahead"
             ),
-            // Healed at 94 s, began at 99 s, or not far enough: none of them gave such a stamp.
+            // Healed at 94 s, began at 99 s, or not far enough: none of them gave such a timestamp.
             ([WrongClock("ap", 5, until: 94)], nil), ([WrongClock("ap", 5, from: 99)], nil),
             ([WrongClock("eu", 1)], nil), ([], nil),
             // Either may have been it.
@@ -289,8 +295,19 @@ private struct WrongClock: Sendable {
         for clock in clocks {
             let node = clock.node ?? "\(clock.region)-a"
             let effect = ClockSettings(offsetNanoseconds: clock.offset * Int64(second))
-            log.beginSkewInterval(node: node, region: clock.region, settings: effect, at: clock.from * second)
-            if let until = clock.until { log.endEarlierIntervals(node: node, settings: ClockSettings.exact, at: until * second) }
+            log.beginSkewInterval(
+                node: node,
+                region: clock.region,
+                settings: effect,
+                at: clock.from * second
+            )
+            if let until = clock.until {
+                log.endEarlierIntervals(
+                    node: node,
+                    settings: ClockSettings.exact,
+                    at: until * second
+                )
+            }
         }
         return log
     }
@@ -304,7 +321,9 @@ private struct WrongClock: Sendable {
         #expect(LocalTimeFormat.localTime(noon, now: noon + hour, offset: 0) == "12:00:00.857")
         #expect(LocalTimeFormat.localTime(noon, now: noon + hour, offset: 3_600) == "13:00:00.857")
         let tomorrow = noon + 13 * hour
-        #expect(LocalTimeFormat.localTime(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857")
+        #expect(
+            LocalTimeFormat.localTime(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857"
+        )
         #expect(LocalTimeFormat.localTime(noon, now: tomorrow, offset: -7_200) == "10:00:00.857")
     }
 }
@@ -326,7 +345,11 @@ private struct WrongClock: Sendable {
                 ],
             ]
         }
-        summary.recordPoll(responses.map { $0.filled() as NodeAPI.Changes }, polledAt: 1, receivedAt: 2)
+        summary.recordPoll(
+            responses.map { $0.filled() as NodeAPI.ReplicationProgress },
+            polledAt: 1,
+            receivedAt: 2
+        )
         return summary
     }
 

@@ -10,10 +10,10 @@ private enum Responses {
         _ incarnation: UInt32,
         groups: [UInt64] = [0, 5, 7],
         led: [UInt64] = [],
-        rebuilds: [NodeAPI.Copies.Refill] = [],
-        accounts: [NodeAPI.Copies.Account] = [],
-        endangered: [NodeAPI.Copies.Group] = []
-    ) -> NodeAPI.Copies {
+        rebuilds: [NodeAPI.ReplicaHealth.NodeRebuild] = [],
+        accounts: [NodeAPI.ReplicaHealth.GroupLeaderStatus] = [],
+        endangered: [NodeAPI.ReplicaHealth.AtRiskGroup] = []
+    ) -> NodeAPI.ReplicaHealth {
         .init {
             ($0.incarnation, $0.catalogVersion) = (incarnation, incarnation == 0 ? 0 : 9)
             ($0.groups, $0.led, $0.refills, $0.accounts) = (groups, led, rebuilds, accounts)
@@ -22,7 +22,7 @@ private enum Responses {
     }
 
     static func rebuild(_ node: String, _ incarnation: UInt32, whole: Int, of led: Int)
-        -> NodeAPI.Copies.Refill
+        -> NodeAPI.ReplicaHealth.NodeRebuild
     {
         .init {
             ($0.node, $0.incarnation) = (node, incarnation)
@@ -37,7 +37,7 @@ private enum Responses {
         _ voters: [(String, Int)],
         silent milliseconds: UInt64 = 5_000,
         leader: String? = nil
-    ) -> NodeAPI.Copies.Account {
+    ) -> NodeAPI.ReplicaHealth.GroupLeaderStatus {
         .init {
             ($0.id, $0.name) = (id, id == 0 ? "the catalog" : "music \(id)")
             ($0.leader, $0.silentMs, $0.held) = (leader, leader == nil ? milliseconds : nil, true)
@@ -48,7 +48,7 @@ private enum Responses {
     }
 
     /// Of as many nodes as there are answers; nil for one that gives none.
-    static func report(_ responses: [NodeAPI.Copies?]) -> ReplicaHealthReport {
+    static func report(_ responses: [NodeAPI.ReplicaHealth?]) -> ReplicaHealthReport {
         let nodes = ["r-a", "r-b", "r-c"]
         var report = ReplicaHealthReport(members: nodes.map { ($0, "r") })
         for (node, response) in zip(nodes, responses) {
@@ -65,7 +65,11 @@ private enum Responses {
     func fillings() {
         let report = Responses.report([
             Responses.node(2),
-            Responses.node(1, led: [0, 5], rebuilds: [Responses.rebuild("r-a", 1, whole: 2, of: 2)]),
+            Responses.node(
+                1,
+                led: [0, 5],
+                rebuilds: [Responses.rebuild("r-a", 1, whole: 2, of: 2)]
+            ),
             Responses.node(1, led: [7], rebuilds: [Responses.rebuild("r-a", 2, whole: 1, of: 1)]),
         ])
         let filling = report.rebuildProgress(of: "r-a")
@@ -86,7 +90,7 @@ private enum Responses {
         ])
         let group = try #require(report.leaderless.first)
         #expect(report.leaderless.count == 1 && group.name == "music 5")
-        // Whoever knew a leader last knows best.
+        // The report of the node that last saw a leader wins.
         #expect(group.silentMilliseconds == 1_200 && !group.isLost && !group.isFollowed)
         #expect(!report.isRegionLost("r"))
         let told = LeaderlessGroupSummary.summarize(report.leaderless)
@@ -107,13 +111,16 @@ private enum Responses {
 
     @Test("a region whose catalog lost a majority is dead, one with two of three copies is not")
     func dead() {
-        // The disks of a and then b were lost while a was refilled.
+        // The disks of a and then b were lost while a was rebuilt.
         let rest = Responses.node(1, accounts: [Responses.account(0, [("r-b", 1), ("r-c", 1)])])
         let dead = Responses.report([Responses.node(2), Responses.node(0), rest])
         #expect(dead.isRegionLost("r") && dead.leaderless[0].lostDisks == ["r-b"])
         let one = Responses.node(1, accounts: [Responses.account(0, self.first)])
         #expect(!Responses.report([Responses.node(0), one, one]).isRegionLost("r"))
-        #expect(Responses.report([Responses.node(0), Responses.node(0), Responses.node(0)]).isRegionLost("r"))
+        #expect(
+            Responses.report([Responses.node(0), Responses.node(0), Responses.node(0)])
+                .isRegionLost("r")
+        )
         // One that does not answer may have its disk.
         #expect(!Responses.report([Responses.node(0), Responses.node(0)]).isRegionLost("r"))
         #expect(!Responses.report([nil, Responses.node(0), rest]).isRegionLost("r"))
@@ -124,7 +131,9 @@ private enum Responses {
         let accounts = [Responses.account(0, self.first, silent: 1)]
         let one = Responses.node(1, groups: [0], accounts: accounts)
         var report = Responses.report([nil, nil, one])
-        #expect(LeaderlessGroupSummary.summarize(report.leaderless).isEmpty && !report.isRegionLost("r"))
+        #expect(
+            LeaderlessGroupSummary.summarize(report.leaderless).isEmpty && !report.isRegionLost("r")
+        )
         report.erased = ["r-a"]
         #expect(!report.isRegionLost("r"), "a majority may have its disks")
         report.erased = ["r-a", "r-b"]
@@ -144,9 +153,14 @@ private enum Responses {
         ])
         #expect(report.groupsWithUncertainLeader(in: "r") == [7])
         report.erased = ["r-a"]
-        #expect(Set(report.groupsWithUncertainLeader(in: "r")) == [0, 5, 7] && report.leaderlessGroupIDs(in: "r") == [7])
+        #expect(
+            Set(report.groupsWithUncertainLeader(in: "r")) == [0, 5, 7]
+                && report.leaderlessGroupIDs(in: "r") == [7]
+        )
         report.erased = ["r-a", "r-b"]
-        #expect(report.isRegionLost("r") && report.leaderless.filter(\.isLost).map(\.id) == [0, 5, 7])
+        #expect(
+            report.isRegionLost("r") && report.leaderless.filter(\.isLost).map(\.id) == [0, 5, 7]
+        )
     }
 
     @Test("many that are lost for one reason are told in one line") func toldTogether() {
@@ -160,7 +174,8 @@ private enum Responses {
         let report = Responses.report([empty, empty, rest])
         let told = LeaderlessGroupSummary.summarize(report.leaderless)
         #expect(
-            told.count == 1 && told[0].isLost && told[0].status(resetCommands: "atoll up").count == 12
+            told.count == 1 && told[0].isLost
+                && told[0].status(resetCommands: "atoll up").count == 12
         )
         #expect(
             told.first?.text.hasPrefix("r: music 1, music 2, music 3") == true
@@ -207,7 +222,9 @@ private enum Responses {
     func tables() throws {
         let told = self.told("music/by-year 2", "music 1")
         try #require(told.count == 1)
-        #expect(told[0].recoveryHint("atoll down; atoll up").hasSuffix("region: atoll down; atoll up"))
+        #expect(
+            told[0].recoveryHint("atoll down; atoll up").hasSuffix("region: atoll down; atoll up")
+        )
     }
 }
 
@@ -215,11 +232,11 @@ private enum Responses {
     private let voters = [("r-a", 1), ("r-b", 1), ("r-c", 1)]
 
     @Test("a leader names what it would lose, and why") func endangered() {
-        let group = NodeAPI.Copies.Group {
+        let group = NodeAPI.ReplicaHealth.AtRiskGroup {
             ($0.id, $0.name, $0.items, $0.left, $0.needed) = (5, "music 5", 40, 1, 2)
             $0.lacking = [.init { ($0.node, $0.condition) = ("r-a", "refilling") }]
         }
-        let other = NodeAPI.Copies.Group { ($0.id, $0.name) = (7, "music 7") }
+        let other = NodeAPI.ReplicaHealth.AtRiskGroup { ($0.id, $0.name) = (7, "music 7") }
         let report = Responses.report([
             Responses.node(2),
             Responses.node(1, led: [0, 5, 7], endangered: [group, other]),
@@ -235,7 +252,8 @@ private enum Responses {
     @Test("what nobody can say is never taken for safe") func unknown() {
         let accounts = [Responses.account(7, self.voters, leader: "r-c")]
         let report = Responses.report([
-            Responses.node(1, led: [0, 5], accounts: accounts), Responses.node(1, accounts: accounts),
+            Responses.node(1, led: [0, 5], accounts: accounts),
+            Responses.node(1, accounts: accounts),
         ])
         let losses = report.impactOfErasing(disksOf: ["r-b"])
         #expect(losses.groups.map(\.reason) == ["its leader does not respond"])

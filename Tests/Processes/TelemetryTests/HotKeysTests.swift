@@ -14,8 +14,10 @@ import Testing
         var merged = HotKeys()
         var truth: [String: UInt64] = [:]
         for _ in 0..<20 {
-            let writes = (0..<30).map { (key: "k\($0)", count: random.next(below: $0 == 0 ? 200 : 20)) }
-                .sorted { $0.count > $1.count }
+            let writes = (0..<30).map {
+                (key: "k\($0)", count: random.next(below: $0 == 0 ? 200 : 20))
+            }
+            .sorted { $0.count > $1.count }
             for (key, count) in writes { truth[key, default: 0] += 3 * count }
             let keys = writes.prefix(5).map { key, count -> JSONValue in
                 ["key": .string(key), "writes": .integer(count)]

@@ -6,7 +6,9 @@ import Telemetry
 import Testing
 
 @Suite("What is shown of partitions") struct PartitionSummaryTests {
-    private func respond(_ replica: JSONValue, place: JSONValue = .null) -> NodeAPI.Partitions {
+    private func respond(_ replica: JSONValue, place: JSONValue = .null)
+        -> NodeAPI.PartitionsResponse
+    {
         let half: JSONValue = "8000000000000000"
         let partitions: JSONValue = [
             ["id": 1, "from": "0000000000000000", "to": half, "nodes": ["a", "b"]],
@@ -30,7 +32,7 @@ import Testing
     ]
 
     @Test("heat and sketches of all replicas add up, with their errors") func sums() {
-        let responses: [(node: String, response: NodeAPI.Partitions)] = [
+        let responses: [(node: String, response: NodeAPI.PartitionsResponse)] = [
             ("a", self.respond(self.leader)), ("b", self.respond(self.follower)),
         ]
         let tables = RegionPartitionSummary(region: "r", responses).listing
@@ -49,7 +51,8 @@ import Testing
 
     @Test("what a silent replica serves, and a leaderless partition holds, is not zero")
     func unknown() {
-        let tables = RegionPartitionSummary(region: "r", [("b", self.respond(self.follower))]).listing
+        let tables = RegionPartitionSummary(region: "r", [("b", self.respond(self.follower))])
+            .listing
         let partition = JSONValue(encoding: tables[0].partitions[0])
         #expect(partition["readUnits"] == .null && partition["readUnitsMin"] == 30)
         #expect(partition["bytes"] == .null && partition["leader"] == .null)
@@ -57,7 +60,9 @@ import Testing
     }
 
     @Test("a split by hand goes by a key, by the bytes, or by the tokens") func orders() {
-        func order(_ desired: JSONValue, lead: JSONValue, place: JSONValue = .null) -> ManualRepartitionStep {
+        func order(_ desired: JSONValue, lead: JSONValue, place: JSONValue = .null)
+            -> ManualRepartitionStep
+        {
             let response = self.respond(["id": 1, "lead": lead], place: place)
             return ManualRepartitionStep(
                 desired.filled(),

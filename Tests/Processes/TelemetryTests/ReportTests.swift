@@ -6,7 +6,9 @@ import Telemetry
 import Testing
 
 @Suite("Lag of a region is merged from its nodes' counts") struct LagReportTests {
-    private func respond(_ histogram: JSONValue, count: Int, max: Int) -> NodeAPI.Lag {
+    private func respond(_ histogram: JSONValue, count: Int, max: Int)
+        -> NodeAPI.ReplicationLagReport
+    {
         let json: JSONValue = [
             "inbound": [
                 [

@@ -28,13 +28,17 @@ private func node(_ led: [Int], isOn: Bool = true, isShortened: Bool = false) ->
 
 private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
     var summary = ClusterStreamSummary()
-    for response in responses { summary.merge(response.map { $0.filled() as NodeAPI.Streams }, of: "us") }
+    for response in responses {
+        summary.merge(response.map { $0.filled() as NodeAPI.StreamList }, of: "us")
+    }
     return summary
 }
 
 @Suite("Streams, as all leaders together know them") struct StreamSummaryTests {
     private func stream(_ summary: ClusterStreamSummary) throws -> JSONValue {
-        try #require(JSONValue(encoding: summary.makeReport(of: "music")).arrayMember("streams").first)
+        try #require(
+            JSONValue(encoding: summary.makeReport(of: "music")).arrayMember("streams").first
+        )
     }
 
     @Test("are whole when every partition is spoken for") func whole() throws {

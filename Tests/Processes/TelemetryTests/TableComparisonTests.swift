@@ -34,7 +34,9 @@ private struct Regions {
     }
 
     private mutating func apply(_ version: ItemVersionDigest, in region: Int) {
-        if let known = self.versions[region][version.key], known.timestamp >= version.timestamp { return }
+        if let known = self.versions[region][version.key], known.timestamp >= version.timestamp {
+            return
+        }
         self.versions[region][version.key] = version
     }
 
@@ -44,9 +46,9 @@ private struct Regions {
         let arrived = self.inFlight.filter { $0.at <= self.now }
         self.inFlight.removeAll { $0.at <= self.now }
         for (_, region, version) in arrived { self.apply(version, in: region) }
-        for key in keys where self.random.chance(perMille, outOf: 1_000) {
+        for key in keys where self.random.randomBool(perMille, outOf: 1_000) {
             let region = Int(self.random.next(below: 3))
-            self.write(key, in: region, isDeletion: self.random.chance(1, outOf: 5))
+            self.write(key, in: region, isDeletion: self.random.randomBool(1, outOf: 5))
         }
     }
 
@@ -64,27 +66,30 @@ private struct Regions {
 
     func digest(_ region: Int) -> [PartitionDigest] {
         let bounds = [0] + self.cuts[region] + [256]
-        let spans = KeySpan.all.split(at: self.cuts[region].map(Self.place))
+        let spans = HexKeyRange.all.split(at: self.cuts[region].map(Self.place))
         return spans.enumerated().map { position, span in
             let (first, width) = (bounds[position], bounds[position + 1] - bounds[position])
             let cuts = (1..<4).map { Self.place(first + width * $0 / 4) }
             let sums = span.split(at: cuts).map { bucket in
                 self.keys(region, bucket).filter { !$0.isDeleted }.reduce(UInt64(0)) {
-                    $0 &+ XXHash64.hash(Array("\($1.key) \($1.timestamp.time) \($1.timestamp.rank)".utf8))
+                    $0
+                        &+ XXHash64.hash(
+                            Array("\($1.key) \($1.timestamp.time) \($1.timestamp.rank)".utf8)
+                        )
                 }
             }
             return PartitionDigest(span, cuts: cuts, sums: sums, items: 0, bytes: 0)
         }
     }
 
-    func keys(_ region: Int, _ span: KeySpan) -> [ItemVersionDigest] {
+    func keys(_ region: Int, _ span: HexKeyRange) -> [ItemVersionDigest] {
         self.versions[region].values.filter {
             (span.from..<span.to).contains(Self.place(of: $0.key))
         }
     }
 }
 
-private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
+private func digest(_ sum: UInt64, of span: HexKeyRange = .all) -> PartitionDigest {
     PartitionDigest(span, cuts: [], sums: [sum], items: 1, bytes: 1)
 }
 
@@ -115,7 +120,7 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
                     regions.advance(writing: self.keys, perMille: perMille)
                     keys.append(regions.keys(region, slice))
                 }
-                comparison.recordKeys(keys, of: slice, now: regions.now)
+                comparison.recordItemDigests(keys, of: slice, now: regions.now)
             }
             if comparison.isEqual { return round }
             for _ in 0..<40 { regions.advance(writing: self.keys, perMille: perMille) }
@@ -156,7 +161,7 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
 
     @Test("a partition without a leader's answer is neither equal nor different")
     func unanswered() {
-        let spans = KeySpan.all.split(at: [Regions.place(128)])
+        let spans = HexKeyRange.all.split(at: [Regions.place(128)])
         let (low, high) = (digest(1, of: spans[0]), digest(2, of: spans[1]))
         var comparison = TableComparison(regions: ["a", "b"])
         comparison.recordDigests([[low, high], [low]])
@@ -168,13 +173,15 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
 
     @Test("partitions that are cut otherwise are compared by their sums, if all have answered")
     func uneven() {
-        let spans = KeySpan.all.split(at: [Regions.place(100) + "0001"])
+        let spans = HexKeyRange.all.split(at: [Regions.place(100) + "0001"])
         var comparison = TableComparison(regions: ["a", "b"])
         comparison.recordDigests([[digest(3)], [digest(3, of: spans[0])]])
         #expect(comparison.unseen == [.all])
         comparison.recordDigests([[digest(3)], [digest(3, of: spans[0]), digest(1, of: spans[1])]])
         #expect(!comparison.isEqual && comparison.rangesToCompareByKey(max: 9) == [.all])
-        comparison.recordDigests([[digest(3)], [digest(.max, of: spans[0]), digest(4, of: spans[1])]])
+        comparison.recordDigests([
+            [digest(3)], [digest(.max, of: spans[0]), digest(4, of: spans[1])],
+        ])
         #expect(comparison.isEqual)
     }
 
@@ -190,7 +197,7 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
             #expect(!comparison.areDifferencesFinal(timeout: 100) || now == 100)
             comparison.recordDigests([[digest(1)], [digest(0)]])
             for slice in comparison.rangesToCompareByKey(max: 1) {
-                comparison.recordKeys([[version], []], of: slice, now: now)
+                comparison.recordItemDigests([[version], []], of: slice, now: now)
             }
         }
         #expect(comparison.areDifferencesFinal(timeout: 100))
@@ -212,7 +219,7 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         for now in [100, 150, 250] as [UInt64] {
             comparison.recordDigests([[digest(1)], [digest(0)]])
             for slice in comparison.rangesToCompareByKey(max: 1) {
-                comparison.recordKeys([[version], [damaged]], of: slice, now: now)
+                comparison.recordItemDigests([[version], [damaged]], of: slice, now: now)
             }
         }
         #expect(!comparison.isEqual && comparison.areDifferencesFinal(timeout: 100))
@@ -230,7 +237,11 @@ private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
         var item = deleted
         item.isDeleted = false
         #expect(KeyDifference.findDifferences(among: [("a", [deleted]), ("b", [])]).isEmpty)
-        #expect(KeyDifference.findDifferences(among: [("a", [item]), ("b", [deleted])]).map(\.key) == ["k"])
+        #expect(
+            KeyDifference.findDifferences(among: [("a", [item]), ("b", [deleted])]).map(\.key) == [
+                "k"
+            ]
+        )
         #expect(KeyDifference.findDifferences(among: [("a", [item]), ("b", [item])]).isEmpty)
     }
 }

@@ -38,9 +38,14 @@ private func node(
 
 private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil) -> JSONValue {
     let route = LagReport.TableRegionPair(table: "bank", source: "us", destination: "eu")
-    var summary = ClusterTransactionSummary(backlog.map { [route: $0] } ?? [:], countedAt: 20 * second)
-    summary.merge(node(committed: 2).filled() as NodeAPI.Transactions, of: "us")
-    for response in eu { summary.merge(response.map { $0.filled() as NodeAPI.Transactions }, of: "eu") }
+    var summary = ClusterTransactionSummary(
+        backlog.map { [route: $0] } ?? [:],
+        countedAt: 20 * second
+    )
+    summary.merge(node(committed: 2).filled() as NodeAPI.TransactionStats, of: "us")
+    for response in eu {
+        summary.merge(response.map { $0.filled() as NodeAPI.TransactionStats }, of: "eu")
+    }
     return JSONValue(encoding: summary.report)
 }
 
@@ -62,7 +67,9 @@ private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil)
 
     @Test("a part without the rest is apart, if the rest could not have come unseen")
     func apart() throws {
-        let whole = try #require(summarize([node([part(at: 12)]), node()]).arrayMember("ways").first)
+        let whole = try #require(
+            summarize([node([part(at: 12)]), node()]).arrayMember("ways").first
+        )
         #expect(whole["apart"]?.int == 1)
         #expect(whole["untold"]?.int == 0)
         // One node was started later, or does not answer: the rest may have come there.
@@ -78,7 +85,9 @@ private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil)
         }
         // Nothing from then is still to arrive: it came where it is forgotten.
         let late = ReplicationBacklog(changes: .exact(1), bytes: .exact(9), age: .exact(3_000_000))
-        for (backlog, untold) in [(ReplicationBacklog.none, 0), (late, 0), (.unknown(lastResponseAt: nil), 1)] {
+        for (backlog, untold) in [
+            (ReplicationBacklog.none, 0), (late, 0), (.unknown(lastResponseAt: nil), 1),
+        ] {
             let json = summarize([node([part(at: 12)]), node(completeSince: 11)], backlog)
             #expect(try #require(json.arrayMember("ways").first)["untold"]?.int == untold)
         }

@@ -53,7 +53,7 @@ private let quarter: JSONValue = "4000000000000000"
     private func summary(_ rounds: [JSONValue?]...) -> ClusterReplicationSummary {
         var summary = ClusterReplicationSummary(regions: ["us", "eu"])
         for (at, responses) in zip(UInt64(1)..., rounds) {
-            summary.take(json: responses, askedAt: at * second, heardAt: at * second)
+            summary.take(json: responses, requestedAt: at * second, heardAt: at * second)
         }
         return summary
     }

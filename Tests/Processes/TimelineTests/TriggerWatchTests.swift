@@ -16,7 +16,7 @@ private struct Partition {
     /// Its leader answers.
     var isThere = true
 
-    func reader(_ place: Int) -> NodeAPI.TriggerReader {
+    func reader(_ place: Int) -> NodeAPI.TriggerReaderProgress {
         .init {
             ($0.id, $0.partition, $0.isCurrent) = ("t1", UInt64(place), true)
             ($0.taken, $0.abandoned) = (UInt64(self.taken), UInt64(self.abandoned))
@@ -32,23 +32,31 @@ private struct Partition {
     init() {
         let nodes = ["us-a", "us-b"].map { ClusterTimeline.Node($0, region: 0, zone: "a") }
         self.watch = TriggerTimelineMonitor(
-            ClusterTimeline(.cluster, title: "", beganAtMilliseconds: 0, regions: [.init("us")], nodes: nodes)
+            ClusterTimeline(
+                .cluster,
+                title: "",
+                beganAtMilliseconds: 0,
+                regions: [.init("us")],
+                nodes: nodes
+            )
         )
     }
 
     private mutating func look(
         _ partitions: Partition...,
         at time: UInt64
-    ) throws -> (trigger: TimelineSample.Trigger, events: [String]) {
+    ) throws -> (trigger: TimelineSample.TriggerState, events: [String]) {
         let known = NodeAPI.Trigger {
             ($0.id, $0.table, $0.function) = ("t1", "orders", "mailer")
             ($0.enabled, $0.partitions) = (true, 2)
         }
-        let responses = partitions.enumerated().map { place, partition -> NodeAPI.Changes? in
+        let responses = partitions.enumerated().map {
+            place,
+            partition -> NodeAPI.ReplicationProgress? in
             var triggers = NodeAPI.TriggerProgress()
             (triggers.triggers, triggers.readers) = ([known], [partition.reader(place + 1)])
             guard partition.isThere else { return nil }
-            return NodeAPI.Changes { ($0.catalogVersion, $0.triggers) = (1, triggers) }
+            return NodeAPI.ReplicationProgress { ($0.catalogVersion, $0.triggers) = (1, triggers) }
         }
         self.summary.recordPoll(responses, polledAt: time * second, receivedAt: time * second)
         let (metrics, events) = self.watch.sampleTriggers(self.summary, now: time * second)
@@ -60,7 +68,9 @@ private struct Partition {
         let first = try self.look(Partition(taken: 1), Partition(taken: 5), at: 1).trigger
         #expect(first.name == "orders → mailer" && first.oldest == 0 && first.processed == nil)
         let next = try self.look(Partition(age: second, taken: 3), Partition(taken: 9), at: 2)
-        #expect(next.trigger.oldest == 1_000_000 && next.trigger.processed == 6 && next.events == [])
+        #expect(
+            next.trigger.oldest == 1_000_000 && next.trigger.processed == 6 && next.events == []
+        )
     }
 
     @Test("a partition that nobody answers for makes it unknown, not zero")

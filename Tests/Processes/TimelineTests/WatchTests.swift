@@ -14,7 +14,10 @@ import Timeline
             defer { server.close() }
             let here = "127.0.0.1:\(server.port)"
             let text = (lines + ["", ""]).joined(separator: "\r\n")
-                .replacing("HERE", with: here).replacing("TOKEN", with: server.crossOriginGuard.token)
+                .replacing("HERE", with: here).replacing(
+                    "TOKEN",
+                    with: server.crossOriginGuard.token
+                )
             var parser = ResponseParser()
             var status: Int?
             await withCheckedContinuation { continuation in

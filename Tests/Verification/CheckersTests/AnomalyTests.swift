@@ -19,7 +19,7 @@ import Testing
                   [+0.004000 s … +0.005000 s] us-east-1 client 2: strong get → a
                 """
         )
-        // While the second write is under way, either is right.
+        // While the second write is in flight, either is right.
         var concurrent = Story()
         concurrent.put("a", over: nil)
         let id = concurrent.begin(.put, "b")
@@ -58,7 +58,7 @@ import Testing
         story.wrote(first)
         story.wrote(second)
         #expect(story.verdict(.linearizability)?.isInvalid == true)
-        // Unless a delete, which nobody knows to have happened, lies between.
+        // Unless a delete with an unknown outcome lies between.
         story.lost(story.begin(.delete, "d", client: 3))
         #expect(story.verdict(.linearizability)?.isInvalid == true, "the delete began too late")
         var early = Story()
@@ -190,7 +190,9 @@ import Testing
         story.put("b", over: "a", at: HistoryTimestamp(9, 0))
         story.get("a", strong: false)
         let report = story.judged()[.readYourWrites]
-        #expect(report?.verdict == .valid && report?.metric(named: "where nothing is promised") == 1)
+        #expect(
+            report?.verdict == .valid && report?.metric(named: "where nothing is promised") == 1
+        )
         var plan = CheckPlan(checks: [.readYourWrites])
         plan.isStrict = true
         #expect(story.judged(plan).verdict.isInvalid)
@@ -274,7 +276,10 @@ import Testing
         story.get("a", client: 2, strong: false)
         let result = try #require(story.judged()[.staleness])
         #expect(result.verdict == .valid)
-        #expect(result.metric(named: "eventual reads") == 2 && result.metric(named: "eventual stale") == 1)
+        #expect(
+            result.metric(named: "eventual reads") == 2
+                && result.metric(named: "eventual stale") == 1
+        )
         #expect(result.metric(named: "eventual versions max") == 2)
         #expect(result.metric(named: "eventual max") == 105_000_000)
         #expect(result.metric(named: "eventual p50") == 0)

@@ -10,7 +10,9 @@ import Testing
         var story = Story(host: .gateway)
         story.put("a", over: nil)
         var history = story.history
-        if let note { history.append(.note(HistoryNote(history.names.internString(note), time: .max))) }
+        if let note {
+            history.append(.note(HistoryAnnotation(history.names.internString(note), time: .max)))
+        }
         return HistoryChecker.runChecks(on: history, plan: plan)
     }
 

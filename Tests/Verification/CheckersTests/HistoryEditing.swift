@@ -4,12 +4,12 @@ import History
 extension History {
     /// The first event that `change` accepts; completions come with their invocations.
     mutating func edit(
-        _ change: (inout HistoryStringTable, inout HistoryEvent, Invocation?) -> Bool
+        _ change: (inout HistoryStringTable, inout HistoryEvent, OperationInvocation?) -> Bool
     ) -> Bool {
-        var open: [UInt64: Invocation] = [:]
+        var open: [UInt64: OperationInvocation] = [:]
         for index in self.events.indices {
             var event = self.events[index]
-            var invocation: Invocation?
+            var invocation: OperationInvocation?
             switch event {
             case .invoke(let begun): open[begun.id] = begun
             case .ok(let completion): invocation = open[completion.id]
@@ -23,7 +23,9 @@ extension History {
         return false
     }
 
-    mutating func editCompletion(_ change: (Invocation, inout Completion) -> Bool) -> Bool {
+    mutating func editCompletion(_ change: (OperationInvocation, inout SuccessfulOperation) -> Bool)
+        -> Bool
+    {
         self.edit { _, event, invocation in
             guard case .ok(var completion) = event, let invocation,
                 change(invocation, &completion)
@@ -34,14 +36,18 @@ extension History {
     }
 
     /// The first strongly consistent read that `change` accepts.
-    mutating func editRead(_ change: (Invocation, inout Completion) -> Bool) -> Bool {
+    mutating func editRead(_ change: (OperationInvocation, inout SuccessfulOperation) -> Bool)
+        -> Bool
+    {
         self.editCompletion { invocation, completion in
             invocation.operation == .get && invocation.isConsistent
                 && change(invocation, &completion)
         }
     }
 
-    mutating func editRead(_ change: (Invocation, inout Completion) -> Void) -> Bool {
+    mutating func editRead(_ change: (OperationInvocation, inout SuccessfulOperation) -> Void)
+        -> Bool
+    {
         self.editRead { (invocation, completion) -> Bool in
             change(invocation, &completion)
             return true
@@ -113,8 +119,8 @@ extension History {
 
     // MARK: Facts
 
-    private func completions() -> [(Invocation, Completion)] {
-        var open: [UInt64: Invocation] = [:]
+    private func completions() -> [(OperationInvocation, SuccessfulOperation)] {
+        var open: [UInt64: OperationInvocation] = [:]
         return self.events.compactMap { event in
             if case .invoke(let invocation) = event { open[invocation.id] = invocation }
             guard case .ok(let completion) = event, let invocation = open[completion.id] else {
@@ -136,7 +142,9 @@ extension History {
     func timestamps() -> [InternedWriteID: HistoryTimestamp] {
         var timestamps: [InternedWriteID: HistoryTimestamp] = [:]
         for (invocation, completion) in self.completions() {
-            if let write = invocation.write, let timestamp = completion.timestamp { timestamps[write] = timestamp }
+            if let write = invocation.write, let timestamp = completion.timestamp {
+                timestamps[write] = timestamp
+            }
         }
         return timestamps
     }
@@ -181,7 +189,7 @@ extension History {
     func ownWritesBefore() -> [UInt64: InternedWriteID] {
         var found: [UInt64: InternedWriteID] = [:]
         var written: [UInt64: InternedWriteID] = [:]
-        var open: [UInt64: Invocation] = [:]
+        var open: [UInt64: OperationInvocation] = [:]
         for event in self.events {
             switch event {
             case .invoke(let invocation):

@@ -50,7 +50,8 @@ struct LoadedTablesTests {
         story.put("b", over: "a", at: HistoryTimestamp(9, 0))
         story.apply("b", on: "us-east-1-a", sequence: 2, at: HistoryTimestamp(9, 0))
         story.apply("b", on: "eu-west-1-a", of: 1, sequence: 2, at: HistoryTimestamp(9, 0))
-        let losses = HistoryIndex(try CheckerInput(story.history), story.history.names).findLostWrites()
+        let losses = HistoryIndex(try CheckerInput(story.history), story.history.names)
+            .findLostWrites()
         #expect(losses.writes.isEmpty && losses.unattributed.isEmpty)
     }
 

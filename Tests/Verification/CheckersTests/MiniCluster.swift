@@ -12,7 +12,7 @@ struct MiniCluster {
         var keys = 3
         var clients = 4
         var operations = 60
-        /// Wall clocks stand still for so many operations: stamps of two regions meet.
+        /// Wall clocks stand still for so many operations: timestamps of two regions meet.
         var clockStep: UInt64 = 1
         var hasDeletes = true
         var hasDoubts = true
@@ -163,7 +163,7 @@ struct MiniCluster {
             isDoubtful: self.settings.hasDoubts && self.chance.oneIn(15)
         )
         self.running[client] = operation
-        let invocation = Invocation(
+        let invocation = OperationInvocation(
             id: operation.id,
             client: UInt32(client),
             region: RegionRank(region),
@@ -182,7 +182,9 @@ struct MiniCluster {
         let now = self.tick()
         let error = self.history.names.internString("time-out")
         if operation.isDoubtful {
-            return self.history.append(.info(IndeterminateOperation(id: operation.id, error: error, time: now)))
+            return self.history.append(
+                .info(IndeterminateOperation(id: operation.id, error: error, time: now))
+            )
         }
         switch response {
         case .ok(var completion):
@@ -204,7 +206,12 @@ struct MiniCluster {
                 operation.isStrong ? item : self.regions[operation.region].follower[operation.key]
             let timestamp = source.flatMap { $0.isDelete ? nil : $0.timestamp }
             return .ok(
-                Completion(id: operation.id, write: Self.observed(source), timestamp: timestamp, time: 0)
+                SuccessfulOperation(
+                    id: operation.id,
+                    write: Self.observed(source),
+                    timestamp: timestamp,
+                    time: 0
+                )
             )
         }
         guard Self.holds(operation.condition, seen), let write = operation.write else {
@@ -213,17 +220,27 @@ struct MiniCluster {
         }
         // A delete of nothing leaves no trace.
         if operation.kind == .delete, seen == .nothing {
-            return .ok(Completion(id: operation.id, previous: .nothing, time: 0))
+            return .ok(SuccessfulOperation(id: operation.id, previous: .nothing, time: 0))
         }
         let timestamp = self.timestamp(operation.region, over: item)
-        let version = Version(write: write, timestamp: timestamp, isDelete: operation.kind == .delete)
+        let version = Version(
+            write: write,
+            timestamp: timestamp,
+            isDelete: operation.kind == .delete
+        )
         self.apply(version, operation.region, operation.key)
         for other in self.regions.indices where other != operation.region {
             self.regions[other].inbox.append((operation.key, version))
         }
         let name: ObservedValue = operation.kind == .delete ? .unknown : .write(write)
         return .ok(
-            Completion(id: operation.id, write: name, previous: seen, timestamp: timestamp, time: 0)
+            SuccessfulOperation(
+                id: operation.id,
+                write: name,
+                previous: seen,
+                timestamp: timestamp,
+                time: 0
+            )
         )
     }
 

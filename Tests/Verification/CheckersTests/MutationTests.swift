@@ -2,7 +2,7 @@ import Checkers
 import History
 import Testing
 
-/// One event of a valid history corrupted in a way that somebody must see.
+/// One event of a valid history corrupted in a way that a checker must detect.
 struct Mutation: CustomTestStringConvertible, Sendable {
     var name: String
     /// Which check must find it.
@@ -37,7 +37,9 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         for seed in 0..<20 as Range<UInt64> {
             let history = MiniCluster.history(seed: seed)
             let read = try History(parsing: history.encoded())
-            let (before, after) = (HistoryChecker.runChecks(on: history), HistoryChecker.runChecks(on: read))
+            let (before, after) = (
+                HistoryChecker.runChecks(on: history), HistoryChecker.runChecks(on: read)
+            )
             #expect(before.results.map(\.checkedCount) == after.results.map(\.checkedCount))
             #expect(before.results.map(\.metrics) == after.results.map(\.metrics))
         }
@@ -50,7 +52,9 @@ struct Mutation: CustomTestStringConvertible, Sendable {
             var history = MiniCluster.history(seed: seed, Mutation.single)
             let (staler, timestamps) = (history.stalerValues(), history.timestamps())
             let isCorrupt = history.editRead { read, completion in
-                guard let older = staler[read.id], let timestamp = timestamps[older] else { return false }
+                guard let older = staler[read.id], let timestamp = timestamps[older] else {
+                    return false
+                }
                 completion.write = .write(older)
                 completion.timestamp = timestamp
                 return true
@@ -59,9 +63,15 @@ struct Mutation: CustomTestStringConvertible, Sendable {
             fits += 1
             var plan = CheckPlan(checks: [.staleness])
             plan.stalenessMax = 0
-            #expect(HistoryChecker.runChecks(on: history, plan: plan).verdict.isInvalid, "seed \(seed)")
+            #expect(
+                HistoryChecker.runChecks(on: history, plan: plan).verdict.isInvalid,
+                "seed \(seed)"
+            )
             plan.stalenessMax = 1_000_000_000
-            #expect(HistoryChecker.runChecks(on: history, plan: plan).verdict == .valid, "seed \(seed)")
+            #expect(
+                HistoryChecker.runChecks(on: history, plan: plan).verdict == .valid,
+                "seed \(seed)"
+            )
         }
         #expect(fits >= 5)
     }
@@ -145,7 +155,9 @@ extension Mutation {
                     seen.contains(write)
                 else { return false }
                 let error = names.internString("ValidationException")
-                event = .fail(FailedOperation(id: completion.id, error: error, time: completion.time))
+                event = .fail(
+                    FailedOperation(id: completion.id, error: error, time: completion.time)
+                )
                 return true
             }
         },
@@ -231,7 +243,9 @@ extension Mutation {
                     deletes[place] = record.timestamp
                     return false
                 }
-                guard let timestamp = deletes[place], record.decision == .applied else { return false }
+                guard let timestamp = deletes[place], record.decision == .applied else {
+                    return false
+                }
                 record.timestamp = HistoryTimestamp(timestamp.time - 1, timestamp.region)
                 return true
             }

@@ -2,7 +2,7 @@ import Checkers
 import History
 import Testing
 
-/// One event of honest pages changed in a way that somebody must see.
+/// One event of honest pages changed in a way that a checker must detect.
 struct PageMutation: CustomTestStringConvertible, Sendable {
     var name: String
     var check = ConsistencyCheck.pages
@@ -49,7 +49,10 @@ struct PageMutation: CustomTestStringConvertible, Sendable {
             guard let events = mutation.corrupt(history) else { continue }
             fits += 1
             history.events = events
-            let verdict = HistoryChecker.runChecks(on: history, plan: CheckPlan(checks: [mutation.check])).verdict
+            let verdict = HistoryChecker.runChecks(
+                on: history,
+                plan: CheckPlan(checks: [mutation.check])
+            ).verdict
             guard verdict.isInvalid else {
                 Issue.record("seed \(seed): \(mutation.name): \(verdict)")
                 return
@@ -168,7 +171,8 @@ extension PageMutation {
         PageMutation(name: "an index is out of order") { history in
             let found = history.row { request, row, place in
                 guard case .row(let next) = history.events[place + 1] else { return false }
-                return request.index != nil && next.id == request.id && next.indexKey != row.indexKey
+                return request.index != nil && next.id == request.id
+                    && next.indexKey != row.indexKey
             }
             guard let found else { return nil }
             var events = history.events

@@ -68,7 +68,7 @@ struct PageWorld {
     private mutating func change(_ key: Int, _ kind: OperationKind, to version: Version?) {
         self.lastID += 1
         let previous = self.items[key].map { ObservedValue.write($0.write) } ?? .nothing
-        let invocation = Invocation(
+        let invocation = OperationInvocation(
             id: self.lastID,
             client: 1,
             region: 0,
@@ -81,7 +81,14 @@ struct PageWorld {
         self.items[key] = version
         let timestamp = HistoryTimestamp(self.lastID, 0)
         self.history.append(
-            .ok(Completion(id: self.lastID, previous: previous, timestamp: timestamp, time: self.now()))
+            .ok(
+                SuccessfulOperation(
+                    id: self.lastID,
+                    previous: previous,
+                    timestamp: timestamp,
+                    time: self.now()
+                )
+            )
         )
     }
 

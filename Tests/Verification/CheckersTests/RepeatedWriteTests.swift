@@ -16,7 +16,11 @@ import Testing
         }
     }
 
-    @Test("a name means the attempt that may have written", arguments: Outcome.allCases, Outcome.allCases)
+    @Test(
+        "a name means the attempt that may have written",
+        arguments: Outcome.allCases,
+        Outcome.allCases
+    )
     func meaning(first: Outcome, second: Outcome) {
         var story = Story(host: .gateway)
         self.attempt(first, at: 1, &story)

@@ -154,7 +154,10 @@ import Testing
         story.apply("a", on: "m", of: 1, sequence: 2, at: self.early, .older, against: self.late)
         let result = try #require(story.judged()[.conflicts])
         #expect(result.verdict == .valid)
-        #expect(result.metric(named: "true conflicts") == 1 && result.metric(named: "skew inversions") == 0)
+        #expect(
+            result.metric(named: "true conflicts") == 1
+                && result.metric(named: "skew inversions") == 0
+        )
         #expect(
             result.notices == [
                 "t/k: a (10 us-east-1) lost to b (20 eu-west-1), a concurrent write"
@@ -182,7 +185,10 @@ import Testing
         story.apply("b", on: "m", of: 1, sequence: 2, at: self.late, .older, against: ahead)
         story.apply("b", on: "n", of: 0, sequence: 2, at: self.late, .older, against: ahead)
         let result = try #require(story.judged()[.conflicts])
-        #expect(result.metric(named: "skew inversions") == 1 && result.metric(named: "true conflicts") == 0)
+        #expect(
+            result.metric(named: "skew inversions") == 1
+                && result.metric(named: "true conflicts") == 0
+        )
         #expect(result.notices.first?.hasSuffix("an earlier write (clock skew)") == true)
     }
 

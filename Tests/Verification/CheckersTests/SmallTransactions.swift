@@ -8,9 +8,9 @@ import Primitives
 struct SmallTransactions: CustomStringConvertible {
     /// How much the answers tell.
     enum Telling: CaseIterable {
-        /// Stamps, and what was replaced; nothing is deleted.
+        /// Timestamps, and what was replaced; nothing is deleted.
         case all
-        /// What was replaced, and no stamps; nothing is deleted.
+        /// What was replaced, and no timestamps; nothing is deleted.
         case replaced
         /// Some of it; items are deleted, and answers are lost.
         case some
@@ -143,14 +143,14 @@ struct SmallTransactions: CustomStringConvertible {
         }
     }
 
-    /// Whether an order explains what was seen, in which stamps grow and real time is kept.
+    /// Whether an order explains what was seen, in which timestamps grow and real time is kept.
     func isSerializable() -> Bool {
         for act in self.acts where act.outcome == .cancelled {
             if act.parts.contains(where: { $0.version.map(self.isSeen) ?? false }) { return false }
         }
         var touched: Set<Int> = []
         for act in self.acts where act.isTransaction {
-            // What nobody saw may have deleted something.
+            // An unobserved write may have deleted something.
             let deletes = act.parts.contains {
                 $0.version.map { self.versions[$0].isDelete } ?? false
             }
@@ -182,7 +182,7 @@ struct SmallTransactions: CustomStringConvertible {
             && !self.versions[version].isTimestampTold
     }
 
-    /// A write of its own of which nothing is told may be anywhere, so that it binds nobody.
+    /// A standalone write without a reported result fits anywhere, so it constrains nothing.
     private func isVague(_ act: Act) -> Bool {
         guard !act.isTransaction, let version = act.parts[0].version else { return false }
         return act.parts[0].seen == .untold && !self.isTimestampTold(version, act)
@@ -224,7 +224,7 @@ struct SmallTransactions: CustomStringConvertible {
             let made = self.versions[version]
             next[part.key].seen = made.isDelete ? .nothing : .version(version)
             guard self.isTimestampTold(version, act) else { continue }
-            // A delete of nothing that has a stamp is a version, too.
+            // A delete of nothing that has a timestamp is a version, too.
             guard made.timestamp > state.timestamp else { return nil }
             next[part.key].timestamp = made.timestamp
         }

@@ -31,7 +31,9 @@ struct Part {
         Part(operation: .get, key: key, seen: seen, timestamp: timestamp(time))
     }
 
-    private static func timestamp(_ time: UInt64?) -> HistoryTimestamp? { time.map { HistoryTimestamp($0, 0) } }
+    private static func timestamp(_ time: UInt64?) -> HistoryTimestamp? {
+        time.map { HistoryTimestamp($0, 0) }
+    }
 }
 
 extension Story {
@@ -69,7 +71,7 @@ extension Story {
         for (id, _) in zip(first..., parts) { self.failed(id, "TransactionCanceledException") }
     }
 
-    /// Nobody knows what became of the writes; the reads have failed.
+    /// The outcome of the writes is unknown; the reads have failed.
     mutating func lose(_ first: UInt64, _ parts: [Part]) {
         for (id, part) in zip(first..., parts) {
             if part.operation == .get { self.failed(id, "time-out") } else { self.lost(id) }

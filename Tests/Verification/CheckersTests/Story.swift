@@ -20,7 +20,9 @@ struct Story {
         return self.time
     }
 
-    mutating func key(_ key: String) -> InternedKey { self.history.names.internKey(key, table: "t") }
+    mutating func key(_ key: String) -> InternedKey {
+        self.history.names.internKey(key, table: "t")
+    }
 
     mutating func observed(_ text: String?) -> ObservedValue {
         guard let text else { return .nothing }
@@ -40,7 +42,7 @@ struct Story {
         transaction: UInt64? = nil
     ) -> UInt64 {
         self.lastID += 1
-        let invocation = Invocation(
+        let invocation = OperationInvocation(
             id: self.lastID,
             client: client,
             region: region,
@@ -56,16 +58,29 @@ struct Story {
         return self.lastID
     }
 
-    mutating func wrote(_ id: UInt64, over previous: String? = "?", at timestamp: HistoryTimestamp? = nil) {
+    mutating func wrote(
+        _ id: UInt64,
+        over previous: String? = "?",
+        at timestamp: HistoryTimestamp? = nil
+    ) {
         let previous = self.observed(previous)
         self.history.append(
-            .ok(Completion(id: id, previous: previous, timestamp: timestamp, time: self.now()))
+            .ok(
+                SuccessfulOperation(
+                    id: id,
+                    previous: previous,
+                    timestamp: timestamp,
+                    time: self.now()
+                )
+            )
         )
     }
 
     mutating func read(_ id: UInt64, _ write: String?, at timestamp: HistoryTimestamp? = nil) {
         let write = self.observed(write)
-        self.history.append(.ok(Completion(id: id, write: write, timestamp: timestamp, time: self.now())))
+        self.history.append(
+            .ok(SuccessfulOperation(id: id, write: write, timestamp: timestamp, time: self.now()))
+        )
     }
 
     mutating func refused(_ id: UInt64, saw previous: String? = "?") {
@@ -224,7 +239,9 @@ struct Story {
 
     // MARK: Verdicts
 
-    func judged(_ plan: CheckPlan = CheckPlan()) -> CheckReport { HistoryChecker.runChecks(on: self.history, plan: plan) }
+    func judged(_ plan: CheckPlan = CheckPlan()) -> CheckReport {
+        HistoryChecker.runChecks(on: self.history, plan: plan)
+    }
 
     func verdict(_ check: ConsistencyCheck) -> Verdict? {
         self.judged(CheckPlan(checks: [check]))[check]?.verdict

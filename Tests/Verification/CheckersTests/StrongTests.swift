@@ -24,7 +24,10 @@ struct StrongTests {
             story.get("b", key: "other")
             story.get(nil, client: 2, region: 1)
             #expect(story.judged().verdict.isInvalid == isStrong)
-            let result = HistoryChecker.checkAcrossRegions(try CheckerInput(story.history), names: story.history.names)
+            let result = HistoryChecker.checkAcrossRegions(
+                try CheckerInput(story.history),
+                names: story.history.names
+            )
             #expect(result.checkedCount == 2 && result.violations == 1)
             #expect(result.verdict.counterexample?.summary.hasPrefix("t/k: ") == true)
         }

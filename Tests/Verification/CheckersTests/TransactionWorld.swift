@@ -68,7 +68,7 @@ struct TransactionWorld {
     private(set) var history: History
     private var regions: [Region]
     private var requests: [Request?]
-    /// What goes on although its client was told that nobody knows.
+    /// Work that continues although its client received an unknown outcome.
     private var orphans: [Request] = []
     private let keys: [InternedKey]
     private let nodes: [InternedNode]
@@ -165,7 +165,7 @@ struct TransactionWorld {
             parts.append(part)
         }
         for part in parts {
-            let invocation = Invocation(
+            let invocation = OperationInvocation(
                 id: part.id,
                 client: UInt32(client),
                 region: RegionRank(region),
@@ -207,7 +207,7 @@ struct TransactionWorld {
                 )
             } else {
                 let isRead = part.kind == .get
-                let completion = Completion(
+                let completion = SuccessfulOperation(
                     id: part.id,
                     write: isRead ? part.seen : .unknown,
                     previous: isRead ? .unknown : part.seen,
@@ -291,7 +291,7 @@ struct TransactionWorld {
             partition: UInt64(region),
             sequence: self.regions[region].sequence,
             key: self.keys[key],
-            // An item that is gone names nobody.
+            // A deleted item names no writer.
             write: item.isDelete ? .unknown : .write(item.write),
             isDelete: item.isDelete,
             timestamp: item.timestamp,

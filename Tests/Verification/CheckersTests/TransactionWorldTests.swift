@@ -28,7 +28,8 @@ import Testing
             settings.hasLines = false
             settings.hasDoubts = seed % 2 == 0
             let history = TransactionWorld.history(seed: seed, settings)
-            for result in HistoryChecker.runChecks(on: history).results where result.verdict != .valid {
+            for result in HistoryChecker.runChecks(on: history).results
+            where result.verdict != .valid {
                 guard result.check == .transactions, settings.hasDoubts,
                     case .unknown = result.verdict
                 else {
@@ -66,7 +67,7 @@ import Testing
             let seen = history.valuesRead()
             var chosen: UInt64?
             let error = history.names.internString("TransactionCanceledException")
-            var open: [UInt64: Invocation] = [:]
+            var open: [UInt64: OperationInvocation] = [:]
             // All its parts.
             let first = history.edit { _, _, invocation in
                 guard let invocation, let write = invocation.write, seen.contains(write) else {
@@ -81,7 +82,11 @@ import Testing
                 guard case .ok(let completion) = event, let chosen,
                     open[completion.id]?.transaction == chosen
                 else { continue }
-                let rejection = FailedOperation(id: completion.id, error: error, time: completion.time)
+                let rejection = FailedOperation(
+                    id: completion.id,
+                    error: error,
+                    time: completion.time
+                )
                 history.events[index] = .fail(rejection)
             }
             return chosen != nil
@@ -110,7 +115,10 @@ import Testing
             var history = TransactionWorld.history(seed: seed, settings)
             guard mutation.corrupt(&history) else { continue }
             fits += 1
-            let verdict = HistoryChecker.runChecks(on: history, plan: CheckPlan(checks: [.transactions])).verdict
+            let verdict = HistoryChecker.runChecks(
+                on: history,
+                plan: CheckPlan(checks: [.transactions])
+            ).verdict
             #expect(verdict.isInvalid, "seed \(seed): \(mutation.testDescription): \(verdict)")
         }
         #expect(fits >= 20, "\(mutation.testDescription) fits \(fits) of 60 histories")
@@ -127,7 +135,10 @@ import Testing
             settings.keys = 1_000
             settings.clients = 32
             let history = TransactionWorld.history(seed: 1, settings)
-            let report = HistoryChecker.runChecks(on: history, plan: CheckPlan(checks: [.transactions]))
+            let report = HistoryChecker.runChecks(
+                on: history,
+                plan: CheckPlan(checks: [.transactions])
+            )
             let result = try #require(report[.transactions])
             #expect(result.verdict == .valid)
             steps.append(Double(result.metric(named: "steps") ?? 0))

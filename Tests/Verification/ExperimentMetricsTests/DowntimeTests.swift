@@ -6,9 +6,9 @@ import Testing
 @Suite("RTO from successes") struct DowntimeTests {
     private struct Program {
         var requests: [ClientAttempt] = []
-        var observation = RunObservation()
+        var observation = RunEndAndProbeResults()
 
-        init(ending: RunObservation.EndReason = .complete) {
+        init(ending: RunEndAndProbeResults.EndReason = .complete) {
             (self.observation.ending, self.observation.until) = (ending, Record.ms(20_000))
         }
 
@@ -23,7 +23,13 @@ import Testing
             for time in stride(from: times.lowerBound, to: times.upperBound, by: interval) {
                 let (start, end) = (Record.ms(time), Record.ms(time + duration))
                 self.requests.append(
-                    ClientAttempt(start: start, end: end, region: region, kind: kind, outcome: response)
+                    ClientAttempt(
+                        start: start,
+                        end: end,
+                        region: region,
+                        kind: kind,
+                        outcome: response
+                    )
                 )
             }
         }
@@ -62,7 +68,7 @@ import Testing
     }
 
     /// A writer that is steady until the fault, and whose next request times out.
-    private func interrupted(ending: RunObservation.EndReason = .complete) -> Program {
+    private func interrupted(ending: RunEndAndProbeResults.EndReason = .complete) -> Program {
         var program = Program(ending: ending)
         program.send(.putItem, 0..<3_000)
         program.timeOut()
@@ -74,7 +80,10 @@ import Testing
         var program = self.interrupted()
         program.send(.putItem, back..<20_000, in: 1)
         #expect(program.rto == .known(Record.ms(back + 2 - 3_000)))
-        #expect(program.measures().measureMetric(MetricSelector(.errorWindow)) == .known(Record.ms(1_100)))
+        #expect(
+            program.measures().measureMetric(MetricSelector(.errorWindow))
+                == .known(Record.ms(1_100))
+        )
     }
 
     @Test("a trickle of successes does not end an outage")
@@ -169,7 +178,8 @@ import Testing
         #expect(program.verdict(limit: 5_000) == "undecided")
         #expect(program.verdict(limit: 11_000) == "held")
         #expect(
-            program.measures(isOpenLoop: true).measureMetric(MetricSelector(.rto)).value ?? 0 > 9_900_000_000
+            program.measures(isOpenLoop: true).measureMetric(MetricSelector(.rto)).value ?? 0
+                > 9_900_000_000
         )
     }
 
@@ -311,12 +321,17 @@ import Testing
         program.observation.probe = (0..<400 as Range<UInt64>).map { number in
             let start = Record.ms(number * 50)
             let fails = (60..<240).contains(number) && !(isHalf && number % 2 == 1)
-            return ProbeCall(HistoryInterval(start, start + Record.ms(7)), fails ? .failed : .succeeded)
+            return ProbeCall(
+                HistoryInterval(start, start + Record.ms(7)),
+                fails ? .failed : .succeeded
+            )
         }
         let measures = program.measures()
         #expect(program.rto == .known(Record.ms(isHalf ? 8_950 : 9_007)))
         #expect(measures.measureMetric(MetricSelector(.latency)) == .known(Record.ms(7)))
-        #expect(measures.measureMetric(MetricSelector(.latency, kind: .putItem)) == .known(Record.ms(2)))
+        #expect(
+            measures.measureMetric(MetricSelector(.latency, kind: .putItem)) == .known(Record.ms(2))
+        )
         let availability: UInt64 = (241 - (isHalf ? 90 : 180)) * 1_000_000 / 241
         #expect(measures.measureMetric(MetricSelector(.availability)) == .known(availability))
     }

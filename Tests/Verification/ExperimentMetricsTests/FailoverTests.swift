@@ -30,10 +30,14 @@ import Testing
             ],
             routes: routes?.map { RouteChange($0, at: $1 * Self.ms) }
         )
-        return ([.failover] + ExperimentMetric.failoverParts).map { measures.measureMetric(MetricSelector($0)) }
+        return ([.failover] + ExperimentMetric.failoverParts).map {
+            measures.measureMetric(MetricSelector($0))
+        }
     }
 
-    private func known(_ values: UInt64...) -> [MetricReading] { values.map { .known($0 * Self.ms) } }
+    private func known(_ values: UInt64...) -> [MetricReading] {
+        values.map { .known($0 * Self.ms) }
+    }
 
     @Test("they add up to the whole; what came before the fault is none of them") func byChecks() {
         let readings = self.readings(

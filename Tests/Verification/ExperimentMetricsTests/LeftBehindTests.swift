@@ -13,7 +13,8 @@ import Testing
             let write = history.names.internWrite(words[2])
             let kind = try #require(OperationKind(rawValue: words[1]))
             let timestamp = HistoryTimestamp(time, 0)
-            let found: ObservedValue = words.count > 3 ? .write(history.names.internWrite(words[3])) : .unknown
+            let found: ObservedValue =
+                words.count > 3 ? .write(history.names.internWrite(words[3])) : .unknown
             let applied = ReplicaApplyEvent(
                 node: history.names.internNode("n"),
                 region: 0,
@@ -27,7 +28,7 @@ import Testing
             )
             history.append(
                 .invoke(
-                    Invocation(
+                    OperationInvocation(
                         id: id,
                         client: 1,
                         region: 0,
@@ -39,12 +40,25 @@ import Testing
                 )
             )
             history.append(.apply(applied))
-            history.append(.ok(Completion(id: id, previous: found, timestamp: timestamp, time: time + 2)))
+            history.append(
+                .ok(
+                    SuccessfulOperation(
+                        id: id,
+                        previous: found,
+                        timestamp: timestamp,
+                        time: time + 2
+                    )
+                )
+            )
         }
         var log = ExperimentRunLog(host: .gateway)
         for event in history.events { try log.addEvent(event, names: history.names) }
-        var findings = TableStepResults()
-        findings.tableSwitch = TableStepResults.TableCutover(to: "new", from: ["old"], held: held)
+        var findings = TableOperationResults()
+        findings.tableSwitch = TableOperationResults.TableCutover(
+            to: "new",
+            from: ["old"],
+            held: held
+        )
         return RunMeasurements(log, history.names, tableStepResults: findings)
     }
 

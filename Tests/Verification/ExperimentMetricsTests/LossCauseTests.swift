@@ -14,7 +14,7 @@ private struct Partition {
         in region: RegionRank,
         update: String? = nil,
         condition: String? = nil,
-        effect: UpdateEffect? = nil,
+        effect: RelativeUpdateKind? = nil,
         digest: UInt64? = nil
     ) -> HistoryTimestamp {
         self.now += 10
@@ -55,7 +55,9 @@ private struct Partition {
 
     mutating func causes() throws -> [String] {
         self.heal()
-        return try self.record.measures().lossCauses().map { "\($0.reason.kind.severity) \($0.text)" }
+        return try self.record.measures().lossCauses().map {
+            "\($0.reason.kind.severity) \($0.text)"
+        }
     }
 }
 

@@ -40,7 +40,7 @@ import Testing
         #expect(measures.measureMetric(MetricSelector(.unavailable)).value == self.seconds(5.1))
         #expect(measures.measureMetric(overall) == .known(self.seconds(0.2)))
         let limit = Expectation("", overall, .below, self.seconds(0.15))
-        #expect(measures.firstBreach(of: limit) == self.seconds(6.05))
+        #expect(measures.firstViolationTime(of: limit) == self.seconds(6.05))
         // Who hangs is not served by what others get.
         record.ask(at: 2_000, after: nil)
         #expect(try record.measures().measureMetric(overall).value ?? 0 > self.seconds(5.9))
@@ -67,7 +67,9 @@ import Testing
             record.ask(at: start, error: "InternalServerError")
         }
         record.ask(at: 9_100)
-        let down = try #require(try record.measures().measureMetric(MetricSelector(.unavailable)).value)
+        let down = try #require(
+            try record.measures().measureMetric(MetricSelector(.unavailable)).value
+        )
         #expect((self.seconds(7)...self.seconds(7.2)).contains(down))
     }
 
@@ -88,7 +90,9 @@ import Testing
     func ownAffairs(error: String) throws {
         var record = Record()
         record.ask(at: 10, error: error)
-        #expect(try record.measures().measureMetric(MetricSelector(.availability)) == .known(1_000_000))
+        #expect(
+            try record.measures().measureMetric(MetricSelector(.availability)) == .known(1_000_000)
+        )
     }
 
     @Test("a table that is not there is an outage where another region has it, and only there")
@@ -96,7 +100,10 @@ import Testing
         let absent = "ResourceNotFoundException"
         var record = Record()
         record.ask(at: 0, error: absent)
-        #expect(try record.measures().inconclusiveReason?.contains("a table that does not exist") == true)
+        #expect(
+            try record.measures().inconclusiveReason?.contains("a table that does not exist")
+                == true
+        )
         record.ask(at: 10)
         record.ask(in: 1, at: 20, error: absent)
         // It was deleted.
@@ -121,7 +128,9 @@ import Testing
             record.ask(at: start, after: 0, error: start < 1_000 ? nil : "InternalServerError")
         }
         record.fault("endpoint us-east-1 errors", from: 1_000, until: 1_100)
-        #expect(try record.measures().measureMetric(MetricSelector(.detection)) == .known(Record.ms(10)))
+        #expect(
+            try record.measures().measureMetric(MetricSelector(.detection)) == .known(Record.ms(10))
+        )
     }
 
     @Test("what was not measured is not zero")
@@ -153,7 +162,9 @@ import Testing
         record.write("a", in: 0, at: 50, after: nil)
         record.fault("partition us-east-1 ⇄ eu-west-1", from: 100, until: nil)
         record.write("b", in: 1, at: 6_000, after: nil)
-        let late = try record.measures(since: 5_000).measureMetric(MetricSelector(.late, unit: .count))
+        let late = try record.measures(since: 5_000).measureMetric(
+            MetricSelector(.late, unit: .count)
+        )
         #expect(late.value == 0 && late != .known(0))
     }
 
@@ -162,7 +173,9 @@ import Testing
         var record = Record()
         let table = record.history.names.internTable("t")
         for region in [0, 1] as [RegionRank] {
-            record.history.append(.table(TableCreationEvent(table, in: region, time: UInt64(region))))
+            record.history.append(
+                .table(TableCreationEvent(table, in: region, time: UInt64(region)))
+            )
         }
         record.write("a", in: 0, at: 10, after: nil)
         let measures = try record.measures()
@@ -219,7 +232,9 @@ import Testing
             Issue.record("a lag that is not over holds nothing")
             return
         }
-        #expect(Expectation("", MetricSelector(.lag), .below, self.seconds(1)).evaluate(lag) == .failed)
+        #expect(
+            Expectation("", MetricSelector(.lag), .below, self.seconds(1)).evaluate(lag) == .failed
+        )
     }
 
     @Test("ten increments that lose to one write are ten lost writes")
@@ -245,7 +260,7 @@ import Testing
         }
         #expect(isAllByTheWinner)
         let limit = Expectation("lost < 4", MetricSelector(.lost), .below, 4)
-        #expect(measures.firstBreach(of: limit) != nil)
+        #expect(measures.firstViolationTime(of: limit) != nil)
     }
 
     @Test("without requests nothing is known, and nothing holds")
@@ -369,8 +384,10 @@ import Testing
         var record = Record()
         record.ask(at: 0)
         record.fault("request throttle on music", from: 1_000, until: 5_000)
-        let hit = record.history.names.internString("f1 throttle us-east-1 PutItem music: not executed")
-        record.history.append(.fault(HistoryNote(hit, time: Record.ms(2_000))))
+        let hit = record.history.names.internString(
+            "f1 throttle us-east-1 PutItem music: not executed"
+        )
+        record.history.append(.fault(HistoryAnnotation(hit, time: Record.ms(2_000))))
         let measures = try record.measures()
         #expect(measures.outages.map(\.name) == ["f1"])
         #expect(measures.healedAt == Record.ms(5_000))
@@ -385,7 +402,9 @@ import Testing
         }
         record.fault("kill us-east-1-a", from: 990, until: 1_950)
         record.fault("kill us-east-1-b", from: 7_990, until: 8_950)
-        #expect(try record.measures().measureMetric(MetricSelector(.availability)) == .known(600_000))
+        #expect(
+            try record.measures().measureMetric(MetricSelector(.availability)) == .known(600_000)
+        )
     }
 
     @Test("who leaves during an outage does not end it")
@@ -410,10 +429,12 @@ import Testing
         record.ask("a", at: 899, after: nil)
         let id = record.lastID
         record.history.append(.responseDropped(AbandonedOperation(id: id, time: Record.ms(901))))
-        record.history.append(.ok(Completion(id: id, time: Record.ms(902))))
+        record.history.append(.ok(SuccessfulOperation(id: id, time: Record.ms(902))))
         record.history.append(.abandoned(AbandonedOperation(id: id, time: Record.ms(8_900))))
         record.ask(at: 9_100)
-        let down = try #require(try record.measures().measureMetric(MetricSelector(.unavailable)).value)
+        let down = try #require(
+            try record.measures().measureMetric(MetricSelector(.unavailable)).value
+        )
         #expect((self.seconds(7.9)...self.seconds(8.3)).contains(down))
     }
 }
@@ -442,9 +463,15 @@ import Testing
         #expect(try record.measures().measureMetric(MetricSelector(.staleReads)) == .known(0))
         #expect(try record.measures().measureMetric(MetricSelector(.hits)) == .known(750_000))
         record.visit(.hit, "a", in: 1, at: 1_500)
-        #expect(try record.measures().measureMetric(MetricSelector(.staleness)) == .known(Record.ms(400)))
+        #expect(
+            try record.measures().measureMetric(MetricSelector(.staleness))
+                == .known(Record.ms(400))
+        )
         record.visit(.hit, nil, in: 1, at: 1_500)
-        #expect(try record.measures().measureMetric(MetricSelector(.staleness)) == .known(Record.ms(1_400)))
+        #expect(
+            try record.measures().measureMetric(MetricSelector(.staleness))
+                == .known(Record.ms(1_400))
+        )
         #expect(try record.measures().measureMetric(MetricSelector(.staleReads)) == .known(2))
         let home = MetricSelector(.staleReads, region: "us-east-1")
         #expect(try record.measures().measureMetric(home) == .known(0))

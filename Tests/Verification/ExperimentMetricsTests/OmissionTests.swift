@@ -81,7 +81,10 @@ import Testing
             record.ask(at: start + 100, error: "InternalServerError")
         }
         record.ask(at: 61_000)
-        #expect(try record.measures().measureMetric(MetricSelector(.unavailable)) == .known(Record.ms(200)))
+        #expect(
+            try record.measures().measureMetric(MetricSelector(.unavailable))
+                == .known(Record.ms(200))
+        )
     }
 
     @Test("some errors are degraded time at any request rate", arguments: [2, 25] as [UInt64])

@@ -3,7 +3,7 @@ import History
 import Testing
 
 @Suite("Phases of a run") struct PhaseTests {
-    /// Adds a write that the other region discards at `detectedAt`, because of a later one of its own.
+    /// Adds a write that the other region discards at `metAt`, because of a later one of its own.
     private func lose(
         _ key: String,
         in region: RegionRank,
@@ -74,8 +74,17 @@ import Testing
     @Test("a Scan is not a Query")
     func scan() throws {
         var record = Record()
-        let (table, order) = (record.history.names.internTable("t"), record.history.names.internString("S"))
-        var request = PageRequest(id: 1, client: 1, region: 0, table: table, keyTypes: order, time: 0)
+        let (table, order) = (
+            record.history.names.internTable("t"), record.history.names.internString("S")
+        )
+        var request = PageRequest(
+            id: 1,
+            client: 1,
+            region: 0,
+            table: table,
+            keyTypes: order,
+            time: 0
+        )
         record.history.append(.pageRequest(request))
         (request.id, request.time, request.prefix) = (2, 1, order)
         record.history.append(.pageRequest(request))

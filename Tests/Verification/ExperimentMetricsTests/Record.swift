@@ -28,7 +28,7 @@ struct Record {
         let name = write.map { self.history.names.internWrite($0) }
         self.history.append(
             .invoke(
-                Invocation(
+                OperationInvocation(
                     id: self.lastID,
                     client: UInt32(self.lastID),
                     region: region,
@@ -48,7 +48,7 @@ struct Record {
         } else {
             self.history.append(
                 .ok(
-                    Completion(
+                    SuccessfulOperation(
                         id: self.lastID,
                         timestamp: isTimestamped && write != nil ? timestamp : nil,
                         time: end
@@ -100,15 +100,15 @@ struct Record {
 
     mutating func fault(_ text: String, from: UInt64, until: UInt64?) {
         let name = self.history.names.internString("f1: \(text)")
-        self.history.append(.fault(HistoryNote(name, time: Self.ms(from))))
+        self.history.append(.fault(HistoryAnnotation(name, time: Self.ms(from))))
         guard let until else { return }
-        self.history.append(.heal(HistoryNote(name, time: Self.ms(until))))
+        self.history.append(.heal(HistoryAnnotation(name, time: Self.ms(until))))
     }
 
     /// A strongly consistent read that takes 2 ms, and shows a write or no item.
     mutating func read(_ write: String?, in region: RegionRank, at start: UInt64) {
         self.lastID += 1
-        var read = Invocation(
+        var read = OperationInvocation(
             id: self.lastID,
             client: UInt32(self.lastID),
             region: region,
@@ -119,10 +119,12 @@ struct Record {
         read.isConsistent = true
         let seen = write.map { ObservedValue.write(self.history.names.internWrite($0)) } ?? .nothing
         self.history.append(.invoke(read))
-        self.history.append(.ok(Completion(id: self.lastID, write: seen, time: Self.ms(start + 2))))
+        self.history.append(
+            .ok(SuccessfulOperation(id: self.lastID, write: seen, time: Self.ms(start + 2)))
+        )
     }
 
-    /// A function takes the version of the key that has the stamp.
+    /// A function takes the version of the key that has the timestamp.
     mutating func deliver(_ timestamp: HistoryTimestamp, in region: RegionRank, at time: UInt64) {
         let delivery = TriggerDeliveryEvent(
             of: timestamp,
@@ -142,7 +144,9 @@ struct Record {
         at start: UInt64
     ) {
         let span = HistoryInterval(Self.ms(start), Self.ms(start + 2))
-        self.caches.accesses.append(CacheAccessLog.Access(kind, span, in: region, item: "k", write: write))
+        self.caches.accesses.append(
+            CacheAccessLog.Access(kind, span, in: region, item: "k", write: write)
+        )
     }
 
     func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> RunMeasurements {

@@ -24,7 +24,7 @@ import Testing
         #expect(measures.measureMetric(MetricSelector(.errorWindow)) == .known(Record.ms(3_000)))
         #expect(measures.measureMetric(MetricSelector(.unavailable)) == .known(Record.ms(4_000)))
         let limit = Expectation("rto < 2s", self.rto, .below, Record.ms(2_000))
-        #expect(measures.firstBreach(of: limit) == Record.ms(6_902))
+        #expect(measures.firstViolationTime(of: limit) == Record.ms(6_902))
     }
 
     @Test("rto needs a fault, and ignores interruptions before it")
@@ -57,7 +57,13 @@ import Testing
         var record = Record()
         let table = record.history.names.internTable("t")
         for (region, origin) in [(0, nil), (1, 0)] as [(RegionRank, RegionRank?)] {
-            let birth = TableCreationEvent(table, in: region, from: origin, isStrong: isStrong, time: 0)
+            let birth = TableCreationEvent(
+                table,
+                in: region,
+                from: origin,
+                isStrong: isStrong,
+                time: 0
+            )
             record.history.append(.table(birth))
         }
         record.write("oldest", in: 0, at: 298, after: 5_000)
@@ -66,8 +72,12 @@ import Testing
         record.fault("region-down us-east-1 dead", from: 1_000, until: 5_000)
         record.ask(at: 1_500, error: "InternalServerError")
         let measures = try record.measures()
-        #expect(measures.measureMetric(MetricSelector(.rpo)) == .known(isStrong ? 0 : Record.ms(700)))
-        #expect(measures.measureMetric(MetricSelector(.rpo, unit: .count)) == .known(isStrong ? 0 : 2))
+        #expect(
+            measures.measureMetric(MetricSelector(.rpo)) == .known(isStrong ? 0 : Record.ms(700))
+        )
+        #expect(
+            measures.measureMetric(MetricSelector(.rpo, unit: .count)) == .known(isStrong ? 0 : 2)
+        )
         #expect(measures.measureMetric(MetricSelector(.late)) == .known(Record.ms(700)))
     }
 }

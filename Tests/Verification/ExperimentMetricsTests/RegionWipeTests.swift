@@ -24,7 +24,9 @@ import Testing
         let measures = try self.record(fault).measures()
         #expect(measures.measureMetric(MetricSelector(.lost)) == .known(2))
         #expect(
-            measures.lostAndLateWrites().filter { $0.outcome == .vanished }.map(\.write) == ["first", "second"]
+            measures.lostAndLateWrites().filter { $0.outcome == .vanished }.map(\.write) == [
+                "first", "second",
+            ]
         )
     }
 

@@ -8,9 +8,13 @@ import Testing
         var record = Record()
         let timestamp = record.ask("a", at: 10, after: nil)
         let id = record.lastID
-        if hasLeft { record.history.append(.abandoned(AbandonedOperation(id: id, time: Record.ms(11)))) }
+        if hasLeft {
+            record.history.append(.abandoned(AbandonedOperation(id: id, time: Record.ms(11))))
+        }
         record.apply("a", timestamp, in: 0, at: 12)
-        record.history.append(.ok(Completion(id: id, timestamp: timestamp, time: Record.ms(13))))
+        record.history.append(
+            .ok(SuccessfulOperation(id: id, timestamp: timestamp, time: Record.ms(13)))
+        )
         record.fault("region-down us-east-1 cut", from: 15, until: 50)
         record.ask(at: 16, error: "ServiceUnavailableException")
         let winner = record.ask("z", in: 1, at: 20)

@@ -49,7 +49,9 @@ struct HistoryGenerator {
         HistoryTimestamp(self.number(), RegionRank(self.chance.below(3)))
     }
 
-    private mutating func write() -> InternedWriteID { self.history.names.internWrite(self.chance.bytes()) }
+    private mutating func write() -> InternedWriteID {
+        self.history.names.internWrite(self.chance.bytes())
+    }
 
     private mutating func key() -> InternedKey {
         self.history.names.internKey(self.chance.bytes(), table: self.chance.bytes())
@@ -69,7 +71,7 @@ struct HistoryGenerator {
         case 0: return .invoke(self.invocation())
         case 1:
             return .ok(
-                Completion(
+                SuccessfulOperation(
                     id: self.number(),
                     write: self.observed(),
                     previous: self.observed(),
@@ -80,7 +82,9 @@ struct HistoryGenerator {
         case 2:
             let error = self.history.names.internString(FailedOperation.conditionFailed)
             let seen = self.observed()
-            return .fail(FailedOperation(id: self.number(), error: error, previous: seen, time: time))
+            return .fail(
+                FailedOperation(id: self.number(), error: error, previous: seen, time: time)
+            )
         case 3:
             let error = self.history.names.internString("time\tout")
             return .info(IndeterminateOperation(id: self.number(), error: error, time: time))
@@ -101,7 +105,13 @@ struct HistoryGenerator {
             let table = self.history.names.internTable("t")
             let origin = self.chance.oneIn(2) ? RegionRank(2) : nil
             return .table(
-                TableCreationEvent(table, in: 1, from: origin, isPreloaded: origin == nil, time: time)
+                TableCreationEvent(
+                    table,
+                    in: 1,
+                    from: origin,
+                    isPreloaded: origin == nil,
+                    time: time
+                )
             )
         case 9: return .pageRequest(self.pageRequest())
         case 10:
@@ -118,7 +128,7 @@ struct HistoryGenerator {
             let last = self.chance.oneIn(2) ? self.history.names.internString("p|7") : nil
             return .page(PageCompletion(id: self.number(), last: last, time: time))
         default:
-            let logEvent = HistoryNote(
+            let logEvent = HistoryAnnotation(
                 self.history.names.internString("cut"),
                 time: self.chance.oneIn(2) ? time : nil
             )
@@ -140,12 +150,12 @@ struct HistoryGenerator {
         )
     }
 
-    private mutating func invocation() -> Invocation {
+    private mutating func invocation() -> OperationInvocation {
         let operation = OperationKind.allCases[self.chance.below(4)]
         let conditions: [WriteCondition] = [
             .none, .exists(true), .exists(false), .previous(self.write()),
         ]
-        return Invocation(
+        return OperationInvocation(
             id: self.number(),
             client: UInt32(self.chance.below(4)),
             region: RegionRank(self.chance.below(3)),
@@ -177,13 +187,19 @@ struct HistoryGenerator {
         request.after = text(&self)
         let relation = SortKeyRangeCondition.Comparison.allCases[self.chance.below(6)]
         if let from = text(&self) {
-            request.range = SortKeyRangeCondition(relation, from, to: relation == .between ? from : nil)
+            request.range = SortKeyRangeCondition(
+                relation,
+                from,
+                to: relation == .between ? from : nil
+            )
         }
         request.isPartial = self.chance.oneIn(2)
         request.isBackward = self.chance.oneIn(2)
         request.isConsistent = self.chance.oneIn(2)
         if self.chance.oneIn(2) { request.limit = self.number() }
-        if self.chance.oneIn(2) { request.segment = HistoryScanSegment(self.number(), of: self.number()) }
+        if self.chance.oneIn(2) {
+            request.segment = HistoryScanSegment(self.number(), of: self.number())
+        }
         return request
     }
 

@@ -39,7 +39,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
         #expect(
             history.events == [
                 .invoke(
-                    Invocation(
+                    OperationInvocation(
                         id: 12,
                         client: 3,
                         region: 0,
@@ -52,7 +52,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
                     )
                 ),
                 .ok(
-                    Completion(
+                    SuccessfulOperation(
                         id: 12,
                         write: .write(write),
                         previous: .nothing,
@@ -239,7 +239,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
                 var start = 0
                 while start < line.count {
                     let end = min(line.count, start + size)
-                    try reader.feed(Array(line[start..<end])) { _, _ in }
+                    try reader.parseChunk(Array(line[start..<end])) { _, _ in }
                     start = end
                 }
             } catch {

@@ -25,8 +25,8 @@ import Testing
         for cut in 0...bytes.count {
             var reader = HistoryReader()
             var events: [HistoryEvent] = []
-            try reader.feed(Array(bytes[..<cut])) { event, _ in events.append(event) }
-            try reader.feed(Array(bytes[cut...])) { event, _ in events.append(event) }
+            try reader.parseChunk(Array(bytes[..<cut])) { event, _ in events.append(event) }
+            try reader.parseChunk(Array(bytes[cut...])) { event, _ in events.append(event) }
             try reader.finish { event, _ in events.append(event) }
             #expect(events == whole.events, "cut at \(cut)")
         }

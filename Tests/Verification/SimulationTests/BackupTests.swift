@@ -3,7 +3,10 @@ import Simulation
 import Testing
 
 @Suite("Tables are archived and restored while everything breaks") struct BackupTests {
-    private func given(_ tables: ScenarioGenerator.TableFeatures, _ requests: ScenarioGenerator.RequestKinds) -> ScenarioGenerator.Overrides {
+    private func given(
+        _ tables: ScenarioGenerator.TableFeatures,
+        _ requests: ScenarioGenerator.RequestKinds
+    ) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(8, tables: tables, requests: requests)
         given.archives = true
         return given

@@ -22,8 +22,14 @@ import Testing
     @Test("a seed has caches only when they are asked for, and they survive its file")
     func file() throws {
         for seed in 1...10 as ClosedRange<UInt64> {
-            #expect(ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(6)).caches == nil)
-            #expect(ScenarioGenerator.makeScenario(seed: seed, overrides: self.given(.single)).caches != nil)
+            #expect(
+                ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(6)).caches
+                    == nil
+            )
+            #expect(
+                ScenarioGenerator.makeScenario(seed: seed, overrides: self.given(.single)).caches
+                    != nil
+            )
             try SeedRuns.expectSurvivesFile(seed, self.given(.single))
         }
     }

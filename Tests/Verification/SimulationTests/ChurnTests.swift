@@ -24,11 +24,19 @@ import Testing
         let plain = SeedRuns.given(20, tables: .plain)
         var plans: [TableChurnPlan] = []
         for seed in 1...100 as ClosedRange<UInt64> {
-            var scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(20, tables: .churn))
+            var scenario = ScenarioGenerator.makeScenario(
+                seed: seed,
+                overrides: SeedRuns.given(20, tables: .churn)
+            )
             #expect(scenario.churn != nil, "seed \(seed)")
             scenario.churn = nil
-            #expect(scenario == ScenarioGenerator.makeScenario(seed: seed, overrides: plain), "seed \(seed)")
-            if let plan = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(20)).churn {
+            #expect(
+                scenario == ScenarioGenerator.makeScenario(seed: seed, overrides: plain),
+                "seed \(seed)"
+            )
+            if let plan = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(20))
+                .churn
+            {
                 plans.append(plan)
             }
         }

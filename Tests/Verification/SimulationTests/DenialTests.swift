@@ -26,7 +26,10 @@ struct DenialTests {
     }
 
     @Test("regions that leave for another reason spare a run none of its checks") func dissolved() {
-        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: self.given(isStrong: true))
+        var scenario = ScenarioGenerator.makeScenario(
+            seed: 1,
+            overrides: self.given(isStrong: true)
+        )
         scenario.strong?.dissolvesAt = .seconds(2)
         scenario.faults = Fault.replicationDenial(of: 0, among: 0..<3).map {
             PlannedFault(at: 0, lasts: .seconds(1), fault: $0)

@@ -40,7 +40,10 @@ import Testing
     @Test("a share of the seeds has them")
     func swarmVaries() {
         let count = (1...100).count { seed in
-            let faults = ScenarioGenerator.makeScenario(seed: UInt64(seed), overrides: SeedRuns.given(60)).faults
+            let faults = ScenarioGenerator.makeScenario(
+                seed: UInt64(seed),
+                overrides: SeedRuns.given(60)
+            ).faults
             // Where nodes come and go more of them are aimed at these.
             return faults.contains { FaultKind.drawnLast.contains($0.fault.kind) }
                 && !faults.contains { $0.fault.kind == .nodes }

@@ -5,7 +5,9 @@ import Testing
 
 @Suite("Writes whose clients time out at a faulty endpoint") struct LateWriteTests {
     /// Counts the writes that timed out, and those of them that a replica applied.
-    private func count(under problem: SimulatedEndpointFault) throws -> (timedOut: Int, applied: Int) {
+    private func count(under problem: SimulatedEndpointFault) throws -> (
+        timedOut: Int, applied: Int
+    ) {
         var given = SeedRuns.given(8, tables: .plain)
         given.faults = .none
         let drawn = ScenarioGenerator.makeScenario(seed: 1, overrides: given)

@@ -17,7 +17,9 @@ import Testing
     }
 
     @Test("a quarter of all seeds have changes, of every kind") func swarmVaries() {
-        let seeds = (1...200).map { ScenarioGenerator.makeScenario(seed: $0, overrides: SeedRuns.given(60)) }.map { scenario in
+        let seeds = (1...200).map {
+            ScenarioGenerator.makeScenario(seed: $0, overrides: SeedRuns.given(60))
+        }.map { scenario in
             scenario.faults.compactMap {
                 if case .nodes(let change) = $0.fault { change } else { nil }
             }

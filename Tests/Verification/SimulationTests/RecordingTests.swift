@@ -3,12 +3,13 @@ import Primitives
 import Simulation
 import Testing
 
-/// What a camera sees of a run is what happened, and it changes nothing.
+/// A recording shows what happened in a run, and does not change the run.
 @Suite("Footage") struct RecordingTests {
     /// Among them clusters whose disks get lost, and whose regions leave and come back.
     static let seeds: [UInt64] = [1, 4, 6, 10]
 
-    static func filmed(_ seed: UInt64, every: Nanoseconds = .milliseconds(100)) -> SimulationReport {
+    static func filmed(_ seed: UInt64, every: Nanoseconds = .milliseconds(100)) -> SimulationReport
+    {
         var options = SimulationOptions()
         var filming = RunSamplingOptions()
         filming.interval = every
@@ -60,7 +61,8 @@ import Testing
         }
         var final: [Place: InternedWriteID] = [:]
         for case .final(let state) in history.events {
-            final[Place(node: history.names.displayName(state.node), key: state.key)] = state.write.name
+            final[Place(node: history.names.displayName(state.node), key: state.key)] =
+                state.write.name
         }
         #expect(!final.isEmpty)
         #expect(held == final)

@@ -9,7 +9,7 @@ import Testing
         var size = ScalabilityBenchmark.ClusterSize(regions: regions, nodesPerRegion: nodes)
         size.writesPerSecond = 20
         let study = ScalabilityBenchmark(size)
-        var sent: [ScalabilityBenchmark.Step: MessageCount] = [:]
+        var sent: [ScalabilityBenchmark.BenchmarkPhase: MessageCount] = [:]
         try study.run { sent[$0.step] = $0.sent }
         let all = regions * nodes
         #expect(study.streams.open == all * (all - 1))

@@ -27,7 +27,10 @@ enum SeedRuns {
     ) -> SimulationReport {
         var options = SimulationOptions()
         options.checksInvariants = true
-        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), options)
+        let report = Simulator.run(
+            ScenarioGenerator.makeScenario(seed: seed, overrides: given),
+            options
+        )
         #expect(
             report.failures.isEmpty,
             """

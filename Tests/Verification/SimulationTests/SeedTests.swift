@@ -40,7 +40,10 @@ import Testing
         var given = SeedRuns.given(15)
         given.faults = .kinds([.crash, .freeze, .partition])
         given.rate = 100
-        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: 4, overrides: given), SimulationOptions())
+        let report = Simulator.run(
+            ScenarioGenerator.makeScenario(seed: 4, overrides: given),
+            SimulationOptions()
+        )
         #expect(report.failures.isEmpty, "\(report.failures)")
         #expect(report.faults > 0)
         #expect(report.succeeded > 100)
@@ -53,7 +56,10 @@ import Testing
         var options = SimulationOptions()
         options.checksInvariants = true
         for seed in [25, 26, 27] as [UInt64] {
-            let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), options)
+            let report = Simulator.run(
+                ScenarioGenerator.makeScenario(seed: seed, overrides: given),
+                options
+            )
             #expect(report.failures.isEmpty, "seed \(seed): \(report.failures)")
         }
     }
@@ -64,7 +70,11 @@ import Testing
         // It is run more than a dozen times, so it is a light one.
         var given = SeedRuns.given(10, tables: .plain, requests: .single)
         given.rate = 30
-        let finding = MutationTester.findFailingSeed(for: .acknowledgedBeforeCommit, seeds: 7...40, overrides: given)
+        let finding = MutationTester.findFailingSeed(
+            for: .acknowledgedBeforeCommit,
+            seeds: 7...40,
+            overrides: given
+        )
         let seed = try #require(finding.seed)
         let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
         options.checksInvariants = true
@@ -81,7 +91,7 @@ private struct LocalRunner: ShrinkTrialRunner {
     let parallelism = 1
     let isStopped = false
 
-    func runUntilMatch(
+    func findFirstMatchingScenario(
         _ scenarios: [Scenario],
         options: SimulationOptions,
         where isWanted: (ShrinkTrialResult) -> Bool

@@ -16,7 +16,9 @@ struct StrongTests {
         let seeds: ClosedRange<UInt64> = 1...6
         let reports = seeds.map { SeedRuns.expectNothingWrong($0, self.given) }
         #expect(reports.contains { $0.conflicts > 0 } && reports.contains { $0.unknown > 0 })
-        let plans = seeds.compactMap { ScenarioGenerator.makeScenario(seed: $0, overrides: self.given).strong }
+        let plans = seeds.compactMap {
+            ScenarioGenerator.makeScenario(seed: $0, overrides: self.given).strong
+        }
         #expect(Set(plans.map { $0.witness == nil }).count == 2)
         #expect(plans.contains { $0.dissolvesAt != nil })
     }
@@ -24,7 +26,10 @@ struct StrongTests {
     @Test("a seed has one only when it is asked for, and it survives its file")
     func file() throws {
         for seed in 1...10 as ClosedRange<UInt64> {
-            #expect(ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(6)).strong == nil)
+            #expect(
+                ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(6)).strong
+                    == nil
+            )
             try SeedRuns.expectSurvivesFile(seed, self.given)
         }
     }

@@ -13,12 +13,18 @@ import Testing
     func drawnLast() {
         let plain = SeedRuns.given(20, tables: .plain)
         for seed in 1...50 as ClosedRange<UInt64> {
-            var full = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(20, tables: .full))
+            var full = ScenarioGenerator.makeScenario(
+                seed: seed,
+                overrides: SeedRuns.given(20, tables: .full)
+            )
             #expect(!full.workload.table.isPlain, "seed \(seed)")
             #expect(full.churn != nil, "seed \(seed)")
-            full.workload.table = TablePlan()
+            full.workload.table = SimulatedTableConfig()
             full.churn = nil
-            #expect(full == ScenarioGenerator.makeScenario(seed: seed, overrides: plain), "seed \(seed)")
+            #expect(
+                full == ScenarioGenerator.makeScenario(seed: seed, overrides: plain),
+                "seed \(seed)"
+            )
         }
     }
 
@@ -32,7 +38,9 @@ import Testing
         let indexes = tables.flatMap(\.indexes)
         for kind in IndexKind.allCases { #expect(indexes.contains { $0.kind == kind }) }
         #expect(indexes.contains { $0.createdAt != nil && $0.droppedAt != nil })
-        #expect(indexes.allSatisfy { !$0.kind.isLocal || $0.createdAt == nil && $0.droppedAt == nil })
+        #expect(
+            indexes.allSatisfy { !$0.kind.isLocal || $0.createdAt == nil && $0.droppedAt == nil }
+        )
     }
 
     @Test("a table's plan survives its file", arguments: [1, 2, 3, 5, 8, 13] as [UInt64])

@@ -61,7 +61,10 @@ import Testing
     func versionsInOneEntry(seed: UInt64) throws {
         var given = Self.given(nodes: 3)
         (given.tables, given.requests, given.rate) = (.swarm, .statements, 40)
-        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: given), SimulationOptions())
+        let report = Simulator.run(
+            ScenarioGenerator.makeScenario(seed: seed, overrides: given),
+            SimulationOptions()
+        )
         #expect(report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
         var timestamps: [[UInt64]: Set<HistoryTimestamp>] = [:]
         for case .apply(let record) in try #require(report.history).events {
@@ -80,7 +83,7 @@ import Testing
         (fault.operations, fault.nth, fault.error) = (["PutItem"], 3, "500")
         let report = self.run(fault)
         let events = try #require(report.history).events
-        var (puts, served, applied) = ([Invocation](), Set<UInt64>(), Set<ObservedValue>())
+        var (puts, served, applied) = ([OperationInvocation](), Set<UInt64>(), Set<ObservedValue>())
         for event in events {
             switch event {
             case .invoke(let request) where request.operation == .put: puts.append(request)

@@ -8,7 +8,8 @@ struct TransactionTests {
     func seeds(seed: Int) {
         let given = SeedRuns.given(8, requests: .transactions)
         let report = SeedRuns.expectNothingWrong(UInt64(seed), given)
-        let hasBank = ScenarioGenerator.makeScenario(seed: UInt64(seed), overrides: given).bank != nil
+        let hasBank =
+            ScenarioGenerator.makeScenario(seed: UInt64(seed), overrides: given).bank != nil
         #expect(!hasBank || report.transfers > 0 && report.audits > 0, "seed \(seed)")
     }
 

@@ -13,7 +13,10 @@ import Testing
     @Test("queries that are never answered at rest are a fault")
     func neverAnswered() {
         let plan = ClusterPlan(name: "one", regions: ["us-east-1"], nodesPerRegion: 3)
-        var drawn = ScenarioGenerator.makeScenario(seed: 1, overrides: SeedRuns.given(5, tables: .plain, requests: .wide))
+        var drawn = ScenarioGenerator.makeScenario(
+            seed: 1,
+            overrides: SeedRuns.given(5, tables: .plain, requests: .wide)
+        )
         drawn.workload.regions = [0]
         drawn.workload.latencyMax = 0
         var scenario = Scenario(
@@ -33,10 +36,16 @@ import Testing
     func drawnLast() {
         let single = SeedRuns.given(20, requests: .single)
         for seed in 1...50 as ClosedRange<UInt64> {
-            var wide = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(20, requests: .wide))
+            var wide = ScenarioGenerator.makeScenario(
+                seed: seed,
+                overrides: SeedRuns.given(20, requests: .wide)
+            )
             #expect(wide.workload.multiItem != MultiItemWorkloadPlan(), "seed \(seed)")
             wide.workload.multiItem = MultiItemWorkloadPlan()
-            #expect(wide == ScenarioGenerator.makeScenario(seed: seed, overrides: single), "seed \(seed)")
+            #expect(
+                wide == ScenarioGenerator.makeScenario(seed: seed, overrides: single),
+                "seed \(seed)"
+            )
         }
     }
 

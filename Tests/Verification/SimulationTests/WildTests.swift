@@ -23,7 +23,10 @@ import Testing
     }
 
     @Test("a node whose disk is always busy has its ticks, and elects leaders") func busyDisk() {
-        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: SeedRuns.given(3, tables: .plain, requests: .single))
+        var scenario = ScenarioGenerator.makeScenario(
+            seed: 1,
+            overrides: SeedRuns.given(3, tables: .plain, requests: .single)
+        )
         scenario.plan = ClusterPlan(name: "busy", regions: ["us-east-1"], nodesPerRegion: 1)
         scenario.plan.replicationFactor = 1
         scenario.plan.partitionsPerTable = 16
@@ -38,7 +41,10 @@ import Testing
     }
 
     @Test("an ambush strikes") func strikes() {
-        var scenario = ScenarioGenerator.makeScenario(seed: 1, overrides: SeedRuns.given(5, requests: .transactions))
+        var scenario = ScenarioGenerator.makeScenario(
+            seed: 1,
+            overrides: SeedRuns.given(5, requests: .transactions)
+        )
         scenario.faults = scenario.plan.regions.indices.map {
             PlannedFault(at: 0, lasts: .seconds(5), fault: .ambush(region: $0))
         }
@@ -48,7 +54,9 @@ import Testing
     }
 
     @Test("they reach the ends of what topologies and clients may have") func ranges() throws {
-        let drawn = (1...300).map { ScenarioGenerator.makeScenario(seed: $0, overrides: Self.given) }
+        let drawn = (1...300).map {
+            ScenarioGenerator.makeScenario(seed: $0, overrides: Self.given)
+        }
         #expect(drawn.contains { $0.plan.regions.count == 10 })
         #expect(Set(drawn.map(\.plan.replicationFactor)).isSuperset(of: [1, 2, 3, 4, 5, 7]))
         #expect(drawn.contains { $0.workload.padding > 300_000 })

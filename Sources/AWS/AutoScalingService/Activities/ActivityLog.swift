@@ -6,7 +6,7 @@ struct ActivityLog: Sendable {
     private(set) var open: [ScalingActivity] = []
     /// The ended activities, in order of completion.
     private(set) var ended: [ScalingActivity] = []
-    /// The activities that have ended since the last call to `drainEnded`.
+    /// The activities that have ended since the last call to `drainEndedActivities`.
     private var unreported: [ScalingActivity] = []
     /// A counter that increases with every change.
     private(set) var revision = 0
@@ -16,11 +16,17 @@ struct ActivityLog: Sendable {
     /// All activities, newest first.
     var all: [ScalingActivity] { (self.ended + self.open).sorted { $0.serial > $1.serial } }
 
-    func openActivity(for key: ScalableTargetKey) -> ScalingActivity? { self.open.first { $0.key == key } }
+    func openActivity(for key: ScalableTargetKey) -> ScalingActivity? {
+        self.open.first { $0.key == key }
+    }
 
     /// Adds a new or restored activity.
     mutating func add(_ activity: ScalingActivity) {
-        if activity.isOpen { self.open.append(activity) } else { self.appendEnded(activity) }
+        if activity.isOpen {
+            self.open.append(activity)
+        } else {
+            self.appendEndedActivity(activity)
+        }
         self.revision += 1
     }
 
@@ -55,7 +61,8 @@ struct ActivityLog: Sendable {
         activity.endedAt = time
         if status == .failed, activity.isPolicyTriggered,
             let last = self.ended.last(where: { $0.key == activity.key }), last.status == .failed,
-            last.notScaled == activity.notScaled, Self.failureReason(of: last) == Self.failureReason(of: activity)
+            last.notScaled == activity.notScaled,
+            Self.failureReason(of: last) == Self.failureReason(of: activity)
         {
             return
         }
@@ -69,12 +76,12 @@ struct ActivityLog: Sendable {
         activity.message?.drop { $0 != "." }
     }
 
-    private mutating func appendEnded(_ activity: ScalingActivity) {
+    private mutating func appendEndedActivity(_ activity: ScalingActivity) {
         self.ended.append(activity)
         if self.ended.count > Self.endedMax { self.ended.removeFirst() }
     }
 
-    mutating func drainEnded() -> [ScalingActivity] {
+    mutating func drainEndedActivities() -> [ScalingActivity] {
         defer { self.unreported = [] }
         return self.unreported
     }

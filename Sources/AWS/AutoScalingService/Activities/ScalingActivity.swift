@@ -63,7 +63,9 @@ public struct ScalingActivity: Equatable, Sendable {
 
     /// A readable summary, such as `table/orders: write capacity 5 → 12 (load above the target)`.
     public var summary: String {
-        let what = self.change.map { "\(self.key.capacityKind.lowercased()) capacity \($0.from) → \($0.to)" }
+        let what = self.change.map {
+            "\(self.key.capacityKind.lowercased()) capacity \($0.from) → \($0.to)"
+        }
         let text = "\(self.key.resource): \(what ?? self.description) (\(self.reason))"
         return self.status == .successful
             ? text : "\(text): \(self.message ?? self.status.rawValue)"

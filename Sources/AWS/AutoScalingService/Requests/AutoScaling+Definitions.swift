@@ -46,7 +46,7 @@ extension AutoScaling {
         return ScalableTarget(
             key: key,
             id: self.ids.nextUUID(),
-            serial: self.ids.nextSerial(),
+            serial: self.ids.nextSerialNumber(),
             createdAt: time,
             bounds: min...max
         )
@@ -60,7 +60,8 @@ extension AutoScaling {
     ) throws(ServiceFailure) {
         let target = self.targets.remove(at: try self.requireTargetIndex(input, word: "found"))
         target.policy?.alarms.deleteAll(in: &cloudWatch, at: time)
-        if let activity = self.activities.openActivity(for: target.key), activity.status == .pending {
+        if let activity = self.activities.openActivity(for: target.key), activity.status == .pending
+        {
             self.activities.endActivity(
                 activity,
                 status: .overridden,
@@ -75,12 +76,12 @@ extension AutoScaling {
     {
         let key = try input.readTargetKey()
         guard let index = self.targetIndex(of: key) else {
-            throw .notFound("No scalable target \(word) for \(Self.describeKey(key))")
+            throw .notFound("No scalable target \(word) for \(Self.formatTargetKey(key))")
         }
         return index
     }
 
-    private static func describeKey(_ key: ScalableTargetKey) -> String {
+    private static func formatTargetKey(_ key: ScalableTargetKey) -> String {
         "service namespace: dynamodb, resource ID: \(key.resource), "
             + "scalable dimension: \(key.dimension)"
     }
@@ -136,7 +137,9 @@ extension AutoScaling {
         guard let index = self.targetIndex(of: key), let policy = self.targets[index].policy,
             policy.name == name
         else {
-            throw .notFound("No scaling policy found for \(Self.describeKey(key)), policy name: \(name)")
+            throw .notFound(
+                "No scaling policy found for \(Self.formatTargetKey(key)), policy name: \(name)"
+            )
         }
         policy.alarms.deleteAll(in: &cloudWatch, at: time)
         self.targets[index].policy = nil
@@ -159,7 +162,7 @@ extension AutoScaling {
         let action = try ScheduledAction(
             input,
             replacing: former.map { actions[$0] },
-            serial: self.ids.nextSerial(),
+            serial: self.ids.nextSerialNumber(),
             createdAt: time,
             now: time
         ) { name in

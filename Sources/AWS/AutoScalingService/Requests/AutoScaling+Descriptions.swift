@@ -5,7 +5,11 @@ import JSON
 /// The paginated Describe operations.
 extension AutoScaling {
     func describeTargets(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
-        let filter = try ScalingTargetFilter(input, resources: try input.readStrings("ResourceIds"), "resource IDs")
+        let filter = try ScalingTargetFilter(
+            input,
+            resources: try input.readStrings("ResourceIds"),
+            "resource IDs"
+        )
         let targets = self.targets.filter { filter.matches($0.key) }
         return try input.paginate(targets) { $0.serial }
             .renderResponse("ScalableTargets") { $0.toJSON(in: self.region) }
@@ -26,7 +30,9 @@ extension AutoScaling {
     }
 
     func describeActions(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
-        let (filter, names) = (try ScalingTargetFilter(input), try input.readStrings("ScheduledActionNames"))
+        let (filter, names) = (
+            try ScalingTargetFilter(input), try input.readStrings("ScheduledActionNames")
+        )
         let actions = self.targets.filter { filter.matches($0.key) }
             .flatMap { target in target.actions.map { (target: target, action: $0) } }
             .filter { names.isEmpty || names.contains($0.action.name) }
@@ -41,7 +47,9 @@ extension AutoScaling {
         let activities = self.activities.all.filter {
             filter.matches($0.key) && (hasAll || $0.notScaled == nil)
         }
-        return try input.paginate(activities) { -$0.serial }.renderResponse("ScalingActivities") { $0.json }
+        return try input.paginate(activities) { -$0.serial }.renderResponse("ScalingActivities") {
+            $0.json
+        }
     }
 }
 
@@ -50,7 +58,9 @@ extension ScalingInput {
     fileprivate func paginate<Entry>(_ entries: [Entry], sizeMax: Int = 50, rank: (Entry) -> Int)
         throws(ServiceFailure) -> PaginatedList<Entry>
     {
-        let token = try self.readMember("NextToken", { $0.string }).flatMap { $0.isEmpty ? nil : $0 }
+        let token = try self.readMember("NextToken", { $0.string }).flatMap {
+            $0.isEmpty ? nil : $0
+        }
         let size = min(max(try self.readInteger("MaxResults") ?? sizeMax, 1), sizeMax)
         guard let page = PaginatedList(of: entries, after: token, size: size, key: rank) else {
             throw ServiceFailure("InvalidNextTokenException", "The NextToken value is not valid")

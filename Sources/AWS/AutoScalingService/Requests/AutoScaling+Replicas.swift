@@ -35,12 +35,18 @@ extension AutoScaling {
         for replica in input["ReplicaUpdates"]?.array ?? [] {
             let region = replica["RegionName"]?.string ?? ""
             guard regions.contains(region) else {
-                throw .resourceNotFound(Self.failureMessage(table) + " because it has no replica in ‘\(region)’.")
+                throw .resourceNotFound(
+                    Self.failureMessage(table) + " because it has no replica in ‘\(region)’."
+                )
             }
-            guard !named.contains(region) else { throw .duplicateEntry(kind: "regions", name: region, table: table) }
+            guard !named.contains(region) else {
+                throw .duplicateEntry(kind: "regions", name: region, table: table)
+            }
             named.append(region)
             let reads = try Self.parseSettingsUpdates(replica, of: table, isWrite: false)
-            guard !reads.isEmpty else { throw .emptyUpdate(scope: " for region: ‘\(region)’", table: table) }
+            guard !reads.isEmpty else {
+                throw .emptyUpdate(scope: " for region: ‘\(region)’", table: table)
+            }
             updates += reads.map { (region, false, $0) }
         }
         guard !updates.isEmpty else { throw .emptyUpdate(scope: "", table: table) }
@@ -53,7 +59,9 @@ extension AutoScaling {
             }
             let key = ScalableTargetKey(table: table, index: update.index, isWrite: isWrite)
             let request = try Self.makeScalingRequest(update.settings, for: key)
-            guard request == nil || !observed.isOnDemand else { throw .onDemandNotScalable(key, regions) }
+            guard request == nil || !observed.isOnDemand else {
+                throw .onDemandNotScalable(key, regions)
+            }
             plan.append(ReplicaScalingChange(region: region, key: key, request: request))
         }
         return plan
@@ -68,7 +76,9 @@ extension AutoScaling {
         let location = self.targetIndex(of: part.key)
         self.changes += 1
         guard let input = part.request.map({ ScalingInput($0) }) else {
-            if location != nil { try self.deregisterTarget(ScalingInput(part.key.json), &cloudWatch, at: time) }
+            if location != nil {
+                try self.deregisterTarget(ScalingInput(part.key.json), &cloudWatch, at: time)
+            }
             return
         }
         _ = try self.registerTarget(input, at: time)
@@ -92,7 +102,9 @@ extension AutoScaling {
         var named: Set<String> = []
         for index in owner[prefix + "GlobalSecondaryIndexUpdates"]?.array ?? [] {
             let name = try ScalingInput(index).requireString("IndexName")
-            guard named.insert(name).inserted else { throw .duplicateEntry(kind: "indexes", name: name, table: table) }
+            guard named.insert(name).inserted else {
+                throw .duplicateEntry(kind: "indexes", name: name, table: table)
+            }
             guard let settings = index[member], settings != .null else {
                 throw .emptyUpdate(scope: " for index: ‘\(name)’", table: table)
             }
@@ -102,7 +114,8 @@ extension AutoScaling {
     }
 
     /// Validates an `AutoScalingSettingsUpdate` and converts it to Application Auto Scaling input.
-    private static func makeScalingRequest(_ settings: JSONValue, for key: ScalableTargetKey) throws(ServiceFailure)
+    private static func makeScalingRequest(_ settings: JSONValue, for key: ScalableTargetKey)
+        throws(ServiceFailure)
         -> JSONValue?
     {
         let isDisabled = settings["AutoScalingDisabled"]?.bool ?? false
@@ -119,7 +132,9 @@ extension AutoScaling {
                         + "scaling is being disabled."
             )
         }
-        if let role = settings["AutoScalingRoleArn"]?.string, !ScalableTarget.isServiceLinkedRole(role) {
+        if let role = settings["AutoScalingRoleArn"]?.string,
+            !ScalableTarget.isServiceLinkedRole(role)
+        {
             throw .invalid(
                 "DynamoDB is not authorized to perform: iam:PassRole on resource: \(role). Omit "
                     + "AutoScalingRoleArn, or use the service-linked role \(ScalableTarget.role)."
@@ -162,7 +177,8 @@ extension ServiceFailure {
         return .resourceNotFound("\(AutoScaling.failureMessage(table)) because \(cause).")
     }
 
-    fileprivate static func duplicateEntry(kind: String, name: String, table: String) -> ServiceFailure
+    fileprivate static func duplicateEntry(kind: String, name: String, table: String)
+        -> ServiceFailure
     {
         .invalid(
             AutoScaling.failureMessage(table)
@@ -177,7 +193,9 @@ extension ServiceFailure {
         )
     }
 
-    fileprivate static func onDemandNotScalable(_ key: ScalableTargetKey, _ regions: [String]) -> ServiceFailure {
+    fileprivate static func onDemandNotScalable(_ key: ScalableTargetKey, _ regions: [String])
+        -> ServiceFailure
+    {
         let replicas = regions.map { "'\($0.uppercased())'" }.joined(separator: ", ")
         let owner = key.isWrite ? "GlobalTable" : "Replica"
         return .invalid(

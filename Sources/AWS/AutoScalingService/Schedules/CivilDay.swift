@@ -22,11 +22,12 @@ struct CivilDay: Equatable {
     var lastDay: Int { self.dayCount(inMonth: self.month) }
 
     private func dayCount(inMonth month: Int) -> Int {
-        TimestampFormat.daysSinceEpoch(year: self.year, month: month + 1, day: 1) - TimestampFormat.daysSinceEpoch(year: self.year, month: month, day: 1)
+        TimestampFormat.daysSinceEpoch(year: self.year, month: month + 1, day: 1)
+            - TimestampFormat.daysSinceEpoch(year: self.year, month: month, day: 1)
     }
 
     /// Returns the day number of a month's nth `weekday` in this year; week 5 means the last.
-    func dayNumber(ofWeekday weekday: Int, week: Int, in month: Int) -> Int {
+    func epochDay(ofWeekday weekday: Int, week: Int, in month: Int) -> Int {
         let first = TimestampFormat.daysSinceEpoch(year: self.year, month: month, day: 1)
         let offset = (weekday - (first + 4) % 7 + 7) % 7 + 7 * (week - 1)
         return first + (offset < self.dayCount(inMonth: month) ? offset : offset - 7)

@@ -29,10 +29,14 @@ struct Cron: Equatable, Sendable {
     /// Parses the text between the parentheses of `cron(…)`.
     init(_ text: Substring) throws(ServiceFailure) {
         let fields = text.uppercased().split(separator: " ")
-        guard let first = fields.first else { throw Self.syntaxError("Unexpected end of expression.") }
+        guard let first = fields.first else {
+            throw Self.syntaxError("Unexpected end of expression.")
+        }
         self.minutes = try Self.parseField(first, in: 0...59)
         guard fields.count == 6 else {
-            throw Self.syntaxError("It has six fields: minutes, hours, day, month, day of week, year.")
+            throw Self.syntaxError(
+                "It has six fields: minutes, hours, day, month, day of week, year."
+            )
         }
         self.hours = try Self.parseField(fields[1], in: 0...23)
         self.months = try Self.parseField(fields[3], in: 1...12, names: Self.monthNames)
@@ -41,7 +45,8 @@ struct Cron: Equatable, Sendable {
             throw Self.syntaxError("'?' must be specified for either Day-of-Month or Day-of-Week.")
         }
         self.days =
-            fields[4] == "?" ? try Self.parseDaysOfMonth(fields[2]) : try Self.parseDaysOfWeek(fields[4])
+            fields[4] == "?"
+            ? try Self.parseDaysOfMonth(fields[2]) : try Self.parseDaysOfWeek(fields[4])
     }
 
     var matchesEveryHour: Bool { self.hours.count == 24 }
@@ -55,7 +60,8 @@ struct Cron: Equatable, Sendable {
         switch self.days {
         case .ofMonth(let days): return days.contains(day.day)
         case .beforeLast(let count): return day.day == day.lastDay - count
-        case .workday(let nearest): return day.day == Self.nearestWorkday(to: nearest ?? day.lastDay, inMonthOf: day)
+        case .workday(let nearest):
+            return day.day == Self.nearestWorkday(to: nearest ?? day.lastDay, inMonthOf: day)
         case .ofWeek(let days): return days.contains(day.weekday + 1)
         case .weekday(let weekday, let week):
             let isInWeek = week.map { (day.day + 6) / 7 == $0 } ?? (day.day + 7 > day.lastDay)
@@ -78,15 +84,22 @@ struct Cron: Equatable, Sendable {
     private static func parseDaysOfMonth(_ field: Substring) throws(ServiceFailure) -> DaySelector {
         if field == "L" { return .beforeLast(0) }
         if field == "LW" { return .workday(nearest: nil) }
-        if field.hasPrefix("L-") { return .beforeLast(try Self.parseValue(field.dropFirst(2), in: 1...30)) }
-        if field.last == "W" { return .workday(nearest: try Self.parseValue(field.dropLast(), in: 1...31)) }
+        if field.hasPrefix("L-") {
+            return .beforeLast(try Self.parseValue(field.dropFirst(2), in: 1...30))
+        }
+        if field.last == "W" {
+            return .workday(nearest: try Self.parseValue(field.dropLast(), in: 1...31))
+        }
         return .ofMonth(try Self.parseField(field, in: 1...31))
     }
 
     private static func parseDaysOfWeek(_ field: Substring) throws(ServiceFailure) -> DaySelector {
         if field == "L" { return .ofWeek([7]) }
         if field.last == "L" {
-            return .weekday(try Self.parseValue(field.dropLast(), in: 1...7, names: Self.dayNames), week: nil)
+            return .weekday(
+                try Self.parseValue(field.dropLast(), in: 1...7, names: Self.dayNames),
+                week: nil
+            )
         }
         guard let separator = field.firstIndex(of: "#") else {
             return .ofWeek(try Self.parseField(field, in: 1...7, names: Self.dayNames))

@@ -46,8 +46,10 @@ enum Schedule: Equatable, Sendable {
         let (first, last) = (seconds.lowerBound, seconds.upperBound)
         switch self {
         case .at(let local):
-            let reached = zone.latestLocalTime(at: last)
-            guard local <= reached, local > zone.latestLocalTime(at: first - 1) else { return nil }
+            let reached = zone.monotonicLocalTime(at: last)
+            guard local <= reached, local > zone.monotonicLocalTime(at: first - 1) else {
+                return nil
+            }
             return last - (reached - local)
         case .rate(let period):
             guard last >= start else { return nil }
@@ -59,9 +61,13 @@ enum Schedule: Equatable, Sendable {
                 .first { cron.matches($0 + zone.offset(at: $0)) }
         case .cron(let cron):
             guard last / 60 * 60 >= first else { return nil }
-            let reached = zone.latestLocalTime(at: last)
-            return stride(from: reached / 60 * 60, to: zone.latestLocalTime(at: first - 1), by: -60)
-                .first(where: cron.matches).map { last - (reached - $0) }
+            let reached = zone.monotonicLocalTime(at: last)
+            return stride(
+                from: reached / 60 * 60,
+                to: zone.monotonicLocalTime(at: first - 1),
+                by: -60
+            )
+            .first(where: cron.matches).map { last - (reached - $0) }
         }
     }
 }

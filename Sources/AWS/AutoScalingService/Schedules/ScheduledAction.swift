@@ -58,7 +58,8 @@ struct ScheduledAction: Sendable {
         guard self.start ?? 0 <= self.end ?? .max else {
             throw .invalid("StartTime must be before EndTime")
         }
-        let bounds = try input.readStructure("ScalableTargetAction")?.readCapacityBounds() ?? former?.bounds
+        let bounds =
+            try input.readStructure("ScalableTargetAction")?.readCapacityBounds() ?? former?.bounds
         guard let bounds, bounds != CapacityBounds() else {
             throw .invalid(
                 "At least one of minimum capacity and maximum capacity should be provided."
@@ -100,7 +101,7 @@ struct ScheduledAction: Sendable {
     }
 
     /// Returns the latest second at which the action became due since the previous call, if any.
-    mutating func pollDueTime(at time: WallTime) -> Int? {
+    mutating func takeLatestDueTime(at time: WallTime) -> Int? {
         let now = time.epochSecond
         let first = max(self.nextUncheckedSecond, now - Self.latenessMax, self.start ?? 0)
         let last = min(now, self.end ?? .max)

@@ -40,9 +40,14 @@ struct TimeZoneRule: Equatable, Sendable {
         guard var rest = parts.first, let standard = Self.parseOffset(&rest) else { return nil }
         self.standardOffset = standard
         guard parts.count > 1 else { return }
-        guard parts.count == 3, let start = Self.parseTransition(parts[1]), let end = Self.parseTransition(parts[2])
+        guard parts.count == 3, let start = Self.parseTransition(parts[1]),
+            let end = Self.parseTransition(parts[2])
         else { return nil }
-        self.summer = DaylightSaving(offset: Self.parseOffset(&rest) ?? standard + 3_600, start: start, end: end)
+        self.summer = DaylightSaving(
+            offset: Self.parseOffset(&rest) ?? standard + 3_600,
+            start: start,
+            end: end
+        )
     }
 
     /// Returns the offset of local time from UTC, in seconds.
@@ -59,7 +64,7 @@ struct TimeZoneRule: Equatable, Sendable {
     ///
     /// It pauses during a repeated hour and jumps over a skipped one, so it passes every local time
     /// once.
-    func latestLocalTime(at second: Int) -> Int {
+    func monotonicLocalTime(at second: Int) -> Int {
         guard let summer else { return second + self.standardOffset }
         let (start, end) = self.transitions(of: summer, around: second)
         return [start - 1, end - 1].filter { $0 < second }
@@ -67,10 +72,12 @@ struct TimeZoneRule: Equatable, Sendable {
     }
 
     /// Returns the UTC start and end of daylight saving in the year that contains `second`.
-    private func transitions(of summer: DaylightSaving, around second: Int) -> (start: Int, end: Int) {
+    private func transitions(of summer: DaylightSaving, around second: Int) -> (
+        start: Int, end: Int
+    ) {
         let day = CivilDay(second: second + self.standardOffset)
         let local = { (change: Transition) in
-            day.dayNumber(ofWeekday: change.weekday, week: change.week, in: change.month) * 86_400
+            day.epochDay(ofWeekday: change.weekday, week: change.week, in: change.month) * 86_400
                 + change.second
         }
         return (local(summer.start) - self.standardOffset, local(summer.end) - summer.offset)

@@ -99,7 +99,8 @@ struct TargetTrackingAlarms: Sendable {
         var dimensions = ["TableName": policy.key.table]
         dimensions["GlobalSecondaryIndexName"] = policy.key.index
         let isLoadAlarm = kind == .high || kind == .low
-        let metric = "\(isLoadAlarm ? "Consumed" : "Provisioned")\(policy.key.capacityKind)CapacityUnits"
+        let metric =
+            "\(isLoadAlarm ? "Consumed" : "Provisioned")\(policy.key.capacityKind)CapacityUnits"
         let (periods, threshold) =
             switch kind {
             case .high: (2, policy.settings.scaleOutThreshold(units))

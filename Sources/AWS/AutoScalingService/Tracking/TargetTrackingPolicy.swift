@@ -49,7 +49,7 @@ struct TargetTrackingPolicy: Sendable {
     }
 
     /// Ignores a deleted table's load, so that it cannot scale a new table with the same name.
-    mutating func ignoreLoad(before time: WallTime) {
+    mutating func ignoreMetrics(before time: WallTime) {
         self.lastHandledMinute = time.epochSecond
     }
 
@@ -71,7 +71,7 @@ struct TargetTrackingPolicy: Sendable {
         // Scale out based on the last minute, and scale in based on the busiest of the last
         // fifteen.
         let consumed = isScaleOut ? latest.value : alarm.recent.map(\.value).max() ?? latest.value
-        let wanted = self.settings.capacity(for: consumed)
+        let wanted = self.settings.requiredCapacity(forConsumed: consumed)
         guard isScaleOut ? wanted > current : wanted < current else { return nil }
         let bounded = min(max(wanted, bounds.lowerBound), bounds.upperBound)
         // If the capacity was manually set out of bounds, never move it against the alarm's
@@ -99,7 +99,9 @@ struct TargetTrackingPolicy: Sendable {
     }
 
     /// Records that a change triggered by this policy has completed.
-    mutating func recordScaling(by step: Int, at time: WallTime) { self.last = (step, time.epochSecond) }
+    mutating func recordScaling(by step: Int, at time: WallTime) {
+        self.last = (step, time.epochSecond)
+    }
 
     /// Returns whether an alarm reports that the capacity differs from the one the thresholds
     /// assume.

@@ -66,7 +66,7 @@ struct TargetTrackingSettings: Equatable, Sendable {
 
     func toJSON(of key: ScalableTargetKey) -> JSONValue {
         self.options.addingMembers([
-            "TargetValue": .real(self.target),
+            "TargetValue": .floatingPoint(self.target),
             "PredefinedMetricSpecification": ["PredefinedMetricType": .string(key.metricType)],
         ])
     }
@@ -93,7 +93,7 @@ struct TargetTrackingSettings: Equatable, Sendable {
     }
 
     /// Returns the capacity at which `consumed` units per minute meet the target utilization.
-    func capacity(for consumed: Double) -> Int {
+    func requiredCapacity(forConsumed consumed: Double) -> Int {
         Int(min(max(consumed * 100 / (60 * self.target), 0), 1e12).rounded(.up))
     }
 }

@@ -34,7 +34,10 @@ struct ArchiveManager: Sendable {
     init(_ records: [ArchiveRecord], unknown: [String]) {
         self.records = records
         for region in unknown {
-            self.reconcilers[region] = ArchiveReconciler(region: region, mayHaveUnknownArchives: true)
+            self.reconcilers[region] = ArchiveReconciler(
+                region: region,
+                mayHaveUnknownArchives: true
+            )
         }
     }
 
@@ -72,7 +75,9 @@ struct ArchiveManager: Sendable {
     // MARK: Desired state
 
     /// Returns the ID of a table's archive, creating one with `id` if there is none.
-    mutating func findOrCreateArchive(for table: JSONValue, in region: String, newID id: UInt64) -> UInt64 {
+    mutating func findOrCreateArchive(for table: JSONValue, in region: String, newID id: UInt64)
+        -> UInt64
+    {
         if let known = self.activeArchive(of: table, in: region) { return known.id }
         self.records.append(ArchiveRecord(id: id, region: region, table: table))
         return id
@@ -82,18 +87,19 @@ struct ArchiveManager: Sendable {
     mutating func setRetention(_ id: UInt64, days: UInt64?, at now: WallTime) {
         self.updateRecord(id) { record in
             // A longer retention period does not bring back data that has already expired.
-            record.since = days == nil ? nil : record.recoveryWindow(at: now)?.lowerBound ?? record.since
+            record.since =
+                days == nil ? nil : record.recoveryWindow(at: now)?.lowerBound ?? record.since
             record.retentionDays = days
         }
         if self[id]?.since == nil { self.jobStates[id]?.dueAt = .zero }
     }
 
-    mutating func endArchive(_ id: UInt64) {
+    mutating func markArchiveEnded(_ id: UInt64) {
         self.updateRecord(id) { ($0.isEnded, $0.retentionDays, $0.since) = (true, nil, nil) }
     }
 
     /// Returns whether a job that started at or after `time` has finished, and requests one if not.
-    mutating func ensureInspected(_ id: UInt64, since time: WallTime) -> Bool {
+    mutating func requestInspectionIfStale(_ id: UInt64, since time: WallTime) -> Bool {
         var state = self.jobStates[id] ?? JobState()
         state.inspectionRequestedAt = max(state.inspectionRequestedAt, time)
         self.jobStates[id] = state
@@ -110,12 +116,13 @@ struct ArchiveManager: Sendable {
     }
 
     /// Lists a region's archives again, and switches off those that have no record.
-    mutating func recheckRegion(_ region: String) {
-        self.reconcilers[region, default: ArchiveReconciler(region: region)].mayHaveUnknownArchives = true
+    mutating func scheduleOrphanScan(in region: String) {
+        self.reconcilers[region, default: ArchiveReconciler(region: region)]
+            .mayHaveUnknownArchives = true
     }
 
     /// Deletes the folder of a discarded archive once the nodes have stopped writing to it.
-    mutating func discardOrphan(_ id: UInt64, in region: String) {
+    mutating func discardOrphanedArchive(_ id: UInt64, in region: String) {
         guard self[id] == nil else { return }
         self.reconcilers[region, default: ArchiveReconciler(region: region)].markOrphaned(id)
     }
@@ -130,17 +137,18 @@ struct ArchiveManager: Sendable {
         needed: Set<UInt64>,
         copied: Set<UInt64>,
         _ settings: BackupSettings,
-        into effects: inout [BackupEffect]
+        into effects: inout [BackupHostAction]
     ) {
         for record in self.records
-        where !record.isContinuous && !needed.contains(record.id) && self.runningJob(of: record.id) == nil
+        where !record.isContinuous && !needed.contains(record.id)
+            && self.runningJob(of: record.id) == nil
         {
             self.records.removeAll { $0.id == record.id }
             self.jobStates[record.id] = nil
             let folder = settings.folder(archive: record.id, in: record.region)
             if settings.regions.contains(record.region) {
                 effects.append(.writeRecord(BackupCoordinator.discarded, folder: folder))
-                self.discardOrphan(record.id, in: record.region)
+                self.discardOrphanedArchive(record.id, in: record.region)
             } else {
                 // The region has no nodes left to confirm that they have stopped writing.
                 effects.append(.removeFolder(folder))
@@ -166,7 +174,10 @@ struct ArchiveManager: Sendable {
         where running.count(where: { $0 == (job == .prune) }) < BackupLimits.jobsMax {
             running.append(job == .prune)
             self.jobStates[record.id, default: JobState()].job = (job, now)
-            var spec = record.makeJobSpec(kind: job == .initialCopy ? "copy" : "tend", settings: settings)
+            var spec = record.makeJobSpec(
+                kind: job == .initialCopy ? "copy" : "tend",
+                settings: settings
+            )
             if job == .prune, let days = record.retentionDays {
                 spec["keptFor"] = .integer(days * BackupLimits.day)
                 spec["bytesMax"] = .integer(settings.bytesMax)
@@ -176,19 +187,24 @@ struct ArchiveManager: Sendable {
     }
 
     /// Stops pruning in unreachable regions, where it would wait for a copy and block restores.
-    private mutating func stopPruning(into effects: inout [BackupEffect]) {
+    private mutating func stopPruning(into effects: inout [BackupHostAction]) {
         for record in self.records
-        where self.runningJob(of: record.id) == .prune && self.reconcilers[record.region]?.lastError != nil {
+        where self.runningJob(of: record.id) == .prune
+            && self.reconcilers[record.region]?.lastError != nil
+        {
             guard self.jobStates[record.id]?.isStopped == false else { continue }
             self.jobStates[record.id]?.isStopped = true
             effects.append(.stopJob(.archive(record.id)))
         }
     }
 
-    private func dueJob(of record: ArchiveRecord, isNeeded: Bool, at now: WallTime) -> MaintenanceJob? {
+    private func dueJob(of record: ArchiveRecord, isNeeded: Bool, at now: WallTime)
+        -> MaintenanceJob?
+    {
         let state = self.jobStates[record.id] ?? JobState()
         guard state.job == nil else { return nil }
-        let isReachable = self.isEnabledOnNodes(record) && self.reconcilers[record.region]?.lastError == nil
+        let isReachable =
+            self.isEnabledOnNodes(record) && self.reconcilers[record.region]?.lastError == nil
         let isDue = now >= state.dueAt && isReachable
         guard record.since != nil else { return isDue ? .initialCopy : nil }
         if isDue, !isNeeded { return .prune }
@@ -197,7 +213,8 @@ struct ArchiveManager: Sendable {
 
     /// Handles the last output line of an archive job and returns a message to log, if any.
     mutating func finishJob(_ id: UInt64, _ line: JSONValue?, at now: WallTime) -> String? {
-        guard var state = self.jobStates[id], let job = state.job.take(), let record = self[id] else {
+        guard var state = self.jobStates[id], let job = state.job.take(), let record = self[id]
+        else {
             return nil
         }
         defer { self.jobStates[id] = state }
@@ -210,16 +227,23 @@ struct ArchiveManager: Sendable {
         state.inspectedAt = job.beganAt
         guard let result = line?["result"], line?["failure"] == nil else {
             state.failures += 1
-            state.lastError = line?["failure"]?.stringOrEmpty("message") ?? "its job exited without a result"
-            let pause = min(BackupLimits.retryDelay << min(state.failures, 10), BackupLimits.pruneInterval)
+            state.lastError =
+                line?["failure"]?.stringOrEmpty("message") ?? "its job exited without a result"
+            let pause = min(
+                BackupLimits.retryDelay << min(state.failures, 10),
+                BackupLimits.pruneInterval
+            )
             if job.kind != .inspect { state.dueAt = now.after(pause) }
             guard state.failures == 1, record.isContinuous else { return nil }
-            return "continuous backups of \(record.name) in \(record.region): \(state.lastError ?? "")"
+            return
+                "continuous backups of \(record.name) in \(record.region): \(state.lastError ?? "")"
         }
         (state.failures, state.lastError) = (0, nil)
         if job.kind != .inspect { state.dueAt = now.after(BackupLimits.pruneInterval) }
         // After a gap, the window starts at the next base copy.
-        if job.kind == .inspect, result["limitedBy"] == "gap", record.inspection["limitedBy"] != "gap" {
+        if job.kind == .inspect, result["limitedBy"] == "gap",
+            record.inspection["limitedBy"] != "gap"
+        {
             state.dueAt = now
         }
         self.updateRecord(id) { record in
@@ -236,8 +260,11 @@ struct ArchiveManager: Sendable {
         -> [ArchiveReconciler.ArchiveEvent]
     {
         let wanted = self.activeArchives(in: region)
-        let findings = self.reconcilers[region]?.handleResponse(response, for: wanted, at: now) ?? []
-        for case .described(let id, let table) in findings { self.updateRecord(id) { $0.table = table } }
+        let findings =
+            self.reconcilers[region]?.handleResponse(response, for: wanted, at: now) ?? []
+        for case .described(let id, let table) in findings {
+            self.updateRecord(id) { $0.table = table }
+        }
         return findings
     }
 }

@@ -84,9 +84,15 @@ struct ArchiveReconciler: Sendable {
             return BackupNodeRequest("OrderArchive", body, in: self.region)
         }
         while let entry = self.unwanted.popLast() {
-            guard !wanted.contains(where: { $0.tableID == entry.stringOrEmpty("TableId") }) else { continue }
+            guard !wanted.contains(where: { $0.tableID == entry.stringOrEmpty("TableId") }) else {
+                continue
+            }
             self.inFlightRequest = .disable
-            return BackupNodeRequest("OrderArchive", entry.selectingMembers("TableName TableId"), in: self.region)
+            return BackupNodeRequest(
+                "OrderArchive",
+                entry.selectingMembers("TableName TableId"),
+                in: self.region
+            )
         }
         let isWatched = self.mayHaveUnknownArchives || !wanted.isEmpty || !self.orphans.isEmpty
         guard isWatched, now >= self.listAt else { return nil }
@@ -94,7 +100,11 @@ struct ArchiveReconciler: Sendable {
         return BackupNodeRequest("ListArchives", [:], in: self.region)
     }
 
-    mutating func handleResponse(_ response: JSONValue?, for wanted: [ArchiveRecord], at now: WallTime)
+    mutating func handleResponse(
+        _ response: JSONValue?,
+        for wanted: [ArchiveRecord],
+        at now: WallTime
+    )
         -> [ArchiveEvent]
     {
         guard let task = self.inFlightRequest.take() else { return [] }
@@ -103,7 +113,7 @@ struct ArchiveReconciler: Sendable {
             self.pausedUntil = now.after(BackupLimits.retryDelay)
             // A rejection for one table must not block the others.
             if let response, case .enable(let id, _) = task {
-                self.scheduleRecheck(id, at: now)
+                self.scheduleDescribeAndRetry(id, at: now)
                 let isPermanent = response.errorName == "ValidationException"
                 self.states[id]?.rejection = isPermanent ? response.errorText : nil
             }
@@ -112,20 +122,26 @@ struct ArchiveReconciler: Sendable {
         self.lastError = nil
         switch task {
         case .disable: return []
-        case .list: return self.reconcile(list: response.arrayOrEmpty("Archives"), for: wanted, at: now)
+        case .list:
+            return self.reconcileArchives(
+                listed: response.arrayOrEmpty("Archives"),
+                desired: wanted,
+                at: now
+            )
         case .enable(let id, let isContinuous):
             guard wanted.contains(where: { $0.id == id }) else { return [] }
             if response.errorName == nil {
                 self.states[id, default: ArchiveState()].appliedIsContinuous = isContinuous
                 self.states[id]?.rejection = nil
             } else {
-                self.scheduleRecheck(id, at: now)
+                self.scheduleDescribeAndRetry(id, at: now)
             }
             return []
         case .describe(let id):
             self.states[id]?.isDescriptionDue = false
             guard let record = wanted.first(where: { $0.id == id }) else { return [] }
-            guard let table = response["Table"], table.stringOrEmpty("TableId") == record.tableID else {
+            guard let table = response["Table"], table.stringOrEmpty("TableId") == record.tableID
+            else {
                 return [.deleted(id)]
             }
             guard table["TableStatus"] != "DELETING" else { return [] }
@@ -136,12 +152,16 @@ struct ArchiveReconciler: Sendable {
     }
 
     /// Schedules a DescribeTable and a retry after a rejection, because the table may be deleted.
-    private mutating func scheduleRecheck(_ id: UInt64, at now: WallTime) {
+    private mutating func scheduleDescribeAndRetry(_ id: UInt64, at now: WallTime) {
         self.states[id, default: ArchiveState()].isDescriptionDue = true
         self.states[id]?.retryAt = now.after(3 * BackupLimits.retryDelay)
     }
 
-    private mutating func reconcile(list: [JSONValue], for wanted: [ArchiveRecord], at now: WallTime)
+    private mutating func reconcileArchives(
+        listed list: [JSONValue],
+        desired wanted: [ArchiveRecord],
+        at now: WallTime
+    )
         -> [ArchiveEvent]
     {
         self.listAt = now.after(BackupLimits.retryDelay)
@@ -150,7 +170,9 @@ struct ArchiveReconciler: Sendable {
             if let id = entry["Archive"]?.uint64 { listed[id] = entry }
         }
         for record in wanted {
-            guard var state = self.states[record.id], state.appliedIsContinuous != nil else { continue }
+            guard var state = self.states[record.id], state.appliedIsContinuous != nil else {
+                continue
+            }
             if let entry = listed[record.id] {
                 state.appliedIsContinuous = entry["IsContinuous"] == true
                 state.isDescriptionDue = state.version != entry["Version"]

@@ -46,7 +46,8 @@ extension ArchiveRecord {
     var saved: JSONValue {
         [
             "id": .integer(self.id), "region": .string(self.region), "table": self.table,
-            "days": .integerOrNull(self.retentionDays), "since": .nanoseconds(self.since), "survey": self.inspection,
+            "days": .integerOrNull(self.retentionDays), "since": .epochNanoseconds(self.since),
+            "survey": self.inspection,
             "isEnded": .bool(self.isEnded),
         ]
     }

@@ -3,20 +3,24 @@ import Primitives
 
 /// Bulk puts into existing tables.
 extension BackupCoordinator {
-    mutating func startBulkPut(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+    mutating func startBulkPut(_ call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep) -> JSONValue
+    {
         let name = ARN.tableName(from: call.input.stringOrEmpty("TableName"))
-        var request = call.input.selectingMembers("ClientToken MaxWriteRequestUnits PerformanceTier")
-            .addingMembers(["PerformanceTier": "STANDARD", "TableName": .string(name)])
+        var request = call.input.selectingMembers(
+            "ClientToken MaxWriteRequestUnits PerformanceTier"
+        )
+        .addingMembers(["PerformanceTier": "STANDARD", "TableName": .string(name)])
         request["InputS3Configuration"] = call.input["InputS3Configuration"]?.withDefaultOwner
             .addingMembers(["InputCompressionType": "NONE"])
         request["OutputS3Configuration"] = call.input["OutputS3Configuration"]?.withDefaultOwner
-        let conflict = BackupCallStep.rejection(
+        let conflict = BackupRequestStep.rejection(
             "IdempotentParameterMismatchException",
             "Specified idempotent token was already used with different request parameters within "
                 + "the idempotency window"
         )
         if let task = try self.taskWithSameToken(.bulk, request, call, conflict: conflict) {
-            return ["BulkOperationDescription": self.bulkDescription(task)]
+            return ["BulkOperationDescription": self.bulkOperationDescription(task)]
         }
         guard let table = try call.describeTable(name), table["TableStatus"] != "CREATING" else {
             throw .rejection(
@@ -39,7 +43,9 @@ extension BackupCoordinator {
             )
         }
         let alike = open.count { $0.description["PerformanceTier"] == request["PerformanceTier"] }
-        guard alike < BackupLimits.bulksMax else { throw .limitExceeded(BackupLimits.bulksMax, "bulk") }
+        guard alike < BackupLimits.bulksMax else {
+            throw .limitExceeded(BackupLimits.bulksMax, "bulk")
+        }
         var task = try self.makeTask(.bulk, table: name, request: request, call: call, at: now)
         task.tableID = table.stringOrEmpty("TableId")
         task.origin = request["InputS3Configuration"]?.s3URL
@@ -47,10 +53,10 @@ extension BackupCoordinator {
         task.description["TableName"] = nil
         task.description["TableDetails"] = [table.selectingMembers("TableName TableId")]
         self.tasks.add(task)
-        return ["BulkOperationDescription": self.bulkDescription(task)]
+        return ["BulkOperationDescription": self.bulkOperationDescription(task)]
     }
 
-    private func bulkDescription(_ task: BackupTask) -> JSONValue {
+    private func bulkOperationDescription(_ task: BackupTask) -> JSONValue {
         let status: JSONValue =
             switch (task.isEnded, task.isCancelled) {
             case (false, true): "CANCELLING"
@@ -63,11 +69,13 @@ extension BackupCoordinator {
         let counts =
             "ProcessedItemCount FailedItemCount ProcessedInputBytes TotalInputBytes "
             + "BulkOperationUsage"
-        return own.addingMembers(self.description(of: task, counts: counts))
+        return own.addingMembers(self.taskDescription(of: task, counts: counts))
             .addingMembers(["ProcessedItemCount": 0, "FailedItemCount": 0])
     }
 
-    private func requireBulkTask(_ call: BackupCall) throws(BackupCallStep) -> BackupTask {
+    private func requireBulkTask(_ call: BackupRequestContext) throws(BackupRequestStep)
+        -> BackupTask
+    {
         guard let task = self.findTask(.bulk, named: "BulkOperationArn", call) else {
             let arn = call.input.stringOrEmpty("BulkOperationArn")
             throw .rejection("ResourceNotFoundException", "Bulk operation not found: \(arn)")
@@ -75,24 +83,29 @@ extension BackupCoordinator {
         return task
     }
 
-    func describeBulkOperation(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
-        ["BulkOperationDescription": self.bulkDescription(try self.requireBulkTask(call))]
+    func describeBulkOperation(_ call: BackupRequestContext) throws(BackupRequestStep) -> JSONValue
+    {
+        ["BulkOperationDescription": self.bulkOperationDescription(try self.requireBulkTask(call))]
     }
 
-    mutating func cancelBulkOperation(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+    mutating func cancelBulkOperation(_ call: BackupRequestContext) throws(BackupRequestStep)
+        -> JSONValue
+    {
         let task = try self.requireBulkTask(call)
         guard !task.isEnded else {
-            let status = self.bulkDescription(task).stringOrEmpty("BulkOperationStatus")
+            let status = self.bulkOperationDescription(task).stringOrEmpty("BulkOperationStatus")
             throw .invalidRequest("Bulk operation is already in terminal state: \(status)")
         }
         self.tasks.cancel(task.id)
         return ["BulkOperationArn": .string(task.arn), "BulkOperationStatus": "CANCELLING"]
     }
 
-    func listBulkOperations(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+    func listBulkOperations(_ call: BackupRequestContext) throws(BackupRequestStep) -> JSONValue {
         let size = call.input.clampedInteger("MaxResults") ?? 10
         return try self.listTaskPage("BulkOperationsSummaryList", of: .bulk, call, size: size) {
-            self.bulkDescription($0).selectingMembers("BulkOperationArn BulkOperationStatus StartTime EndTime")
+            self.bulkOperationDescription($0).selectingMembers(
+                "BulkOperationArn BulkOperationStatus StartTime EndTime"
+            )
         }
     }
 }

@@ -4,13 +4,15 @@ import Primitives
 
 /// Exports.
 extension BackupCoordinator {
-    mutating func startExport(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+    mutating func startExport(_ call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep) -> JSONValue
+    {
         let request = call.input.selectingMembers(
             "TableArn ExportTime ClientToken S3Bucket S3BucketOwner S3Prefix S3SseAlgorithm "
                 + "S3SseKmsKeyId ExportFormat ExportType IncrementalExportSpecification "
                 + "FilterSpecification"
         ).addingMembers(["ExportFormat": "DYNAMODB_JSON", "S3SseAlgorithm": "AES256"])
-        let conflict = BackupCallStep.rejection(
+        let conflict = BackupRequestStep.rejection(
             "ExportConflictException",
             "Export conflict: Duplicate request detected with conflicting parameters"
         )
@@ -31,21 +33,23 @@ extension BackupCoordinator {
         guard let exportTime = window.restoreTime(for: to ?? window.upperBound),
             (since == nil) == (from == nil)
         else {
-            throw Self.invalidExportTime("Point in Time Recovery is not available for specified export time")
+            throw Self.invalidExportTime(
+                "Point in Time Recovery is not available for specified export time"
+            )
         }
         try self.checkConcurrencyLimit(for: .export, call, BackupLimits.exportsMax)
         var task = try self.makeTask(.export, table: name, request: request, call: call, at: now)
         task.tableID = record.tableID
         task.archive = record.id
         task.spec = task.spec.addingMembers([
-            "source": ["region": .string(call.region), "moment": .nanoseconds(exportTime)],
+            "source": ["region": .string(call.region), "moment": .epochNanoseconds(exportTime)],
             "exportArn": .string(task.arn), "tableArn": .string(table.stringOrEmpty("TableArn")),
-            "tableId": .string(record.tableID), "startTime": .nanoseconds(task.startedAt),
+            "tableId": .string(record.tableID), "startTime": .epochNanoseconds(task.startedAt),
         ])
         task.description["ExportTime"] = since == nil ? .epochSeconds(exportTime) : nil
         if let since {
             let view = request["IncrementalExportSpecification"]?.nonNullMember("ExportViewType")
-            task.spec["since"] = .nanoseconds(since)
+            task.spec["since"] = .epochNanoseconds(since)
             task.description["IncrementalExportSpecification"] = [
                 "ExportFromTime": .epochSeconds(since), "ExportToTime": .epochSeconds(exportTime),
                 "ExportViewType": view ?? "NEW_AND_OLD_IMAGES",
@@ -55,13 +59,13 @@ extension BackupCoordinator {
         return self.exportDescription(task)
     }
 
-    private static func invalidExportTime(_ message: String) -> BackupCallStep {
+    private static func invalidExportTime(_ message: String) -> BackupRequestStep {
         .rejection("InvalidExportTimeException", message)
     }
 
     /// Validates a request's export times against every rule except the PITR window.
     private func validatedExportPeriod(of request: JSONValue, _ table: JSONValue, at now: WallTime)
-        throws(BackupCallStep) -> (from: WallTime?, to: WallTime?)
+        throws(BackupRequestStep) -> (from: WallTime?, to: WallTime?)
     {
         let createdAt = table["CreationDateTime"]?.clientTime?.rounded(downTo: .seconds(1)) ?? .zero
         let period = request["IncrementalExportSpecification"]
@@ -75,7 +79,9 @@ extension BackupCoordinator {
         }
         let given = period?["ExportToTime"]?.clientTime ?? time
         guard time == nil || time == given else {
-            throw Self.invalidExportTime("ExportTime differs from ExportToTime; specify only one of them")
+            throw Self.invalidExportTime(
+                "ExportTime differs from ExportToTime; specify only one of them"
+            )
         }
         let to = given ?? now
         let (subject, between) = (
@@ -109,21 +115,24 @@ extension BackupCoordinator {
             "ExportArn": .string(task.arn), "ExportStatus": task.status,
             "TableId": .stringOrNull(task.tableID),
         ]
-        return ["ExportDescription": own.addingMembers(self.description(of: task, counts: counts))]
+        return [
+            "ExportDescription": own.addingMembers(self.taskDescription(of: task, counts: counts))
+        ]
     }
 
-    func describeExport(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+    func describeExport(_ call: BackupRequestContext) throws(BackupRequestStep) -> JSONValue {
         guard let task = self.findTask(.export, named: "ExportArn", call) else {
             let arn = call.input.stringOrEmpty("ExportArn")
             let reason =
-                ARN.region(of: arn) == call.region ? "Export not found: \(arn)" : "Invalid export arn"
+                ARN.region(of: arn) == call.region
+                ? "Export not found: \(arn)" : "Invalid export arn"
             throw .rejection("ExportNotFoundException", "Export not found: " + reason)
         }
         return self.exportDescription(task)
     }
 
     /// Lists exports; a table filter excludes earlier tables that had the same name.
-    func listExports(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+    func listExports(_ call: BackupRequestContext) throws(BackupRequestStep) -> JSONValue {
         var table: String?
         if let arn = call.input["TableArn"]?.string {
             table = try call.describeTable(arn)?.stringOrEmpty("TableId") ?? ""

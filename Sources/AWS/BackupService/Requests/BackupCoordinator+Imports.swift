@@ -3,7 +3,8 @@ import Primitives
 
 /// Imports: always into a new table.
 extension BackupCoordinator {
-    mutating func importTable(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
+    mutating func importTable(_ call: inout BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         if call.createdID == nil {
@@ -16,7 +17,7 @@ extension BackupCoordinator {
             )
             request["TableCreationParameters"] = creation
             request["S3BucketSource"] = request["S3BucketSource"]?.withDefaultOwner
-            let conflict = BackupCallStep.rejection(
+            let conflict = BackupRequestStep.rejection(
                 "ImportConflictException",
                 "Import conflict: Duplicate request detected with conflicting parameters"
             )
@@ -45,7 +46,8 @@ extension BackupCoordinator {
     }
 
     private func importDescription(_ task: BackupTask) -> JSONValue {
-        let group = "arn:aws:logs:\(task.region):\(EmulatedAccount.id):log-group:/aws-dynamodb/imports:*"
+        let group =
+            "arn:aws:logs:\(task.region):\(EmulatedAccount.id):log-group:/aws-dynamodb/imports:*"
         var own: JSONValue = [
             "ImportArn": .string(task.arn), "ImportStatus": task.status,
             "TableArn": .string(ARN.make("table/" + task.table, in: task.region)),
@@ -53,11 +55,11 @@ extension BackupCoordinator {
         ]
         own["TableId"] = task.tableID.map { .string($0) }
         let counts = "ProcessedSizeBytes ProcessedItemCount ImportedItemCount ErrorCount"
-        return own.addingMembers(self.description(of: task, counts: counts))
+        return own.addingMembers(self.taskDescription(of: task, counts: counts))
             .addingMembers(["ProcessedItemCount": 0, "ImportedItemCount": 0, "ErrorCount": 0])
     }
 
-    func describeImport(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+    func describeImport(_ call: BackupRequestContext) throws(BackupRequestStep) -> JSONValue {
         guard let task = self.findTask(.import, named: "ImportArn", call) else {
             let arn = call.input.stringOrEmpty("ImportArn")
             throw .rejection("ImportNotFoundException", "Import not found: \(arn)")
@@ -65,7 +67,7 @@ extension BackupCoordinator {
         return ["ImportTableDescription": self.importDescription(task)]
     }
 
-    func listImports(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+    func listImports(_ call: BackupRequestContext) throws(BackupRequestStep) -> JSONValue {
         let table = call.input.nonNullMember("TableArn")
         let size = call.input.clampedInteger("PageSize") ?? 25
         return try self.listTaskPage("ImportSummaryList", of: .import, call, size: size) { task in
@@ -80,8 +82,12 @@ extension BackupCoordinator {
 
 extension JSONValue {
     /// This S3 location, with the bucket owner defaulting to the cluster's account.
-    var withDefaultOwner: JSONValue { self.canonical.addingMembers(["S3BucketOwner": .string(EmulatedAccount.id)]) }
+    var withDefaultOwner: JSONValue {
+        self.canonical.addingMembers(["S3BucketOwner": .string(EmulatedAccount.id)])
+    }
 
     /// This S3 location as a URL for display.
-    var s3URL: String { "s3://\(self.stringOrEmpty("S3Bucket"))/\(self.stringOrEmpty("S3KeyPrefix"))" }
+    var s3URL: String {
+        "s3://\(self.stringOrEmpty("S3Bucket"))/\(self.stringOrEmpty("S3KeyPrefix"))"
+    }
 }

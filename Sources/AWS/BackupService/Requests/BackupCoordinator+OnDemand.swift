@@ -4,7 +4,8 @@ import Primitives
 /// Backups on demand.
 extension BackupCoordinator {
     /// Creates a backup and responds once its timestamp is fixed, so that it excludes later writes.
-    mutating func createBackup(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
+    mutating func createBackup(_ call: inout BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         let id = if let id = call.createdID { id } else { try self.beginBackup(call, at: now) }
@@ -21,7 +22,8 @@ extension BackupCoordinator {
         return ["BackupDetails": backup.detailsJSON(status: "CREATING")]
     }
 
-    private mutating func beginBackup(_ call: BackupCall, at now: WallTime) throws(BackupCallStep)
+    private mutating func beginBackup(_ call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> UInt64
     {
         let table = try call.requireTable()
@@ -36,8 +38,14 @@ extension BackupCoordinator {
                 throw .rejection("TableInUseException", "Table is archived: \(name)")
             }
         }
-        let query = BackupNodeRequest("DescribeTimeToLive", table.selectingMembers("TableName"), in: call.region)
-        guard let response = try call.nodeResponse(to: query) else { throw .regionUnavailable(call.region) }
+        let query = BackupNodeRequest(
+            "DescribeTimeToLive",
+            table.selectingMembers("TableName"),
+            in: call.region
+        )
+        guard let response = try call.nodeResponse(to: query) else {
+            throw .regionUnavailable(call.region)
+        }
         let count = self.backups.count { $0.region == call.region && !$0.isSystem }
         guard count < BackupLimits.backupsMax else {
             throw .rejection(
@@ -55,13 +63,17 @@ extension BackupCoordinator {
         if let ttl = response["TimeToLiveDescription"], ttl["TimeToLiveStatus"] != "DISABLED" {
             backup.timeToLive = ttl
         }
-        let archive = self.archives.findOrCreateArchive(for: table, in: call.region, newID: backup.id)
+        let archive = self.archives.findOrCreateArchive(
+            for: table,
+            in: call.region,
+            newID: backup.id
+        )
         self.startBackupTask(backup, of: archive)
         return backup.id
     }
 
     /// Rejects access to a table's current or past data while its KMS key is unusable.
-    func checkKMSKey(of table: JSONValue, at now: WallTime) throws(BackupCallStep) {
+    func checkKMSKey(of table: JSONValue, at now: WallTime) throws(BackupRequestStep) {
         guard let key = table["SSEDescription"]?["KMSMasterKeyArn"]?.string,
             let loss = self.settings.keys.activeOutage(of: key)
         else { return }
@@ -69,35 +81,56 @@ extension BackupCoordinator {
     }
 
     /// Finds the backup that a call names; as in DynamoDB, only restores use the ARN's region.
-    func requireBackup(of call: BackupCall, in region: String) throws(BackupCallStep) -> BackupRecord {
+    func requireBackup(of call: BackupRequestContext, in region: String) throws(BackupRequestStep)
+        -> BackupRecord
+    {
         let arn = call.input.stringOrEmpty("BackupArn")
         let key = ARN.backupSortKey(arn)
         guard
-            let found = self.backups.first(where: { $0.region == region && ARN.backupSortKey($0.arn) == key })
+            let found = self.backups.first(where: {
+                $0.region == region && ARN.backupSortKey($0.arn) == key
+            })
         else { throw .rejection("BackupNotFoundException", "Backup not found: \(arn)") }
         return found
     }
 
     /// Rejects a backup that is being created or restored.
-    func checkNotInUse(_ backup: BackupRecord, call: BackupCall, purpose use: String, at now: WallTime)
-        throws(BackupCallStep)
+    func checkNotInUse(
+        _ backup: BackupRecord,
+        call: BackupRequestContext,
+        purpose use: String,
+        at now: WallTime
+    )
+        throws(BackupRequestStep)
     {
         guard backup.status(at: now, self.settings) == "AVAILABLE" else {
             throw .rejection("BackupInUseException", "Backup is being created: \(backup.arn)")
         }
         guard let task = self.activeRestore(from: backup) else { return }
         // The client may see the table as ACTIVE just before the restore job ends.
-        let response = try call.nodeResponse(to: BackupNodeRequest(describing: task.table, in: task.region))
-        if let response, response["Table"]?["TableStatus"] != "CREATING" { try call.waitUnlessTimedOut(at: now) }
+        let response = try call.nodeResponse(
+            to: BackupNodeRequest(describing: task.table, in: task.region)
+        )
+        if let response, response["Table"]?["TableStatus"] != "CREATING" {
+            try call.waitUnlessTimedOut(at: now)
+        }
         throw .rejection("BackupInUseException", "Backup is being used to \(use): \(backup.arn)")
     }
 
-    func describeBackup(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+    func describeBackup(_ call: BackupRequestContext, at now: WallTime) throws(BackupRequestStep)
+        -> JSONValue
+    {
         let backup = try self.requireBackup(of: call, in: call.region)
-        return ["BackupDescription": backup.descriptionJSON(status: backup.status(at: now, self.settings))]
+        return [
+            "BackupDescription": backup.descriptionJSON(
+                status: backup.status(at: now, self.settings)
+            )
+        ]
     }
 
-    mutating func deleteBackup(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+    mutating func deleteBackup(_ call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep) -> JSONValue
+    {
         let backup = try self.requireBackup(of: call, in: call.region)
         if let end = backup.expiresAt {
             throw .invalidRequest(
@@ -110,7 +143,9 @@ extension BackupCoordinator {
         return ["BackupDescription": backup.descriptionJSON(status: "DELETED")]
     }
 
-    func listBackups(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+    func listBackups(_ call: BackupRequestContext, at now: WallTime) throws(BackupRequestStep)
+        -> JSONValue
+    {
         let input = call.input
         let lower = input["TimeRangeLowerBound"]?.clientTime ?? .zero
         let upper = input["TimeRangeUpperBound"]?.clientTime ?? WallTime(nanoseconds: .max)
@@ -139,7 +174,9 @@ extension BackupCoordinator {
                 .addingMembers($0.detailsJSON(status: $0.status(at: now, self.settings)))
         }
         var response: JSONValue = ["BackupSummaries": .array(summaries)]
-        if page.count < found.count { response["LastEvaluatedBackupArn"] = .stringOrNull(page.last?.arn) }
+        if page.count < found.count {
+            response["LastEvaluatedBackupArn"] = .stringOrNull(page.last?.arn)
+        }
         return response
     }
 }

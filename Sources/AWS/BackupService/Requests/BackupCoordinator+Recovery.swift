@@ -5,7 +5,8 @@ import Primitives
 /// Continuous backups.
 extension BackupCoordinator {
     /// Enables or disables PITR; when enabling, it responds once the recovery window has started.
-    mutating func updateContinuousBackups(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
+    mutating func updateContinuousBackups(_ call: inout BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         let table = try call.requireTable()
@@ -42,19 +43,26 @@ extension BackupCoordinator {
         return Self.pitrDescription(record, at: now)
     }
 
-    mutating func describeContinuousBackups(_ call: BackupCall, at now: WallTime) throws(BackupCallStep)
+    mutating func describeContinuousBackups(_ call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         let record = self.archives.activeArchive(of: try call.requireTable(), in: call.region)
-        if let record { try self.awaitWindowRefresh(record, for: call, at: now) }
+        if let record { try self.awaitPITRWindowRefresh(record, for: call, at: now) }
         return Self.pitrDescription(record, at: now)
     }
 
     /// Waits until the archive's window has been inspected since the call began.
-    mutating func awaitWindowRefresh(_ record: ArchiveRecord, for call: BackupCall, at now: WallTime)
-        throws(BackupCallStep)
+    mutating func awaitPITRWindowRefresh(
+        _ record: ArchiveRecord,
+        for call: BackupRequestContext,
+        at now: WallTime
+    )
+        throws(BackupRequestStep)
     {
-        guard record.since != nil, !self.archives.ensureInspected(record.id, since: call.beganAt) else {
+        guard record.since != nil,
+            !self.archives.requestInspectionIfStale(record.id, since: call.beganAt)
+        else {
             return
         }
         try call.waitUnlessTimedOut(at: now)

@@ -4,7 +4,8 @@ import Primitives
 
 /// Restores, which always create a new table in the region that receives the request.
 extension BackupCoordinator {
-    mutating func restoreFromBackup(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
+    mutating func restoreFromBackup(_ call: inout BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         if call.createdID == nil {
@@ -15,7 +16,12 @@ extension BackupCoordinator {
                 "SourceTableArn": .string(backup.table.stringOrEmpty("TableArn")),
                 "RestoreDateTime": .epochSeconds(backup.createdAt),
             ]
-            var task = try self.makeRestoreTask(for: call, of: backup.table, summary: summary, at: now)
+            var task = try self.makeRestoreTask(
+                for: call,
+                of: backup.table,
+                summary: summary,
+                at: now
+            )
             try self.checkNotInUse(backup, call: call, purpose: "restore another table", at: now)
             task.backup = backup.id
             task.origin = backup.arn
@@ -28,13 +34,15 @@ extension BackupCoordinator {
         return try self.createRestoreTarget(call, at: now)
     }
 
-    mutating func restoreToPointInTime(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
+    mutating func restoreToPointInTime(_ call: inout BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         guard call.createdID == nil else { return try self.createRestoreTarget(call, at: now) }
         let region = try Self.sourceRegion(of: call, "SourceTableArn")
         let name = ARN.tableName(
-            from: call.input["SourceTableArn"]?.string ?? call.input.stringOrEmpty("SourceTableName")
+            from: call.input["SourceTableArn"]?.string
+                ?? call.input.stringOrEmpty("SourceTableName")
         )
         guard self.settings.regions.contains(region) else { throw .tableNotFound(name) }
         let response = try call.nodeResponse(to: BackupNodeRequest(describing: name, in: region))
@@ -45,11 +53,12 @@ extension BackupCoordinator {
             $0.name == name && (table == nil || table?.stringOrEmpty("TableId") == $0.tableID)
         }
         guard let record else { throw .pitrNotEnabled(name) }
-        if table == nil { try self.awaitWindowRefresh(record, for: call, at: now) }
+        if table == nil { try self.awaitPITRWindowRefresh(record, for: call, at: now) }
         guard let known = record.recoveryWindow(at: now) else { throw .pitrNotEnabled(name) }
         // Unless it was just inspected, the archive may extend past the known window. The job
         // checks that.
-        let isFinal = table == nil && self.archives.ensureInspected(record.id, since: call.beganAt)
+        let isFinal =
+            table == nil && self.archives.requestInspectionIfStale(record.id, since: call.beganAt)
         let window = isFinal ? known : known.extended(to: call.beganAt)
         let wanted = call.input["RestoreDateTime"]?.clientTime
         guard let restoreTime = window.restoreTime(for: wanted ?? window.upperBound) else {
@@ -64,8 +73,15 @@ extension BackupCoordinator {
         let summary: JSONValue = [
             "SourceTableArn": .string(arn), "RestoreDateTime": .epochSeconds(restoreTime),
         ]
-        var task = try self.makeRestoreTask(for: call, of: table ?? record.table, summary: summary, at: now)
-        var source: JSONValue = ["region": .string(region), "moment": .nanoseconds(restoreTime)]
+        var task = try self.makeRestoreTask(
+            for: call,
+            of: table ?? record.table,
+            summary: summary,
+            at: now
+        )
+        var source: JSONValue = [
+            "region": .string(region), "moment": .epochNanoseconds(restoreTime),
+        ]
         if wanted == nil { source["orEarlier"] = true }
         task.archive = record.id
         task.origin = arn
@@ -75,22 +91,26 @@ extension BackupCoordinator {
         return try self.createRestoreTarget(call, at: now)
     }
 
-    private static func sourceRegion(of call: BackupCall, _ member: String) throws(BackupCallStep)
+    private static func sourceRegion(of call: BackupRequestContext, _ member: String)
+        throws(BackupRequestStep)
         -> String
     {
         let region = ARN.region(of: call.input.stringOrEmpty(member)) ?? call.region
-        guard region == call.region || call.input.nonNullMember("SSESpecificationOverride") != nil else {
-            throw .invalidRequest("sseSpecificationOverride must be provided for cross-region restores")
+        guard region == call.region || call.input.nonNullMember("SSESpecificationOverride") != nil
+        else {
+            throw .invalidRequest(
+                "sseSpecificationOverride must be provided for cross-region restores"
+            )
         }
         return region
     }
 
     private mutating func makeRestoreTask(
-        for call: BackupCall,
+        for call: BackupRequestContext,
         of table: JSONValue,
         summary: JSONValue,
         at now: WallTime
-    ) throws(BackupCallStep) -> BackupTask {
+    ) throws(BackupRequestStep) -> BackupTask {
         try self.checkKMSKey(of: table, at: now)
         var creation = try RestoredTableDefinition(table).createTableInput(for: call.input)
         let name = call.input.stringOrEmpty("TargetTableName")
@@ -113,11 +133,12 @@ extension BackupCoordinator {
         return task
     }
 
-    private static func tableAlreadyExists(_ name: String) -> BackupCallStep {
+    private static func tableAlreadyExists(_ name: String) -> BackupRequestStep {
         .rejection("TableAlreadyExistsException", "Table already exists: \(name)")
     }
 
-    private mutating func createRestoreTarget(_ call: BackupCall, at now: WallTime) throws(BackupCallStep)
+    private mutating func createRestoreTarget(_ call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep)
         -> JSONValue
     {
         let response = try self.createTargetTable(for: call, at: now)

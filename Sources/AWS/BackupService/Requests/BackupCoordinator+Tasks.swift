@@ -8,8 +8,12 @@ extension BackupCoordinator {
     ///
     /// The task is saved first, so a loading table always has one. If the nodes reject the request,
     /// the task is removed. If they do not respond, it continues without the call.
-    mutating func createTargetTable(for call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
-        guard let id = call.createdID, let query = self.tasks[id].flatMap(BackupTaskQueue.nodeRequest) else {
+    mutating func createTargetTable(for call: BackupRequestContext, at now: WallTime)
+        throws(BackupRequestStep) -> JSONValue
+    {
+        guard let id = call.createdID,
+            let query = self.tasks[id].flatMap(BackupTaskQueue.nodeRequest)
+        else {
             throw .regionUnavailable(call.region)
         }
         let response = try call.nodeResponse(to: query)
@@ -22,8 +26,13 @@ extension BackupCoordinator {
         return response
     }
 
-    func checkConcurrencyLimit(for kind: BackupTask.Kind, _ call: BackupCall, _ limit: Int) throws(BackupCallStep) {
-        guard self.tasks.tasks(ofKind: kind, in: call.region).count(where: { !$0.isEnded }) < limit else {
+    func checkConcurrencyLimit(
+        for kind: BackupTask.Kind,
+        _ call: BackupRequestContext,
+        _ limit: Int
+    ) throws(BackupRequestStep) {
+        guard self.tasks.tasks(ofKind: kind, in: call.region).count(where: { !$0.isEnded }) < limit
+        else {
             throw .limitExceeded(limit, kind.rawValue)
         }
     }
@@ -33,23 +42,25 @@ extension BackupCoordinator {
         _ kind: BackupTask.Kind,
         table: String,
         request: JSONValue,
-        call: BackupCall,
+        call: BackupRequestContext,
         at now: WallTime
-    ) throws(BackupCallStep) -> BackupTask {
+    ) throws(BackupRequestStep) -> BackupTask {
         guard request.serialized().count <= BackupLimits.requestBytesMax else {
-            throw .invalidRequest("A request has \(BackupLimits.requestBytesMax) bytes at most here")
+            throw .invalidRequest(
+                "A request has \(BackupLimits.requestBytesMax) bytes at most here"
+            )
         }
         let id = self.newID(at: now)
         let path = kind == .bulk ? "bulk-operation" : "table/\(table)/\(kind)"
         let arn = ARN.make(path + "/" + ARN.formatResourceID(id), in: call.region)
         var task = BackupTask(id: id, kind: kind, region: call.region, table: table, arn: arn)
-        task.fingerprint = Self.fingerprint(request)
+        task.fingerprint = Self.requestHash(request)
         task.spec["request"] = request
         task.description = request.addingMembers(["ClientToken": .string(ResourceID(of: arn).text)])
         return task
     }
 
-    private static func fingerprint(_ request: JSONValue) -> UInt64 {
+    private static func requestHash(_ request: JSONValue) -> UInt64 {
         XXHash64.hash(request.canonical.serialized())
     }
 
@@ -57,29 +68,33 @@ extension BackupCoordinator {
     func taskWithSameToken(
         _ kind: BackupTask.Kind,
         _ request: JSONValue,
-        _ call: BackupCall,
-        conflict: BackupCallStep
-    ) throws(BackupCallStep) -> BackupTask? {
+        _ call: BackupRequestContext,
+        conflict: BackupRequestStep
+    ) throws(BackupRequestStep) -> BackupTask? {
         let task = self.tasks.tasks(ofKind: kind, in: call.region).last {
             $0.description["ClientToken"] == request["ClientToken"]
                 && call.beganAt < $0.startedAt.after(BackupLimits.tokenLifetime)
         }
-        if let task, task.fingerprint != Self.fingerprint(request) { throw conflict }
+        if let task, task.fingerprint != Self.requestHash(request) { throw conflict }
         return task
     }
 
-    func findTask(_ kind: BackupTask.Kind, named member: String, _ call: BackupCall) -> BackupTask? {
-        self.tasks.tasks(ofKind: kind, in: call.region).first { $0.arn == call.input.stringOrEmpty(member) }
+    func findTask(_ kind: BackupTask.Kind, named member: String, _ call: BackupRequestContext)
+        -> BackupTask?
+    {
+        self.tasks.tasks(ofKind: kind, in: call.region).first {
+            $0.arn == call.input.stringOrEmpty(member)
+        }
     }
 
     /// Returns a page of matching tasks, newest first, with its `NextToken`.
     func listTaskPage(
         _ member: String,
         of kind: BackupTask.Kind,
-        _ call: BackupCall,
+        _ call: BackupRequestContext,
         size: Int,
         summary: (BackupTask) -> JSONValue?
-    ) throws(BackupCallStep) -> JSONValue {
+    ) throws(BackupRequestStep) -> JSONValue {
         func pageToken(_ task: BackupTask) -> String {
             let hash = XXHash64.hash(Array(task.arn.utf8))
             return String(repeating: ARN.zeroPadded(hash, width: 16, radix: 16), count: 7)
@@ -94,12 +109,14 @@ extension BackupCoordinator {
         }
         let matching = all.compactMap { task in summary(task).map { (work: task, summary: $0) } }
         var response: JSONValue = [member: .array(matching.prefix(size).map(\.summary))]
-        if matching.count > size { response["NextToken"] = .string(pageToken(matching[size - 1].work)) }
+        if matching.count > size {
+            response["NextToken"] = .string(pageToken(matching[size - 1].work))
+        }
         return response
     }
 
     /// Returns the members common to all task descriptions: request, times, counts and failure.
-    func description(of task: BackupTask, counts: String) -> JSONValue {
+    func taskDescription(of task: BackupTask, counts: String) -> JSONValue {
         let known = task.result ?? self.tasks.progress(of: task.id)?["counts"] ?? [:]
         var description = known.selectingMembers(counts).addingMembers(task.description)
         description["StartTime"] = .epochSeconds(task.startedAt)

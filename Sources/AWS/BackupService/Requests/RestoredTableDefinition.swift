@@ -20,7 +20,9 @@ struct RestoredTableDefinition {
 
     /// Returns the provisioned throughput of a table or index.
     static func provisionedThroughput(of holder: JSONValue) -> JSONValue? {
-        holder.nonNullMember("ProvisionedThroughput")?.selectingMembers("ReadCapacityUnits WriteCapacityUnits")
+        holder.nonNullMember("ProvisionedThroughput")?.selectingMembers(
+            "ReadCapacityUnits WriteCapacityUnits"
+        )
     }
 
     func indexes(ofKind kind: String) -> [JSONValue] {
@@ -34,10 +36,11 @@ struct RestoredTableDefinition {
     }
 
     /// The members of CreateTable for a request to restore, with its overrides.
-    func createTableInput(for request: JSONValue) throws(BackupCallStep) -> JSONValue {
+    func createTableInput(for request: JSONValue) throws(BackupRequestStep) -> JSONValue {
         let mode = request["BillingModeOverride"]?.string ?? self.billingMode
         var creation: JSONValue = [
-            "TableName": .string(request.stringOrEmpty("TargetTableName")), "BillingMode": .string(mode),
+            "TableName": .string(request.stringOrEmpty("TargetTableName")),
+            "BillingMode": .string(mode),
             "KeySchema": .array(self.table.arrayOrEmpty("KeySchema")),
         ]
         let units = request.nonNullMember("ProvisionedThroughputOverride")
@@ -66,7 +69,9 @@ struct RestoredTableDefinition {
         for kind in Self.indexKinds {
             let indexes = try self.restoredIndexes(ofKind: kind, for: request, billingMode: mode)
             if !indexes.isEmpty { creation[kind + "Indexes"] = .array(indexes) }
-            keys += indexes.flatMap { $0.arrayOrEmpty("KeySchema") + $0.arrayOrEmpty("SearchSchema") }
+            keys += indexes.flatMap {
+                $0.arrayOrEmpty("KeySchema") + $0.arrayOrEmpty("SearchSchema")
+            }
         }
         creation["AttributeDefinitions"] = .array(
             self.table.arrayOrEmpty("AttributeDefinitions").filter { attribute in
@@ -80,7 +85,11 @@ struct RestoredTableDefinition {
         return creation
     }
 
-    private func restoredIndexes(ofKind kind: String, for request: JSONValue, billingMode mode: String) throws(BackupCallStep)
+    private func restoredIndexes(
+        ofKind kind: String,
+        for request: JSONValue,
+        billingMode mode: String
+    ) throws(BackupRequestStep)
         -> [JSONValue]
     {
         let known = self.indexes(ofKind: kind)
@@ -88,8 +97,12 @@ struct RestoredTableDefinition {
         var indexes: [JSONValue] = []
         for wanted in overrides ?? known {
             let name = wanted.stringOrEmpty("IndexName")
-            let alike = known.filter { Self.indexSignature(of: $0) == Self.indexSignature(of: wanted) }
-            guard let source = alike.first(where: { $0.stringOrEmpty("IndexName") == name }) ?? alike.first
+            let alike = known.filter {
+                Self.indexSignature(of: $0) == Self.indexSignature(of: wanted)
+            }
+            guard
+                let source = alike.first(where: { $0.stringOrEmpty("IndexName") == name })
+                    ?? alike.first
             else {
                 let noun = kind == "Vector" ? "vector" : "secondary"
                 throw .invalidRequest(
@@ -105,7 +118,9 @@ struct RestoredTableDefinition {
                 guard units != nil || self.billingMode == mode else {
                     throw .invalidRequest("Must specify provisioned throughput for index \(name)")
                 }
-                if overrides != nil, try Self.onDemandThroughput(wanted["OnDemandThroughput"]) != nil {
+                if overrides != nil,
+                    try Self.onDemandThroughput(wanted["OnDemandThroughput"]) != nil
+                {
                     throw .invalidRequest(
                         "Cannot override OnDemandThroughput for index \(name) unless "
                             + "BillingModeOverride is PAY_PER_REQUEST"
@@ -113,7 +128,9 @@ struct RestoredTableDefinition {
                 }
                 index["ProvisionedThroughput"] = units ?? Self.provisionedThroughput(of: source)
             } else if kind == "GlobalSecondary" {
-                if units != nil { throw Self.throughputOverrideError(request, " for index \(name)") }
+                if units != nil {
+                    throw Self.throughputOverrideError(request, " for index \(name)")
+                }
                 index["OnDemandThroughput"] = try Self.onDemandThroughput(
                     wanted.nonNullMember("OnDemandThroughput") ?? source["OnDemandThroughput"]
                 )
@@ -133,12 +150,16 @@ struct RestoredTableDefinition {
         return [
             index["VectorAttribute"]?["AttributeName"] ?? .null, index["Dimensions"] ?? .null,
             index["DistanceFunction"] ?? .null, .array(searched.sorted().map { .string($0) }),
-            .array(index.arrayOrEmpty("KeySchema").map { $0.selectingMembers("AttributeName KeyType") }),
+            .array(
+                index.arrayOrEmpty("KeySchema").map { $0.selectingMembers("AttributeName KeyType") }
+            ),
             .string(projection.stringOrEmpty("ProjectionType")), .array(names.map { .string($0) }),
         ]
     }
 
-    private static func throughputOverrideError(_ request: JSONValue, _ suffix: String) -> BackupCallStep {
+    private static func throughputOverrideError(_ request: JSONValue, _ suffix: String)
+        -> BackupRequestStep
+    {
         .invalidRequest(
             request.nonNullMember("BillingModeOverride") == nil
                 ? "Cannot override ProvisionedThroughput unless BillingMode is PROVISIONED" + suffix
@@ -148,12 +169,16 @@ struct RestoredTableDefinition {
     }
 
     /// `OnDemandThroughput` for a new table or index: -1 stands for no maximum.
-    private static func onDemandThroughput(_ given: JSONValue?) throws(BackupCallStep) -> JSONValue? {
+    private static func onDemandThroughput(_ given: JSONValue?) throws(BackupRequestStep)
+        -> JSONValue?
+    {
         var maxima: JSONValue = [:]
         for name in Self.maxima {
             guard let value = given?.nonNullMember(name), value != -1 else { continue }
             guard value.int ?? 1 > 0 else {
-                throw .invalidRequest("Requested \(name) for OnDemandThroughput is outside of valid range")
+                throw .invalidRequest(
+                    "Requested \(name) for OnDemandThroughput is outside of valid range"
+                )
             }
             maxima[name] = value
         }

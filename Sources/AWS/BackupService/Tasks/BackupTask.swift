@@ -40,7 +40,9 @@ struct BackupTask: Equatable, Sendable {
 
     var startedAt: WallTime { WallTime(nanoseconds: self.id &* 1_000) }
     var isEnded: Bool { self.endedAt != nil }
-    var isCreatingTable: Bool { self.createTableInput != nil && self.tableID == nil && !self.isEnded }
+    var isCreatingTable: Bool {
+        self.createTableInput != nil && self.tableID == nil && !self.isEnded
+    }
 
     /// The reason for failure, including one reported by a job that ran to completion.
     var failureReason: JSONValue? {
@@ -60,7 +62,8 @@ struct BackupTask: Equatable, Sendable {
             }
         guard let reason = self.failureReason else { return subject + " is done" }
         if self.isCancelled { return subject + " is cancelled" }
-        return "\(subject) has failed: \(reason.stringOrEmpty("code")): \(reason.stringOrEmpty("message"))"
+        return
+            "\(subject) has failed: \(reason.stringOrEmpty("code")): \(reason.stringOrEmpty("message"))"
     }
 }
 
@@ -69,18 +72,20 @@ extension BackupTask {
         [
             "id": .integer(self.id), "kind": .string(self.kind.rawValue),
             "region": .string(self.region), "table": .string(self.table), "arn": .string(self.arn),
-            "tableId": .stringOrNull(self.tableID), "creation": self.createTableInput ?? .null, "order": self.spec,
+            "tableId": .stringOrNull(self.tableID), "creation": self.createTableInput ?? .null,
+            "order": self.spec,
             "archive": .integerOrNull(self.archive), "backup": .integerOrNull(self.backup),
             "origin": .stringOrNull(self.origin), "description": self.description,
             "fingerprint": .integer(self.fingerprint), "attempts": .integer(self.attempts),
-            "isCancelled": .bool(self.isCancelled), "endedAt": .nanoseconds(self.endedAt),
+            "isCancelled": .bool(self.isCancelled), "endedAt": .epochNanoseconds(self.endedAt),
             "result": self.result ?? .null, "failure": self.failure ?? .null,
             "isAbandoning": .bool(self.isAbandoning),
         ]
     }
 
     init?(saved: JSONValue) {
-        guard let id = saved["id"]?.uint64, let kind = Kind(rawValue: saved.stringOrEmpty("kind")) else {
+        guard let id = saved["id"]?.uint64, let kind = Kind(rawValue: saved.stringOrEmpty("kind"))
+        else {
             return nil
         }
         self.init(

@@ -19,7 +19,7 @@ struct BackupTaskQueue: Sendable {
 
     private(set) var all: [BackupTask]
     private var runStates: [UInt64: RunState] = [:]
-    /// The tasks that have ended since the last call to `drainEnded`.
+    /// The tasks that have ended since the last call to `drainEndedTasks`.
     private var ended: [BackupTask] = []
 
     init(_ tasks: [BackupTask]) { self.all = tasks }
@@ -41,7 +41,7 @@ struct BackupTaskQueue: Sendable {
         Set(self.open.filter { $0.kind == .backup && self.isRunning($0.id) }.compactMap(\.archive))
     }
 
-    mutating func drainEnded() -> [BackupTask] {
+    mutating func drainEndedTasks() -> [BackupTask] {
         defer { self.ended = [] }
         return self.ended
     }
@@ -65,13 +65,16 @@ struct BackupTaskQueue: Sendable {
 
     mutating func cancel(_ id: UInt64) { self.updateTask(id) { $0.isCancelled = true } }
 
-    mutating func update(progress: JSONValue, of id: UInt64) { self.runStates[id]?.progress = progress }
+    mutating func update(progress: JSONValue, of id: UInt64) {
+        self.runStates[id]?.progress = progress
+    }
 
     private mutating func endTask(_ id: UInt64, outcome line: JSONValue, at now: WallTime) {
         self.updateTask(id) { task in
             (task.endedAt, task.result) = (now, line["result"])
             task.failure = line["failure"]?.selectingMembers("code message")
-            task.isAbandoning = task.failure != nil && task.createTableInput != nil && task.tableID != nil
+            task.isAbandoning =
+                task.failure != nil && task.createTableInput != nil && task.tableID != nil
             // A cancellation that came too late has changed nothing.
             if task.failureReason == nil { task.isCancelled = false }
         }
@@ -80,7 +83,11 @@ struct BackupTaskQueue: Sendable {
     }
 
     private mutating func failTask(_ id: UInt64, code: String, message: String, at now: WallTime) {
-        self.endTask(id, outcome: ["failure": ["code": .string(code), "message": .string(message)]], at: now)
+        self.endTask(
+            id,
+            outcome: ["failure": ["code": .string(code), "message": .string(message)]],
+            at: now
+        )
     }
 
     // MARK: Effects
@@ -89,7 +96,7 @@ struct BackupTaskQueue: Sendable {
         to now: WallTime,
         _ archives: ArchiveManager,
         _ settings: BackupSettings,
-        into effects: inout [BackupEffect]
+        into effects: inout [BackupHostAction]
     ) {
         var running = self.open.filter { self.isRunning($0.id) }
         for task in self.all where !task.isEnded || task.isAbandoning {
@@ -108,7 +115,8 @@ struct BackupTaskQueue: Sendable {
                 state.isAwaitingResponse = true
                 effects.append(.sendRequest(.task(task.id), query))
             } else if Self.canStart(task, beside: running, archives),
-                task.kind == .backup || settings.hasDelayPassed(since: task.startedAt, at: now)
+                task.kind == .backup
+                    || settings.hasStatusDelayElapsed(since: task.startedAt, at: now)
             {
                 running.append(task)
                 state.isRunning = true
@@ -117,7 +125,7 @@ struct BackupTaskQueue: Sendable {
             }
             self.runStates[task.id] = state
         }
-        self.pruneEnded(at: now)
+        self.pruneEndedTasks(at: now)
     }
 
     /// Fails a task that cannot continue, and returns whether it must be skipped.
@@ -130,16 +138,28 @@ struct BackupTaskQueue: Sendable {
         let isTableDeleted = task.spec["isOfDeleted"] == true
         if !settings.regions.contains(task.region), !isTableDeleted {
             let message = "\(task.region) has left the cluster"
-            if !task.isEnded { self.failTask(task.id, code: "RegionGone", message: message, at: now) }
+            if !task.isEnded {
+                self.failTask(task.id, code: "RegionGone", message: message, at: now)
+            }
             self.updateTask(task.id) { $0.isAbandoning = false }
         } else if task.isEnded {
             return false
         } else if task.isCancelled {
-            self.failTask(task.id, code: "RequestCancelled", message: "The request was cancelled", at: now)
+            self.failTask(
+                task.id,
+                code: "RequestCancelled",
+                message: "The request was cancelled",
+                at: now
+            )
         } else if let id = task.archive,
             archives[id].map({ $0.isEnded && task.kind == .backup && !isTableDeleted }) ?? true
         {
-            self.failTask(task.id, code: "TableNotFoundException", message: "Table not found: \(task.table)", at: now)
+            self.failTask(
+                task.id,
+                code: "TableNotFoundException",
+                message: "Table not found: \(task.table)",
+                at: now
+            )
         } else if task.kind == .backup, let text = task.archive.flatMap(archives.rejectionReason) {
             self.failTask(task.id, code: "ValidationException", message: text, at: now)
         } else {
@@ -154,23 +174,33 @@ struct BackupTaskQueue: Sendable {
         }
         guard task.isAbandoning else { return nil }
         let body: JSONValue = [
-            "TableName": .string(task.table), "TableId": .stringOrNull(task.tableID), "IsAbandoned": true,
+            "TableName": .string(task.table), "TableId": .stringOrNull(task.tableID),
+            "IsAbandoned": true,
         ]
         return BackupNodeRequest("EndLoad", body, in: task.region)
     }
 
-    private static func canStart(_ task: BackupTask, beside running: [BackupTask], _ archives: ArchiveManager)
+    private static func canStart(
+        _ task: BackupTask,
+        beside running: [BackupTask],
+        _ archives: ArchiveManager
+    )
         -> Bool
     {
         let alike = running.filter { ($0.kind == .backup) == (task.kind == .backup) }
         guard alike.count < BackupLimits.jobsMax else { return false }
         guard let record = task.archive.flatMap({ archives[$0] }) else { return true }
         guard task.kind == .backup else { return archives.runningJob(of: record.id) != .prune }
-        return archives.runningJob(of: record.id) == nil && !alike.contains { $0.archive == record.id }
+        return archives.runningJob(of: record.id) == nil
+            && !alike.contains { $0.archive == record.id }
             && (record.isEnded || archives.isEnabledOnNodes(record))
     }
 
-    private static func jobSpec(of task: BackupTask, _ archives: ArchiveManager, _ settings: BackupSettings)
+    private static func jobSpec(
+        of task: BackupTask,
+        _ archives: ArchiveManager,
+        _ settings: BackupSettings
+    )
         -> JSONValue
     {
         var spec = task.spec
@@ -203,7 +233,9 @@ struct BackupTaskQueue: Sendable {
         guard let task = self[id], let state = self.runStates[id] else { return }
         self.runStates[id]?.isAwaitingResponse = false
         self.runStates[id]?.isRunning = false
-        if state.isRunning { return self.handleJobExit(of: task, output: response, state: state, at: now) }
+        if state.isRunning {
+            return self.handleJobExit(of: task, output: response, state: state, at: now)
+        }
         guard state.isAwaitingResponse else { return }
         guard let response, response.errorName != "ThrottlingException" else {
             self.runStates[id]?.dueAt = now.after(BackupLimits.retryDelay)
@@ -214,12 +246,21 @@ struct BackupTaskQueue: Sendable {
         } else if let table = response["TableDescription"]?["TableId"]?.string {
             self.updateTask(id) { $0.tableID = table }
         } else {
-            self.failTask(id, code: response.errorName ?? "InternalServerError", message: response.errorText, at: now)
+            self.failTask(
+                id,
+                code: response.errorName ?? "InternalServerError",
+                message: response.errorText,
+                at: now
+            )
         }
     }
 
-    private mutating func handleJobExit(of task: BackupTask, output line: JSONValue?, state: RunState, at now: WallTime)
-    {
+    private mutating func handleJobExit(
+        of task: BackupTask,
+        output line: JSONValue?,
+        state: RunState,
+        at now: WallTime
+    ) {
         let noResult: JSONValue = [
             "code": "InternalServerError", "message": "its job exited without a result",
             "isPassing": true,
@@ -240,10 +281,12 @@ struct BackupTaskQueue: Sendable {
             return self.endTask(task.id, outcome: line, at: now)
         }
         self.runStates[task.id]?.failures += 1
-        self.runStates[task.id]?.dueAt = now.after(BackupLimits.retryDelay << UInt64(min(state.failures, 6)))
+        self.runStates[task.id]?.dueAt = now.after(
+            BackupLimits.retryDelay << UInt64(min(state.failures, 6))
+        )
     }
 
-    private mutating func pruneEnded(at now: WallTime) {
+    private mutating func pruneEndedTasks(at now: WallTime) {
         var counts: [BackupTask.Kind: Int] = [:]
         for task in self.all.reversed() where task.isEnded && !task.isAbandoning {
             counts[task.kind, default: 0] += 1

@@ -4,7 +4,8 @@ import Primitives
 
 /// The operations that change alarms.
 extension AlarmRegistry {
-    mutating func putMetricAlarm(_ input: CloudWatchInput, at time: WallTime) throws(ServiceFailure) {
+    mutating func putMetricAlarm(_ input: CloudWatchInput, at time: WallTime) throws(ServiceFailure)
+    {
         let alarm = try AlarmDefinition(input, isComposite: false)
         let periods = alarm.stats.map(\.period) + alarm.queries.compactMap(\.period)
         guard periods.allSatisfy({ $0 % 60 == 0 || [10, 20, 30].contains($0) }) else {
@@ -14,7 +15,9 @@ extension AlarmRegistry {
         try self.putAlarm(alarm, tags: try input.readTags(), at: time)
     }
 
-    mutating func putCompositeAlarm(_ input: CloudWatchInput, at time: WallTime) throws(ServiceFailure) {
+    mutating func putCompositeAlarm(_ input: CloudWatchInput, at time: WallTime)
+        throws(ServiceFailure)
+    {
         let alarm = try AlarmDefinition(input, isComposite: true)
         let children = alarm.rule?.children ?? []
         guard children.count <= 100 else {
@@ -42,7 +45,7 @@ extension AlarmRegistry {
         self.delete(names, at: time)
     }
 
-    mutating func setActions(_ input: CloudWatchInput, enabled: Bool, at time: WallTime)
+    mutating func setAlarmActions(_ input: CloudWatchInput, enabled: Bool, at time: WallTime)
         throws(ServiceFailure)
     {
         for name in try input.readStrings("AlarmNames", limit: 100) {
@@ -52,9 +55,13 @@ extension AlarmRegistry {
         }
     }
 
-    mutating func setAlarmState(_ input: CloudWatchInput, at time: WallTime) throws(ServiceFailure) {
+    mutating func setAlarmState(_ input: CloudWatchInput, at time: WallTime) throws(ServiceFailure)
+    {
         let name = try input.requireString("AlarmName")
-        let state = try input.require("StateValue", try input.readEnum("StateValue", as: AlarmState.self))
+        let state = try input.require(
+            "StateValue",
+            try input.readEnum("StateValue", as: AlarmState.self)
+        )
         let reason = try input.requireString("StateReason", 0...1_023)
         let text = try input.readString("StateReasonData", length: 0...4_000)
         let data = text.flatMap { try? JSONValue(parsing: Array($0.utf8)) }
@@ -78,11 +85,11 @@ extension AlarmRegistry {
 
     mutating func tagResource(_ input: CloudWatchInput) throws(ServiceFailure) {
         let alarm = try self.alarmByResourceARN(input)
-        self.setTags(try input.tags(addedTo: alarm.tags), of: alarm.definition.name)
+        self.setTags(try input.applyTagAdditions(to: alarm.tags), of: alarm.definition.name)
     }
 
     mutating func untagResource(_ input: CloudWatchInput) throws(ServiceFailure) {
         let alarm = try self.alarmByResourceARN(input)
-        self.setTags(try input.tags(removedFrom: alarm.tags), of: alarm.definition.name)
+        self.setTags(try input.applyTagRemovals(to: alarm.tags), of: alarm.definition.name)
     }
 }

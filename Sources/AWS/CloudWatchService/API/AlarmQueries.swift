@@ -62,7 +62,9 @@ extension AlarmHistory {
         let name = try input.readString("AlarmName")
         let types = try input.readAlarmTypes()
         let kind = try input.readEnum("HistoryItemType", as: Kind.self)
-        let (from, to) = (try input.readTime("StartDate") ?? 0, try input.readTime("EndDate") ?? .infinity)
+        let (from, to) = (
+            try input.readTime("StartDate") ?? 0, try input.readTime("EndDate") ?? .infinity
+        )
         let isAscending = try input.isAscending()
         var found = self.items.filter { item in
             let seconds = Double(item.at.nanoseconds / 1_000_000) / 1_000

@@ -21,7 +21,10 @@ extension AlarmDefinition {
             throw .validationError("Atoll has no \(feature): leave out \(member).")
         }
         let name = try input.requireString("AlarmName")
-        self.init(name: name, source: isComposite ? try Self.parseRule(input) : try Self.parseSource(input))
+        self.init(
+            name: name,
+            source: isComposite ? try Self.parseRule(input) : try Self.parseSource(input)
+        )
         self.description = try input.readString("AlarmDescription", length: 0...1_024)
         self.actionsEnabled = try input.readBool("ActionsEnabled") ?? true
         self.okActions = try input.readStrings("OKActions", limit: 5, 1...1_024)
@@ -44,7 +47,11 @@ extension AlarmDefinition {
         self.missingData = try Self.parseOption("TreatMissingData", of: treatments, input)
             .flatMap { MissingDataTreatment(rawValue: $0) }
         let lowSampleCount = "EvaluateLowSampleCountPercentile"
-        self.lowSampleCount = try Self.parseOption(lowSampleCount, of: ["evaluate", "ignore"], input)
+        self.lowSampleCount = try Self.parseOption(
+            lowSampleCount,
+            of: ["evaluate", "ignore"],
+            input
+        )
     }
 
     private static func parseOption(_ name: String, of known: [String], _ input: CloudWatchInput)
@@ -73,7 +80,7 @@ extension AlarmDefinition {
             throw .validationError("Exactly one of MetricName and Metrics must be specified.")
         }
         guard queries.isEmpty else { return .queries(queries) }
-        let stat = MetricStat(
+        let stat = MetricStatisticQuery(
             metric: try input.readMetric(),
             statistic: try input.require("Statistic", try input.readAlarmStatistic()),
             period: try input.requirePositiveInt("Period"),
@@ -86,7 +93,8 @@ extension AlarmDefinition {
     var json: JSONValue {
         var json: JSONValue = [
             "AlarmName": .string(self.name), "ActionsEnabled": .bool(self.actionsEnabled),
-            "OKActions": .stringArray(self.okActions), "AlarmActions": .stringArray(self.alarmActions),
+            "OKActions": .stringArray(self.okActions),
+            "AlarmActions": .stringArray(self.alarmActions),
             "InsufficientDataActions": .stringArray(self.insufficientDataActions),
         ]
         json["AlarmDescription"] = self.description.map { .string($0) }
@@ -106,7 +114,7 @@ extension AlarmDefinition {
         }
         json["EvaluationPeriods"] = .integer(self.evaluationPeriods)
         json["DatapointsToAlarm"] = self.datapointsToAlarm.map { .integer($0) }
-        json["Threshold"] = .real(self.threshold)
+        json["Threshold"] = .floatingPoint(self.threshold)
         json["ComparisonOperator"] = .string(self.comparison.rawValue)
         json["TreatMissingData"] = self.missingData.map { .string($0.rawValue) }
         json["EvaluateLowSampleCountPercentile"] = self.lowSampleCount.map { .string($0) }

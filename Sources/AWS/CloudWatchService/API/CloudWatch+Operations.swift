@@ -4,7 +4,7 @@ public import Primitives
 
 /// CloudWatch's API, independent of the wire protocol.
 extension CloudWatch {
-    public static let model = ServiceModel(
+    public static let model = ServiceWireSchema(
         namespace: "com.amazonaws.cloudwatch",
         xmlNamespace: "http://monitoring.amazonaws.com/doc/2010-08-01/",
         timestampMembers: [
@@ -62,13 +62,14 @@ extension CloudWatch {
         case .describeAlarms: return try self.registry.describeAlarms(input)
         case .describeAlarmsForMetric: return try self.registry.describeAlarmsForMetric(input)
         case .describeAlarmHistory: return try self.registry.history.describeAlarmHistory(input)
-        case .listTagsForResource: return ["Tags": .tagList(try self.registry.alarmByResourceARN(input).tags)]
+        case .listTagsForResource:
+            return ["Tags": .tagList(try self.registry.alarmByResourceARN(input).tags)]
         case .putMetricData: try self.store.putMetricData(input, now: now.epochSecond)
         case .putMetricAlarm: try self.registry.putMetricAlarm(input, at: now)
         case .putCompositeAlarm: try self.registry.putCompositeAlarm(input, at: now)
         case .deleteAlarms: try self.registry.deleteAlarms(input, at: now)
-        case .enableAlarmActions: try self.registry.setActions(input, enabled: true, at: now)
-        case .disableAlarmActions: try self.registry.setActions(input, enabled: false, at: now)
+        case .enableAlarmActions: try self.registry.setAlarmActions(input, enabled: true, at: now)
+        case .disableAlarmActions: try self.registry.setAlarmActions(input, enabled: false, at: now)
         case .setAlarmState: try self.registry.setAlarmState(input, at: now)
         case .tagResource: try self.registry.tagResource(input)
         case .untagResource: try self.registry.untagResource(input)

@@ -32,7 +32,11 @@ public struct CloudWatchDashboards: Sendable {
     }
 
     /// Executes a dashboard operation, or returns nil for any other call.
-    public mutating func performOperation(_ operation: String, input json: JSONValue, at now: WallTime)
+    public mutating func performOperation(
+        _ operation: String,
+        input json: JSONValue,
+        at now: WallTime
+    )
         throws(ServiceFailure) -> JSONValue?
     {
         let input = CloudWatchInput(json)
@@ -62,10 +66,14 @@ public struct CloudWatchDashboards: Sendable {
     }
 
     /// Creates or replaces a dashboard; an existing one keeps its tags.
-    private mutating func putDashboard(_ input: CloudWatchInput, at now: WallTime) throws(ServiceFailure) {
+    private mutating func putDashboard(_ input: CloudWatchInput, at now: WallTime)
+        throws(ServiceFailure)
+    {
         let name = try input.requireString("DashboardName")
         guard NameValidator.isAlphanumeric(name, allowing: "-_")
-        else { throw input.invalidParameter("DashboardName", "may hold only letters, digits, - and _") }
+        else {
+            throw input.invalidParameter("DashboardName", "may hold only letters, digits, - and _")
+        }
         let body = try input.requireString("DashboardBody", 1...CloudWatchInput.integerMax)
         guard (try? JSONValue(parsing: Array(body.utf8)))?.members != nil else {
             let message = "The field DashboardBody must be a valid JSON object"
@@ -96,7 +104,8 @@ public struct CloudWatchDashboards: Sendable {
     }
 
     /// Executes a tagging operation, or returns nil if the resource is not a known dashboard.
-    private mutating func performTagOperation(_ operation: String, _ input: CloudWatchInput) throws(ServiceFailure)
+    private mutating func performTagOperation(_ operation: String, _ input: CloudWatchInput)
+        throws(ServiceFailure)
         -> JSONValue?
     {
         let arn = try input.requireString("ResourceARN", 1...1_024)
@@ -105,7 +114,7 @@ public struct CloudWatchDashboards: Sendable {
         guard operation != "ListTagsForResource" else { return ["Tags": .tagList(tags)] }
         let changed =
             operation == "TagResource"
-            ? try input.tags(addedTo: tags) : try input.tags(removedFrom: tags)
+            ? try input.applyTagAdditions(to: tags) : try input.applyTagRemovals(to: tags)
         self.all[name]?.tags = changed
         self.revision += 1
         return [:]

@@ -31,11 +31,19 @@ struct CloudWatchInput: ServiceInput {
         .invalidValue("The parameter \(self.path)\(name) \(complaint).")
     }
 
-    private func constraintViolation(_ name: String, value: String, rule: String) -> ServiceFailure {
-        .constraintViolation(value: String(value.prefix(300)), path: self.path + name, rule: rule, code: "ValidationError")
+    private func constraintViolation(_ name: String, value: String, rule: String) -> ServiceFailure
+    {
+        .constraintViolation(
+            value: String(value.prefix(300)),
+            path: self.path + name,
+            rule: rule,
+            code: "ValidationError"
+        )
     }
 
-    func readString(_ name: String) throws(ServiceFailure) -> String? { try self.readString(name, length: 1...255) }
+    func readString(_ name: String) throws(ServiceFailure) -> String? {
+        try self.readString(name, length: 1...255)
+    }
 
     func requireString(_ name: String, _ length: ClosedRange<Int> = 1...255) throws(ServiceFailure)
         -> String
@@ -47,15 +55,24 @@ struct CloudWatchInput: ServiceInput {
         guard let text = try self.readString(name) else { return nil }
         guard known.contains(text) else {
             let set = known.joined(separator: ", ")
-            throw self.constraintViolation(name, value: text, rule: "satisfy enum value set: [\(set)]")
+            throw self.constraintViolation(
+                name,
+                value: text,
+                rule: "satisfy enum value set: [\(set)]"
+            )
         }
         return text
     }
 
-    func readEnum<Choice: RawRepresentable<String> & CaseIterable>(_ name: String, as _: Choice.Type)
+    func readEnum<Choice: RawRepresentable<String> & CaseIterable>(
+        _ name: String,
+        as _: Choice.Type
+    )
         throws(ServiceFailure) -> Choice?
     {
-        try self.readEnum(name, of: Choice.allCases.map(\.rawValue)).flatMap { Choice(rawValue: $0) }
+        try self.readEnum(name, of: Choice.allCases.map(\.rawValue)).flatMap {
+            Choice(rawValue: $0)
+        }
     }
 
     func readNumber(_ name: String) throws(ServiceFailure) -> Double? {
@@ -75,9 +92,13 @@ struct CloudWatchInput: ServiceInput {
     }
 
     /// Reads a positive integer.
-    func readPositiveInt(_ name: String, limit: Int = CloudWatchInput.integerMax) throws(ServiceFailure) -> Int? {
+    func readPositiveInt(_ name: String, limit: Int = CloudWatchInput.integerMax)
+        throws(ServiceFailure) -> Int?
+    {
         guard let number = try self.readNumber(name) else { return nil }
-        guard let value = Int(exactly: number) else { throw self.invalidParameter(name, "must be an integer") }
+        guard let value = Int(exactly: number) else {
+            throw self.invalidParameter(name, "must be an integer")
+        }
         guard value < 1 || value > limit else { return value }
         let bound = value < 1 ? "greater than or equal to 1" : "less than or equal to \(limit)"
         throw self.constraintViolation(name, value: "\(value)", rule: "have value " + bound)
@@ -115,7 +136,9 @@ struct CloudWatchInput: ServiceInput {
     ) throws(ServiceFailure) -> [Element] {
         // The query protocol writes an empty list as an empty text.
         guard let member = self[name], member != "" else { return [] }
-        guard let elements = member.array else { throw self.invalidParameter(name, "must be a list") }
+        guard let elements = member.array else {
+            throw self.invalidParameter(name, "must be a list")
+        }
         guard elements.count <= limit else {
             throw .invalidValue(
                 "The collection \(self.path)\(name) must not have a size greater than \(limit)."
@@ -124,7 +147,12 @@ struct CloudWatchInput: ServiceInput {
         var found: [Element] = []
         for (index, element) in elements.enumerated() {
             let key = "\(name).member.\(index + 1)"
-            found.append(try self.require(key, try read(CloudWatchInput([key: element], path: self.path), key)))
+            found.append(
+                try self.require(
+                    key,
+                    try read(CloudWatchInput([key: element], path: self.path), key)
+                )
+            )
         }
         return found
     }

@@ -9,10 +9,17 @@ extension MetricStore {
 
     /// `ListMetrics`.
     func listMetrics(_ input: CloudWatchInput, now: Int) throws(ServiceFailure) -> JSONValue {
-        let (namespace, name) = (try input.readString("Namespace"), try input.readString("MetricName"))
+        let (namespace, name) = (
+            try input.readString("Namespace"), try input.readString("MetricName")
+        )
         var filters: [(name: String, value: String?)] = []
         for filter in try input.readStructures("Dimensions", limit: 10) {
-            filters.append((try filter.requireString("Name"), try filter.readString("Value", length: 1...1_024)))
+            filters.append(
+                (
+                    try filter.requireString("Name"),
+                    try filter.readString("Value", length: 1...1_024)
+                )
+            )
         }
         let isRecent = try input.readEnum("RecentlyActive", of: ["PT3H"]) != nil
         let found = self.metrics(since: now - (isRecent ? 3 * 3_600 : 14 * 86_400)) { metric in
@@ -30,8 +37,14 @@ extension MetricStore {
     func getMetricStatistics(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
         let metric = try input.readMetric()
         let period = try input.requirePositiveInt("Period")
-        guard Self.isValidPeriod(period) else { throw input.invalidParameter("Period", "must be a multiple of 60") }
-        let (from, to) = try Self.parseTimeRange(input, period: period, code: "InvalidParameterValue")
+        guard Self.isValidPeriod(period) else {
+            throw input.invalidParameter("Period", "must be a multiple of 60")
+        }
+        let (from, to) = try Self.parseTimeRange(
+            input,
+            period: period,
+            code: "InvalidParameterValue"
+        )
         let plain = try input.readEnums("Statistics", of: Statistic.plain.map(\.name))
         let extended = try input.readList("ExtendedStatistics", limit: 10) {
             (list, key) throws(ServiceFailure) in try list.readStatistic(key)
@@ -56,15 +69,22 @@ extension MetricStore {
         let periods = AggregationPeriods(from: from, to: to, length: period)
         var points: [JSONValue] = []
         for unit in self.units(of: metric) where wanted ?? unit == unit {
-            let aggregates = self.aggregate(of: metric, unit: unit, periods, keepsBins: !names.isEmpty)
+            let aggregates = self.aggregate(
+                of: metric,
+                unit: unit,
+                periods,
+                keepsBins: !names.isEmpty
+            )
             for slot in aggregates.slots {
                 var point: JSONValue = ["Timestamp": .integer(slot.second), "Unit": .string(unit)]
                 for statistic in statistics {
-                    point[statistic.name] = slot.samples.value(of: statistic).map { .real($0) }
+                    point[statistic.name] = slot.samples.value(of: statistic).map {
+                        .floatingPoint($0)
+                    }
                 }
                 var more: JSONValue = [:]
                 for (name, statistic) in zip(names, extended) {
-                    more[name] = slot.samples.value(of: statistic).map { .real($0) }
+                    more[name] = slot.samples.value(of: statistic).map { .floatingPoint($0) }
                 }
                 if more != [:] { point["ExtendedStatistics"] = more }
                 if more != [:] || !plain.isEmpty { points.append(point) }
@@ -81,11 +101,18 @@ extension MetricStore {
         guard periods.allSatisfy(Self.isValidPeriod) else {
             throw .validationError("The parameter Period must be a multiple of 60.")
         }
-        let (from, to) = try Self.parseTimeRange(input, period: periods.max() ?? 60, code: "ValidationError")
+        let (from, to) = try Self.parseTimeRange(
+            input,
+            period: periods.max() ?? 60,
+            code: "ValidationError"
+        )
         let calculation = try MetricMathEvaluator(queries, in: self, from: from, to: to)
         let isAscending = try input.isAscending()
         let first = try input.pageOffset() ?? 0
-        let pageSize = min(try input.readPositiveInt("MaxDatapoints") ?? .max, Self.datapointsPerPage)
+        let pageSize = min(
+            try input.readPositiveInt("MaxDatapoints") ?? .max,
+            Self.datapointsPerPage
+        )
         var results: [JSONValue] = []
         var (passed, seriesCount) = (0, 0)
         for query in queries where query.returnsData {
@@ -105,7 +132,7 @@ extension MetricStore {
                 results.append([
                     "Id": .string(query.id), "Label": .string(series.label),
                     "Timestamps": .array(page.map { .integer($0.second) }),
-                    "Values": .array(page.map { .real($0.value) }),
+                    "Values": .array(page.map { .floatingPoint($0.value) }),
                     "StatusCode": isComplete ? "Complete" : "PartialData",
                 ])
             }
@@ -136,7 +163,8 @@ extension MetricStore {
     }
 
     /// Returns the requested range, with its start rounded down to a minute or a shorter period.
-    private static func parseTimeRange(_ input: CloudWatchInput, period: Int, code: String) throws(ServiceFailure)
+    private static func parseTimeRange(_ input: CloudWatchInput, period: Int, code: String)
+        throws(ServiceFailure)
         -> (from: Int, to: Int)
     {
         let from = try input.require("StartTime", try input.readTime("StartTime"))

@@ -31,7 +31,10 @@ extension MetricStore {
     {
         let second = try input.readTime("Timestamp").map { Int($0) } ?? now
         guard second >= now - 14 * 86_400 else {
-            throw input.invalidParameter("Timestamp", "must specify a time within the past two weeks")
+            throw input.invalidParameter(
+                "Timestamp",
+                "must specify a time within the past two weeks"
+            )
         }
         guard second <= now + 2 * 3_600 else {
             throw input.invalidParameter(
@@ -41,7 +44,10 @@ extension MetricStore {
         }
         let resolution = try input.readPositiveInt("StorageResolution") ?? 60
         guard resolution == 1 || resolution == 60 else {
-            throw input.invalidParameter("StorageResolution", "must be a value in the set [ 1, 60 ]")
+            throw input.invalidParameter(
+                "StorageResolution",
+                "must be a value in the set [ 1, 60 ]"
+            )
         }
         return Datum(
             metric: try input.readMetric(in: namespace),
@@ -51,8 +57,12 @@ extension MetricStore {
         )
     }
 
-    private static func parseSamples(_ input: CloudWatchInput) throws(ServiceFailure) -> StatisticSet {
-        let given = ["Value", "Values", "StatisticValues"].filter(input.hasMember).map { input.path + $0 }
+    private static func parseSamples(_ input: CloudWatchInput) throws(ServiceFailure)
+        -> StatisticSet
+    {
+        let given = ["Value", "Values", "StatisticValues"].filter(input.hasMember).map {
+            input.path + $0
+        }
         guard given.count < 2 else {
             throw .invalidCombination(
                 "The parameters \(given[0]) and \(given[1]) are mutually exclusive and you have "
@@ -63,8 +73,12 @@ extension MetricStore {
         if let set = try input.readStructure("StatisticValues") {
             let count = try set.requireNumber("SampleCount")
             let (low, high) = (try set.requireNumber("Minimum"), try set.requireNumber("Maximum"))
-            guard count > 0 else { throw set.invalidParameter("SampleCount", "must be greater than 0") }
-            guard low <= high else { throw set.invalidParameter("Maximum", "must not be less than Minimum") }
+            guard count > 0 else {
+                throw set.invalidParameter("SampleCount", "must be greater than 0")
+            }
+            guard low <= high else {
+                throw set.invalidParameter("Maximum", "must not be less than Minimum")
+            }
             let sum = try set.requireNumber("Sum")
             return StatisticSet(count: count, sum: sum, minimum: low, maximum: high)
         }
@@ -73,7 +87,8 @@ extension MetricStore {
             throw .invalidCombination("At least one of the parameters must be specified.")
         }
         let counts =
-            input.hasMember("Counts") ? try input.readNumbers("Counts", limit: 150) : values.map { _ in 1 }
+            input.hasMember("Counts")
+            ? try input.readNumbers("Counts", limit: 150) : values.map { _ in 1 }
         guard counts.count == values.count else {
             throw .invalidValue(
                 "The parameters \(input.path)Values and \(input.path)Counts must be of the same "

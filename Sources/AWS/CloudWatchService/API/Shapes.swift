@@ -58,7 +58,7 @@ extension CloudWatchInput {
     }
 
     /// Returns a resource's tags after `TagResource`.
-    func tags(addedTo old: [String: String]) throws(ServiceFailure) -> [String: String] {
+    func applyTagAdditions(to old: [String: String]) throws(ServiceFailure) -> [String: String] {
         let tags = old.merging(try self.readTags()) { $1 }
         guard tags.count <= MonitoringLimits.tagsMax else {
             throw .invalidValue("A resource has \(MonitoringLimits.tagsMax) tags at most.")
@@ -67,7 +67,7 @@ extension CloudWatchInput {
     }
 
     /// Returns a resource's tags after `UntagResource`.
-    func tags(removedFrom old: [String: String]) throws(ServiceFailure) -> [String: String] {
+    func applyTagRemovals(to old: [String: String]) throws(ServiceFailure) -> [String: String] {
         let keys = try self.readStrings("TagKeys", limit: 200, 1...128)
         return old.filter { !keys.contains($0.key) }
     }
@@ -98,11 +98,15 @@ extension MetricDataQuery {
         self.label = try input.readString("Label", length: 0...4_096)
         self.returnsData = try input.readBool("ReturnData") ?? true
         self.period = try input.readPositiveInt("Period")
-        switch (try input.readStructure("MetricStat"), try input.readString("Expression", length: 1...2_048)) {
+        switch (
+            try input.readStructure("MetricStat"),
+            try input.readString("Expression", length: 1...2_048)
+        ) {
         case (let stat?, nil):
             self.source = .stat(
-                MetricStat(
-                    metric: try stat.require("Metric", try stat.readStructure("Metric")).readMetric(),
+                MetricStatisticQuery(
+                    metric: try stat.require("Metric", try stat.readStructure("Metric"))
+                        .readMetric(),
                     statistic: try stat.require("Stat", try stat.readStatistic("Stat")),
                     period: try stat.requirePositiveInt("Period"),
                     unit: try stat.readUnit()

@@ -4,7 +4,12 @@ import Primitives
 
 extension Alarm {
     /// Returns the unsigned SNS notification for a state change of this alarm.
-    public func makeSNSNotification(of change: AlarmChange, in region: String, topic: String, id: String)
+    public func makeSNSNotification(
+        of change: AlarmChange,
+        in region: String,
+        topic: String,
+        id: String
+    )
         -> JSONValue
     {
         let definition = self.definition
@@ -12,9 +17,11 @@ extension Alarm {
         var message: JSONValue = [
             "AlarmName": .string(change.name),
             "AlarmDescription": definition.description.map { .string($0) } ?? .null,
-            "AWSAccountId": .string(EmulatedAccount.id), "NewStateValue": .string(change.to.rawValue),
+            "AWSAccountId": .string(EmulatedAccount.id),
+            "NewStateValue": .string(change.to.rawValue),
             "NewStateReason": .string(change.reason),
-            "StateChangeTime": .string(AlarmEvaluation.formatDate(seconds)), "Region": .string(region),
+            "StateChangeTime": .string(AlarmEvaluation.formatDate(seconds)),
+            "Region": .string(region),
             "AlarmArn": .string(self.arn), "OldStateValue": .string(change.from.rawValue),
             "OKActions": .stringArray(definition.okActions),
             "AlarmActions": .stringArray(definition.alarmActions),
@@ -53,7 +60,7 @@ extension Alarm {
         json["EvaluationPeriods"] = .integer(definition.evaluationPeriods)
         json["DatapointsToAlarm"] = definition.datapointsToAlarm.map { .integer($0) }
         json["ComparisonOperator"] = .string(definition.comparison.rawValue)
-        json["Threshold"] = .real(definition.threshold)
+        json["Threshold"] = .floatingPoint(definition.threshold)
         json["TreatMissingData"] = .string(definition.treatment.rawValue)
         json["EvaluateLowSampleCountPercentile"] = .string(definition.lowSampleCount ?? "")
         return json

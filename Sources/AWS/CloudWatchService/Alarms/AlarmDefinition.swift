@@ -15,7 +15,7 @@ public struct AlarmDefinition: Equatable, Sendable {
     }
 
     enum Source: Equatable, Sendable {
-        case stat(MetricStat)
+        case stat(MetricStatisticQuery)
         case queries([MetricDataQuery])
         /// The rule of a composite alarm, which has no periods or threshold.
         case rule(AlarmRule)
@@ -51,14 +51,14 @@ public struct AlarmDefinition: Equatable, Sendable {
         comparison: Comparison,
         threshold: Double
     ) {
-        let stat = MetricStat(metric: metric, statistic: statistic, period: period)
+        let stat = MetricStatisticQuery(metric: metric, statistic: statistic, period: period)
         self.init(name: name, source: .stat(stat))
         self.evaluationPeriods = evaluationPeriods
         self.comparison = comparison
         self.threshold = threshold
     }
 
-    var stat: MetricStat? { if case .stat(let stat) = self.source { stat } else { nil } }
+    var stat: MetricStatisticQuery? { if case .stat(let stat) = self.source { stat } else { nil } }
     var rule: AlarmRule? { if case .rule(let rule) = self.source { rule } else { nil } }
     var queries: [MetricDataQuery] { if case .queries(let all) = self.source { all } else { [] } }
 
@@ -68,7 +68,7 @@ public struct AlarmDefinition: Equatable, Sendable {
     /// The metrics that it reads.
     public var metrics: [Metric] { self.stats.map(\.metric) }
 
-    var stats: [MetricStat] { self.stat.map { [$0] } ?? self.queries.compactMap(\.stat) }
+    var stats: [MetricStatisticQuery] { self.stat.map { [$0] } ?? self.queries.compactMap(\.stat) }
 
     /// The period in seconds.
     public var period: Int {
@@ -116,10 +116,14 @@ public struct AlarmDefinition: Equatable, Sendable {
         guard self.rule == nil else { return }
         let (period, count) = (self.period, self.evaluationPeriods)
         guard period > 0, count > 0, self.datapointsToAlarm ?? 1 > 0, self.threshold.isFinite else {
-            throw .validationError("Period, EvaluationPeriods and DatapointsToAlarm must be positive")
+            throw .validationError(
+                "Period, EvaluationPeriods and DatapointsToAlarm must be positive"
+            )
         }
         guard self.datapointsToAlarm ?? count <= count else {
-            throw .validationError("DatapointsToAlarm must be less than or equal to EvaluationPeriods")
+            throw .validationError(
+                "DatapointsToAlarm must be less than or equal to EvaluationPeriods"
+            )
         }
         let (span, most, which) = period < 3_600 ? ("day", 86_400, "<") : ("week", 604_800, ">=")
         guard count <= most / period else {

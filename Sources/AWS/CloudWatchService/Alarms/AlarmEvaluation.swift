@@ -24,12 +24,19 @@ struct AlarmEvaluation {
         if let stat = definition.stat {
             let tallies = store.aggregate(of: stat, from: from, to: end)
             self.points = stat.datapoints(tallies).suffix(count)
-            self.sampleCounts = Dictionary(tallies.slots.map { ($0.second, $0.samples.count) }) { $1 }
+            self.sampleCounts = Dictionary(tallies.slots.map { ($0.second, $0.samples.count) }) {
+                $1
+            }
             self.cost = tallies.cost
             return
         }
         do throws(ServiceFailure) {
-            let calculation = try MetricMathEvaluator(definition.queries, in: store, from: from, to: end)
+            let calculation = try MetricMathEvaluator(
+                definition.queries,
+                in: store,
+                from: from,
+                to: end
+            )
             let id = definition.queries.first(where: \.returnsData)?.id ?? ""
             self.points = calculation.values[id]?.series.first?.points.suffix(count) ?? []
             self.cost = calculation.cost
@@ -76,14 +83,17 @@ struct AlarmEvaluation {
 
     /// Returns the data points that support a state, newest first.
     private func supportingDatapoints(for state: AlarmState) -> [Datapoint] {
-        self.points.reversed().filter { self.definition.breachesThreshold($0.value) == (state == .alarm) }
+        self.points.reversed().filter {
+            self.definition.breachesThreshold($0.value) == (state == .alarm)
+        }
     }
 
     /// `StateReason`.
     func stateReason(for state: AlarmState) -> String {
         if let failure = self.failure { return "Unchecked: " + failure }
         guard state != .insufficientData else {
-            return "Insufficient Data: \(Self.pluralizedWithVerb(self.missing, "datapoint")) unknown."
+            return
+                "Insufficient Data: \(Self.pluralizedWithVerb(self.missing, "datapoint")) unknown."
         }
         let treatment = self.definition.treatment
         let isFilled = self.missing > 0 && (treatment == .breaching || treatment == .notBreaching)
@@ -115,12 +125,12 @@ struct AlarmEvaluation {
         data["unit"] = self.definition.stat?.unit.map { .string($0) }
         data["statistic"] = self.definition.stat.map { .string($0.statistic.name) }
         data["period"] = .integer(self.definition.period)
-        data["recentDatapoints"] = .array(self.points.suffix(20).map { .real($0.value) })
-        data["threshold"] = .real(self.definition.threshold)
+        data["recentDatapoints"] = .array(self.points.suffix(20).map { .floatingPoint($0.value) })
+        data["threshold"] = .floatingPoint(self.definition.threshold)
         let evaluated = self.supportingDatapoints(for: state).prefix(20).map { point in
             var json: JSONValue = ["timestamp": .string(Self.formatDate(Double(point.second)))]
-            json["sampleCount"] = self.sampleCounts[point.second].map { .real($0) }
-            json["value"] = .real(point.value)
+            json["sampleCount"] = self.sampleCounts[point.second].map { .floatingPoint($0) }
+            json["value"] = .floatingPoint(point.value)
             return json
         }
         data["evaluatedDatapoints"] = .array(evaluated)

@@ -60,7 +60,7 @@ struct AlarmRegistry: Sendable {
             self.names.insert(name, at: self.names.firstIndex { $0 > name } ?? self.names.count)
         }
         self.alarms[name] = alarm
-        if let known { self.unlink(childrenOf: known.definition) }
+        if let known { self.unlinkChildAlarms(of: known.definition) }
         for child in definition.rule?.children ?? [] {
             self.parents[child, default: []].insert(name)
         }
@@ -71,12 +71,12 @@ struct AlarmRegistry: Sendable {
         for name in names {
             guard let alarm = self.alarms.removeValue(forKey: name) else { continue }
             self.names.removeAll { $0 == name }
-            self.unlink(childrenOf: alarm.definition)
+            self.unlinkChildAlarms(of: alarm.definition)
             self.recordConfigurationChange(alarm.definition, "Delete", at: time)
         }
     }
 
-    private mutating func unlink(childrenOf alarm: AlarmDefinition) {
+    private mutating func unlinkChildAlarms(of alarm: AlarmDefinition) {
         for child in alarm.rule?.children ?? [] {
             self.parents[child]?.remove(alarm.name)
             if self.parents[child]?.isEmpty == true { self.parents[child] = nil }
@@ -88,7 +88,11 @@ struct AlarmRegistry: Sendable {
         self.revision += 1
     }
 
-    private mutating func recordConfigurationChange(_ alarm: AlarmDefinition, _ type: String, at time: WallTime) {
+    private mutating func recordConfigurationChange(
+        _ alarm: AlarmDefinition,
+        _ type: String,
+        at time: WallTime
+    ) {
         self.revision += 1
         let summary = "Alarm \"\(alarm.name)\" \(type.lowercased())d"
         let data: JSONValue = [
@@ -126,7 +130,13 @@ struct AlarmRegistry: Sendable {
             self.alarms[name]?.recent = evaluation.points
             guard let state = evaluation.state, state != alarm.state else { continue }
             let data = evaluation.stateReasonData(for: state, at: Double(time.nanoseconds) / 1e9)
-            self.transition(name, to: state, reason: evaluation.stateReason(for: state), data: data, at: time)
+            self.transition(
+                name,
+                to: state,
+                reason: evaluation.stateReason(for: state),
+                data: data,
+                at: time
+            )
             self.updateParents(of: name, at: time)
         }
     }
@@ -159,27 +169,31 @@ struct AlarmRegistry: Sendable {
     }
 
     private mutating func updateParents(of name: String, at time: WallTime) {
-        self.evaluateComposites(self.parentUpdates(of: name), at: time)
+        self.evaluateComposites(self.compositesToReevaluate(after: name), at: time)
     }
 
-    private func parentUpdates(of name: String) -> [(name: String, reason: String)] {
+    private func compositesToReevaluate(after name: String) -> [(name: String, reason: String)] {
         self.parents(of: name).map {
             ($0, "\(self.arn(of: name)) transitioned to \(self[name]?.state.rawValue ?? "")")
         }
     }
 
-    private mutating func evaluateComposites(_ first: [(name: String, reason: String)], at time: WallTime) {
+    private mutating func evaluateComposites(
+        _ first: [(name: String, reason: String)],
+        at time: WallTime
+    ) {
         var waiting = first[...]
         var transitions: [String: Int] = [:]
         while let (name, reason) = waiting.popFirst() {
             // Limit the transitions per alarm, because rules may form a cycle.
-            guard let alarm = self[name], let rule = alarm.definition.rule, transitions[name] ?? 0 < 3
+            guard let alarm = self[name], let rule = alarm.definition.rule,
+                transitions[name] ?? 0 < 3
             else { continue }
             let state: AlarmState = rule.evaluate { self[$0]?.state } ? .alarm : .ok
             guard state != alarm.state else { continue }
             transitions[name, default: 0] += 1
             self.transition(name, to: state, reason: reason, data: nil, at: time)
-            waiting += self.parentUpdates(of: name)
+            waiting += self.compositesToReevaluate(after: name)
         }
     }
 
@@ -218,13 +232,17 @@ struct AlarmRegistry: Sendable {
         )
     }
 
-    mutating func drainChanges() -> [AlarmChange] {
+    mutating func drainAlarmChanges() -> [AlarmChange] {
         defer { self.changes = [] }
         return self.changes
     }
 
-    mutating func recordAction(_ action: String, of name: String, failure: String?, at time: WallTime)
-    {
+    mutating func recordAction(
+        _ action: String,
+        of name: String,
+        failure: String?,
+        at time: WallTime
+    ) {
         guard let alarm = self.alarms[name] else { return }
         let summary =
             failure.map { "Failed to execute action \(action). Received error: \"\($0)\"" }

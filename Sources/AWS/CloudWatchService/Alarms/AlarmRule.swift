@@ -6,12 +6,12 @@ struct AlarmRule: Equatable, Sendable {
     }
 
     let text: String
-    private let logic: BooleanRule<Term>
+    private let logic: BooleanExpression<Term>
 
     init(_ text: String) throws(MetricMathError) {
         var tokens = try MetricMathLexer(text, inWords: "_-./:#@+")
         self.text = text
-        self.logic = try BooleanRule(&tokens, impliesAnd: false, term: Self.parseTerm)
+        self.logic = try BooleanExpression(&tokens, impliesAnd: false, term: Self.parseTerm)
         try tokens.expectEnd()
     }
 

@@ -1,7 +1,8 @@
 /// The functions of metric math.
 extension MetricMathEvaluator {
     /// Evaluates a function whose argument count the parser has already checked.
-    mutating func callFunction(_ function: MathFunction, arguments: [MetricMathValue]) throws(MetricMathError)
+    mutating func callFunction(_ function: MathFunction, arguments: [MetricMathValue])
+        throws(MetricMathError)
         -> MetricMathValue
     {
         let name = function.rawValue
@@ -13,14 +14,18 @@ extension MetricMathEvaluator {
         case .floor: return try first.mapSeries(name) { $0.map { $0.rounded(.down) } }
         case .sum, .average, .minimum, .maximum, .deviation, .datapointCount:
             if case .one(let series) = first {
-                return .scalar(Self.reduce(series.points.map(\.value), by: function))
+                return .scalar(Self.aggregateValues(series.points.map(\.value), by: function))
             }
             guard case .many(let all) = first else { throw misuse }
-            let points = TimeSeries.combine(all) { Self.reduce($0.compactMap { $0 }, by: function) }
+            let points = TimeSeries.combineByTimestamp(all) {
+                Self.aggregateValues($0.compactMap { $0 }, by: function)
+            }
             let period = all.map(\.period).max() ?? self.period
             return .one(TimeSeries(label: "", period: period, points: []).replacingPoints(points))
         case .difference, .rate:
-            return try first.mapSeries(name) { Self.differences(of: $0, perSecond: function == .rate) }
+            return try first.mapSeries(name) {
+                Self.differences(of: $0, perSecond: function == .rate)
+            }
         case .runningSum:
             return try first.mapSeries(name) { series in
                 var sum = 0.0
@@ -44,7 +49,9 @@ extension MetricMathEvaluator {
             return .one(try self.constantSeries(number))
         case .metrics:
             guard case .text(let part) = first else { throw misuse }
-            try self.chargeBudget(datapoints: self.queries.reduce(0) { $0 + 1 + $1.id.utf8.count / 16 })
+            try self.chargeEvaluationCost(
+                datapoints: self.queries.reduce(0) { $0 + 1 + $1.id.utf8.count / 16 }
+            )
             let matching = self.queries.filter { $0.stat != nil && $0.id.containsSubstring(part) }
             return .many(matching.flatMap { self.values[$0.id]?.series ?? [] })
         case .search: return try self.evaluateSearch(arguments)
@@ -52,7 +59,7 @@ extension MetricMathEvaluator {
     }
 
     /// Aggregates values, returning NaN if the result is undefined.
-    private static func reduce(_ values: [Double], by function: MathFunction) -> Double {
+    private static func aggregateValues(_ values: [Double], by function: MathFunction) -> Double {
         let (sum, count) = (values.reduce(0, +), Double(values.count))
         switch function {
         case .average: return sum / count
@@ -74,7 +81,8 @@ extension MetricMathEvaluator {
         return series.replacingPoints(points)
     }
 
-    private mutating func fillGaps(in series: TimeSeries, with filler: MetricMathValue) throws(MetricMathError)
+    private mutating func fillGaps(in series: TimeSeries, with filler: MetricMathValue)
+        throws(MetricMathError)
         -> TimeSeries
     {
         let others = filler.series.first?.bySecond ?? [:]
@@ -94,7 +102,7 @@ extension MetricMathEvaluator {
         var rest = series.points[...]
         var before: Datapoint?
         var points: [Datapoint] = []
-        for second in try self.periodStarts(series.period) {
+        for second in try self.periodStartTimes(series.period) {
             while let next = rest.first, next.second <= second { before = rest.popFirst() }
             let value = before?.second == second ? before?.value : gap(second, before, rest.first)
             if let value { points.append(Datapoint(second: second, value: value)) }
@@ -106,12 +114,15 @@ extension MetricMathEvaluator {
     ///
     /// A point missing from the true branch counts as zero; one missing from the false branch is
     /// dropped.
-    private static func evaluateIf(_ arguments: [MetricMathValue]) throws(MetricMathError) -> MetricMathValue {
+    private static func evaluateIf(_ arguments: [MetricMathValue]) throws(MetricMathError)
+        -> MetricMathValue
+    {
         let otherwise = arguments.count > 2 ? arguments[2] : nil
         if case .scalar(let condition) = arguments[0] {
             return condition != 0 ? arguments[1] : otherwise ?? .many([])
         }
-        func makeValueLookup(_ branch: MetricMathValue?) throws(MetricMathError) -> (Int) -> Double? {
+        func makeValueLookup(_ branch: MetricMathValue?) throws(MetricMathError) -> (Int) -> Double?
+        {
             switch branch {
             case nil: return { _ in nil }
             case .scalar(let number): return { _ in number }
@@ -131,7 +142,9 @@ extension MetricMathEvaluator {
         }
     }
 
-    private mutating func evaluateSearch(_ arguments: [MetricMathValue]) throws(MetricMathError) -> MetricMathValue {
+    private mutating func evaluateSearch(_ arguments: [MetricMathValue]) throws(MetricMathError)
+        -> MetricMathValue
+    {
         let length = arguments.count > 2 ? arguments[2] : .scalar(Double(self.period))
         guard case .text(let text) = arguments[0], case .text(let name) = arguments[1],
             let statistic = Statistic(name), case .scalar(let seconds) = length,
@@ -143,11 +156,11 @@ extension MetricMathEvaluator {
             comparisons += search.size
             return comparisons <= MonitoringLimits.datapointBudget && search.matches($0)
         }
-        try self.chargeBudget(datapoints: comparisons)
+        try self.chargeEvaluationCost(datapoints: comparisons)
         var all: [TimeSeries] = []
         for metric in metrics.prefix(MetricSearch.foundMax) {
             let label = (metric.dimensions.map(\.value) + [metric.name]).joined(separator: " ")
-            let stat = MetricStat(metric: metric, statistic: statistic, period: period)
+            let stat = MetricStatisticQuery(metric: metric, statistic: statistic, period: period)
             all.append(try self.readSeries(stat, label: label))
         }
         return .many(all)

@@ -3,7 +3,7 @@ import AWSProtocols
 /// One element of `MetricDataQueries`, or of an alarm's `Metrics`.
 struct MetricDataQuery: Equatable, Sendable {
     enum Source: Equatable, Sendable {
-        case stat(MetricStat)
+        case stat(MetricStatisticQuery)
         case expression(String, MetricMathExpression)
     }
 
@@ -14,7 +14,7 @@ struct MetricDataQuery: Equatable, Sendable {
     /// The period of an expression.
     var period: Int?
 
-    var stat: MetricStat? { if case .stat(let stat) = self.source { stat } else { nil } }
+    var stat: MetricStatisticQuery? { if case .stat(let stat) = self.source { stat } else { nil } }
 
     var formula: MetricMathExpression? {
         if case .expression(_, let formula) = self.source { formula } else { nil }
@@ -32,7 +32,9 @@ struct MetricMathEvaluator {
     private(set) var period = 60
     private(set) var cost = 0
 
-    init(_ queries: [MetricDataQuery], in store: MetricStore, from: Int, to: Int) throws(ServiceFailure) {
+    init(_ queries: [MetricDataQuery], in store: MetricStore, from: Int, to: Int)
+        throws(ServiceFailure)
+    {
         (self.store, self.queries, self.from, self.to) = (store, queries, from, to)
         let common = queries.compactMap(\.stat?.period).max() ?? 60
         for query in try Self.inDependencyOrder(queries) {
@@ -46,7 +48,9 @@ struct MetricMathEvaluator {
     }
 
     /// Sorts metrics first, and each expression after the queries that it refers to.
-    private static func inDependencyOrder(_ queries: [MetricDataQuery]) throws(ServiceFailure) -> [MetricDataQuery] {
+    private static func inDependencyOrder(_ queries: [MetricDataQuery]) throws(ServiceFailure)
+        -> [MetricDataQuery]
+    {
         let ids = Set(queries.map(\.id))
         var ordered = queries.filter { $0.stat != nil }
         var done = Set(ordered.map(\.id))
@@ -68,7 +72,9 @@ struct MetricMathEvaluator {
         return ordered
     }
 
-    private mutating func evaluateQuery(_ query: MetricDataQuery) throws(MetricMathError) -> MetricMathValue {
+    private mutating func evaluateQuery(_ query: MetricDataQuery) throws(MetricMathError)
+        -> MetricMathValue
+    {
         switch query.source {
         case .stat(let stat):
             return .one(try self.readSeries(stat, label: query.label ?? stat.metric.name))
@@ -80,13 +86,17 @@ struct MetricMathEvaluator {
         }
     }
 
-    mutating func readSeries(_ stat: MetricStat, label: String) throws(MetricMathError) -> TimeSeries {
+    mutating func readSeries(_ stat: MetricStatisticQuery, label: String) throws(MetricMathError)
+        -> TimeSeries
+    {
         let tallies = self.store.aggregate(of: stat, from: self.from, to: self.to)
-        try self.chargeBudget(datapoints: tallies.cost)
+        try self.chargeEvaluationCost(datapoints: tallies.cost)
         return TimeSeries(label: label, period: stat.period, points: stat.datapoints(tallies))
     }
 
-    mutating func evaluateExpression(_ formula: MetricMathExpression) throws(MetricMathError) -> MetricMathValue {
+    mutating func evaluateExpression(_ formula: MetricMathExpression) throws(MetricMathError)
+        -> MetricMathValue
+    {
         switch formula {
         case .number(let number): return .scalar(number)
         case .text(let text): return .text(text)
@@ -95,7 +105,7 @@ struct MetricMathEvaluator {
             var all: [TimeSeries] = []
             for element in elements {
                 let value = try self.evaluateExpression(element)
-                try self.chargeBudget(datapoints: value.series.count)
+                try self.chargeEvaluationCost(datapoints: value.series.count)
                 if case .scalar(let number) = value { all.append(try self.constantSeries(number)) }
                 all += value.series
             }
@@ -104,37 +114,43 @@ struct MetricMathEvaluator {
             var result = try self.evaluateExpression(operands[0])
             for (sign, operand) in zip(operators, operands.dropFirst()) {
                 let other = try self.evaluateExpression(operand)
-                try self.chargeBudget(for: [result, other])
+                try self.chargeEvaluationCost(for: [result, other])
                 result = try result.applyingOperator(sign, with: other)
             }
             return result
         case .call(let function, let formulas):
             var arguments: [MetricMathValue] = []
             for formula in formulas { arguments.append(try self.evaluateExpression(formula)) }
-            try self.chargeBudget(for: arguments)
+            try self.chargeEvaluationCost(for: arguments)
             return try self.callFunction(function, arguments: arguments)
         }
     }
 
     /// Returns the start of each period in the time range.
-    mutating func periodStarts(_ period: Int) throws(MetricMathError) -> StrideTo<Int> {
-        try self.chargeBudget(datapoints: (self.to - self.from) / period)
+    mutating func periodStartTimes(_ period: Int) throws(MetricMathError) -> StrideTo<Int> {
+        try self.chargeEvaluationCost(datapoints: (self.to - self.from) / period)
         return stride(from: self.from, to: self.to, by: period)
     }
 
     mutating func constantSeries(_ value: Double) throws(MetricMathError) -> TimeSeries {
-        let points = try self.periodStarts(self.period).map { Datapoint(second: $0, value: value) }
+        let points = try self.periodStartTimes(self.period).map {
+            Datapoint(second: $0, value: value)
+        }
         return TimeSeries(label: "", period: self.period, points: []).replacingPoints(points)
     }
 
     /// Charges for an operation as if every operand series were as long as the longest.
-    private mutating func chargeBudget(for operands: [MetricMathValue]) throws(MetricMathError) {
+    private mutating func chargeEvaluationCost(for operands: [MetricMathValue])
+        throws(MetricMathError)
+    {
         let all = operands.flatMap(\.series)
-        try self.chargeBudget(datapoints: all.count * (1 + (all.map(\.points.count).max() ?? 0)))
+        try self.chargeEvaluationCost(
+            datapoints: all.count * (1 + (all.map(\.points.count).max() ?? 0))
+        )
     }
 
     /// Adds to the cost and throws at the limit, which protects the single-threaded supervisor.
-    mutating func chargeBudget(datapoints: Int) throws(MetricMathError) {
+    mutating func chargeEvaluationCost(datapoints: Int) throws(MetricMathError) {
         self.cost += datapoints
         guard self.cost > MonitoringLimits.datapointBudget else { return }
         throw MetricMathError(

@@ -23,7 +23,7 @@ indirect enum MetricMathExpression: Equatable, Sendable {
 
     init(_ text: String) throws(MetricMathError) {
         var tokens = try MetricMathLexer(text, inWords: "_.")
-        self = try Self.parseChain(level: 0, &tokens)
+        self = try Self.parseBinaryOperators(level: 0, &tokens)
         try tokens.expectEnd()
     }
 
@@ -44,13 +44,15 @@ indirect enum MetricMathExpression: Equatable, Sendable {
         self.parts.contains { if case .call(.search, _) = $0 { true } else { false } }
     }
 
-    private static func parseChain(level: Int, _ tokens: inout MetricMathLexer) throws(MetricMathError) -> MetricMathExpression {
+    private static func parseBinaryOperators(level: Int, _ tokens: inout MetricMathLexer)
+        throws(MetricMathError) -> MetricMathExpression
+    {
         guard level < self.levels.count else { return try self.parseUnary(&tokens) }
-        var operands = [try self.parseChain(level: level + 1, &tokens)]
+        var operands = [try self.parseBinaryOperators(level: level + 1, &tokens)]
         var operators: [Operator] = []
         while let found = self.levels[level].first(where: { self.consumeOperator($0, &tokens) }) {
             operators.append(found)
-            operands.append(try self.parseChain(level: level + 1, &tokens))
+            operands.append(try self.parseBinaryOperators(level: level + 1, &tokens))
         }
         return operators.isEmpty ? operands[0] : .chain(operands, operators)
     }
@@ -60,19 +62,23 @@ indirect enum MetricMathExpression: Equatable, Sendable {
             || sign == .or && tokens.consume("||")
     }
 
-    private static func parseUnary(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> MetricMathExpression {
+    private static func parseUnary(_ tokens: inout MetricMathLexer) throws(MetricMathError)
+        -> MetricMathExpression
+    {
         if tokens.consume("-") {
-            return .chain([.number(0), try tokens.parseNested(self.parseUnary)], [.minus])
+            return .chain([.number(0), try tokens.withNestingLimit(self.parseUnary)], [.minus])
         }
-        let base = try tokens.parseNested(self.parseOperand)
+        let base = try tokens.withNestingLimit(self.parseOperand)
         guard tokens.consume("^") else { return base }
-        return .chain([base, try tokens.parseNested(self.parseUnary)], [.power])
+        return .chain([base, try tokens.withNestingLimit(self.parseUnary)], [.power])
     }
 
-    private static func parseOperand(_ tokens: inout MetricMathLexer) throws(MetricMathError) -> MetricMathExpression {
+    private static func parseOperand(_ tokens: inout MetricMathLexer) throws(MetricMathError)
+        -> MetricMathExpression
+    {
         if tokens.consume("[") { return .list(try self.parseElements(until: "]", &tokens)) }
         if tokens.consume("(") {
-            let inner = try self.parseChain(level: 0, &tokens)
+            let inner = try self.parseBinaryOperators(level: 0, &tokens)
             try tokens.expect(")")
             return inner
         }
@@ -84,7 +90,9 @@ indirect enum MetricMathExpression: Equatable, Sendable {
             }
             return .number(number)
         }
-        if word == "SELECT" { throw MetricMathError("Atoll does not support Metrics Insights queries") }
+        if word == "SELECT" {
+            throw MetricMathError("Atoll does not support Metrics Insights queries")
+        }
         guard tokens.consume("(") else {
             return word.first?.isLowercase == true ? .reference(word) : .text(word)
         }
@@ -99,13 +107,14 @@ indirect enum MetricMathExpression: Equatable, Sendable {
         return .call(function, arguments)
     }
 
-    private static func parseElements(until end: String, _ tokens: inout MetricMathLexer) throws(MetricMathError)
+    private static func parseElements(until end: String, _ tokens: inout MetricMathLexer)
+        throws(MetricMathError)
         -> [MetricMathExpression]
     {
         var elements: [MetricMathExpression] = []
         while !tokens.consume(end) {
             if !elements.isEmpty { try tokens.expect(",") }
-            elements.append(try self.parseChain(level: 0, &tokens))
+            elements.append(try self.parseBinaryOperators(level: 0, &tokens))
         }
         return elements
     }

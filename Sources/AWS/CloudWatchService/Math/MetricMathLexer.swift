@@ -73,7 +73,9 @@ struct MetricMathLexer {
     }
 
     /// Parses a nested construct, enforcing the depth limit.
-    mutating func parseNested<Result>(_ read: (inout MetricMathLexer) throws(MetricMathError) -> Result)
+    mutating func withNestingLimit<Result>(
+        _ read: (inout MetricMathLexer) throws(MetricMathError) -> Result
+    )
         throws(MetricMathError) -> Result
     {
         guard self.depth < MonitoringLimits.nestingMax else {

@@ -10,7 +10,9 @@ struct TimeSeries: Equatable, Sendable {
     }
 
     func map(_ change: (Double) -> Double) -> TimeSeries {
-        self.replacingPoints(self.points.map { Datapoint(second: $0.second, value: change($0.value)) })
+        self.replacingPoints(
+            self.points.map { Datapoint(second: $0.second, value: change($0.value)) }
+        )
     }
 
     var bySecond: [Int: Double] {
@@ -18,7 +20,9 @@ struct TimeSeries: Equatable, Sendable {
     }
 
     /// Combines several series into one point for each timestamp that any of them has.
-    static func combine(_ all: [TimeSeries], _ reduce: ([Double?]) -> Double) -> [Datapoint] {
+    static func combineByTimestamp(_ all: [TimeSeries], _ reduce: ([Double?]) -> Double)
+        -> [Datapoint]
+    {
         let seconds = Set(all.lazy.flatMap { $0.points.lazy.map(\.second) }).sorted()
         var next = [Int](repeating: 0, count: all.count)
         return seconds.map { second in
@@ -62,9 +66,11 @@ enum MetricMathValue: Equatable, Sendable {
     }
 
     /// Where only one of two time series has a point, the other counts as zero.
-    func applyingOperator(_ sign: MetricMathExpression.Operator, with other: MetricMathValue) throws(MetricMathError) -> MetricMathValue {
+    func applyingOperator(_ sign: MetricMathExpression.Operator, with other: MetricMathValue)
+        throws(MetricMathError) -> MetricMathValue
+    {
         func combineSeries(_ left: TimeSeries, _ right: TimeSeries) -> [Datapoint] {
-            TimeSeries.combine([left, right]) { sign.apply($0[0] ?? 0, $0[1] ?? 0) }
+            TimeSeries.combineByTimestamp([left, right]) { sign.apply($0[0] ?? 0, $0[1] ?? 0) }
         }
         let name = sign.rawValue
         switch (self, other) {
@@ -73,8 +79,10 @@ enum MetricMathValue: Equatable, Sendable {
             return try self.mapSeries(name) { $0.map { sign.apply($0, right) } }
         case (.scalar(let left), _):
             return try other.mapSeries(name) { $0.map { sign.apply(left, $0) } }
-        case (_, .one(let right)): return try self.mapSeries(name) { $0.replacingPoints(combineSeries($0, right)) }
-        case (.one(let left), _): return try other.mapSeries(name) { $0.replacingPoints(combineSeries(left, $0)) }
+        case (_, .one(let right)):
+            return try self.mapSeries(name) { $0.replacingPoints(combineSeries($0, right)) }
+        case (.one(let left), _):
+            return try other.mapSeries(name) { $0.replacingPoints(combineSeries(left, $0)) }
         default: throw MetricMathError("Unsupported operand type(s) for \(name)")
         }
     }

@@ -12,7 +12,7 @@ struct MetricSearch {
 
     /// The namespace, and the names of all dimensions.
     private var schema: (namespace: String, dimensions: [String])?
-    private var terms = BooleanRule<Term>.all([])
+    private var terms = BooleanExpression<Term>.all([])
     /// The number of comparisons needed to test one metric.
     let size: Int
 
@@ -25,7 +25,7 @@ struct MetricSearch {
             self.schema = (names[0], names.dropFirst().sorted())
         }
         if tokens.first != nil {
-            self.terms = try BooleanRule(&tokens, impliesAnd: true, term: Self.parseTerm)
+            self.terms = try BooleanExpression(&tokens, impliesAnd: true, term: Self.parseTerm)
         }
         try tokens.expectEnd()
         self.size = 1 + self.terms.terms.count
@@ -54,7 +54,8 @@ struct MetricSearch {
             let texts = properties.filter { term.property == nil || $0.0 == term.property }.map(\.1)
             let names = term.property == nil ? metric.dimensions.map(\.name) : []
             return (texts + names).contains {
-                term.isExact ? $0 == term.text : $0.lowercased().containsSubstring(term.text.lowercased())
+                term.isExact
+                    ? $0 == term.text : $0.lowercased().containsSubstring(term.text.lowercased())
             }
         }
     }

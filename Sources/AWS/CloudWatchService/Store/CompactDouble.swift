@@ -38,7 +38,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    /// Reads the result of `readCompactDouble(_:)`.
+    /// Reads the result of `writeCompactDouble(_:)`.
     mutating func readCompactDouble() throws(DecodingError) -> Double {
         let word = try self.readVarint()
         let value = word >> 2

@@ -36,13 +36,15 @@ struct MetricRollup: Sendable {
     }
 
     var bytes: Int {
-        self.newest.reduce(self.packedBytes) { $0 + MemoryLayout<TimeSlot>.stride + $1.samples.heapBytes }
+        self.newest.reduce(self.packedBytes) {
+            $0 + MemoryLayout<TimeSlot>.stride + $1.samples.heapBytes
+        }
     }
 
     mutating func add(_ samples: StatisticSet, at second: Int) {
         guard second >= self.completeFrom else { return }
         let second = second.floored(to: self.width)
-        let index = self.firstBlock(reaching: second)
+        let index = self.firstBlockIndex(endingAtOrAfter: second)
         if index < self.blocks.count {
             var slots = self.blocks[index].decodedSlots()
             slots.add(samples, at: second)
@@ -64,7 +66,7 @@ struct MetricRollup: Sendable {
     func slots(from: Int, to: Int, keepsBins: Bool) -> [TimeSlot] {
         guard from < to else { return [] }
         var slots: [TimeSlot] = []
-        for block in self.blocks[self.firstBlock(reaching: from)...] {
+        for block in self.blocks[self.firstBlockIndex(endingAtOrAfter: from)...] {
             guard block.first < to else { break }
             slots += block.decodedSlots(keepsBins: keepsBins).slice(from: from, to: to)
         }
@@ -73,8 +75,8 @@ struct MetricRollup: Sendable {
     }
 
     /// Returns the index of the first block that does not end before a second.
-    private func firstBlock(reaching second: Int) -> Int {
-        self.blocks.indices.bisect { self.blocks[$0].last >= second }
+    private func firstBlockIndex(endingAtOrAfter second: Int) -> Int {
+        self.blocks.indices.binarySearchFirst { self.blocks[$0].last >= second }
     }
 
     private mutating func dropOldest() {
@@ -120,7 +122,9 @@ extension [MetricRollup.TimeSlot] {
     }
 
     /// Returns the index of the first slot that does not begin before a second.
-    private func index(of second: Int) -> Int { self.indices.bisect { self[$0].second >= second } }
+    private func index(of second: Int) -> Int {
+        self.indices.binarySearchFirst { self[$0].second >= second }
+    }
 }
 
 extension Int {

@@ -14,16 +14,30 @@ struct MetricStore: Sendable {
     /// A metric's samples of one unit, stored at all three resolutions.
     private struct Series {
         let unit: String
-        var seconds = MetricRollup(width: 1, retainedSlots: MonitoringLimits.secondsKept, alignment: 60)
-        var minutes = MetricRollup(width: 60, retainedSlots: MonitoringLimits.minutesKept, alignment: 3_600)
-        var hours = MetricRollup(width: 3_600, retainedSlots: MonitoringLimits.hoursKept, alignment: 3_600)
+        var seconds = MetricRollup(
+            width: 1,
+            retainedSlots: MonitoringLimits.secondsKept,
+            alignment: 60
+        )
+        var minutes = MetricRollup(
+            width: 60,
+            retainedSlots: MonitoringLimits.minutesKept,
+            alignment: 3_600
+        )
+        var hours = MetricRollup(
+            width: 3_600,
+            retainedSlots: MonitoringLimits.hoursKept,
+            alignment: 3_600
+        )
 
         var bytes: Int { self.seconds.bytes + self.minutes.bytes + self.hours.bytes }
 
         /// Returns the slots in a range; for whole-hour periods, hourly data replaces expired
         /// minutes.
-        func timeSlots(in periods: AggregationPeriods, keepsBins: Bool) -> [[MetricRollup.TimeSlot]] {
-            func slots(of track: MetricRollup, to end: Int = periods.to) -> [MetricRollup.TimeSlot] {
+        func timeSlots(in periods: AggregationPeriods, keepsBins: Bool) -> [[MetricRollup.TimeSlot]]
+        {
+            func slots(of track: MetricRollup, to end: Int = periods.to) -> [MetricRollup.TimeSlot]
+            {
                 track.slots(from: periods.from, to: end, keepsBins: keepsBins)
             }
             guard periods.length % 60 == 0, periods.from % 60 == 0 else {
@@ -72,7 +86,7 @@ struct MetricStore: Sendable {
         let turn = self.writeSequence
         let grown = addSamples(&self.entries[metric, default: Entry()], turn: turn)
         self.bytes += grown
-        if self.isUsageAbove(tenths: 10) { self.evictOldest() }
+        if self.isFullerThan(tenthsOfLimit: 10) { self.evictOldest() }
     }
 
     /// Estimates the memory use of a metric without samples.
@@ -80,14 +94,14 @@ struct MetricStore: Sendable {
         metric.dimensions.reduce(1_024) { $0 + 96 + $1.name.utf8.count + $1.value.utf8.count }
     }
 
-    private func isUsageAbove(tenths: Int) -> Bool {
-        self.entries.count * 10 > MonitoringLimits.metricsMax * tenths
-            || self.bytes * 10 > MonitoringLimits.storeBytesMax * tenths
+    private func isFullerThan(tenthsOfLimit: Int) -> Bool {
+        self.entries.count * 10 > MonitoringLimits.metricsMax * tenthsOfLimit
+            || self.bytes * 10 > MonitoringLimits.storeBytesMax * tenthsOfLimit
     }
 
     private mutating func evictOldest() {
         let order = self.entries.map { ($0.value.writeSequence, $0.key) }.sorted { $0.0 < $1.0 }
-        for (_, metric) in order where self.isUsageAbove(tenths: 9) { self.evict(metric) }
+        for (_, metric) in order where self.isFullerThan(tenthsOfLimit: 9) { self.evict(metric) }
     }
 
     private mutating func evict(_ metric: Metric) {
@@ -132,7 +146,7 @@ struct MetricStore: Sendable {
         return PeriodAggregates(slots: out, cost: work)
     }
 
-    func aggregate(of stat: MetricStat, from: Int, to: Int) -> PeriodAggregates {
+    func aggregate(of stat: MetricStatisticQuery, from: Int, to: Int) -> PeriodAggregates {
         let periods = AggregationPeriods(from: from, to: to, length: stat.period)
         let keepsBins = stat.statistic.isPercentile
         return self.aggregate(of: stat.metric, unit: stat.unit, periods, keepsBins: keepsBins)
@@ -148,7 +162,7 @@ struct PeriodAggregates {
 }
 
 /// One statistic of a metric, period by period.
-struct MetricStat: Equatable, Sendable {
+struct MetricStatisticQuery: Equatable, Sendable {
     var metric: Metric
     var statistic: Statistic
     var period: Int

@@ -100,26 +100,29 @@ public struct StatisticSet: Equatable, Sendable {
     }
 
     private var spread: [HistogramBin]? {
-        if self.minimum == self.maximum { return [HistogramBin(value: self.minimum, count: self.count)] }
+        if self.minimum == self.maximum {
+            return [HistogramBin(value: self.minimum, count: self.count)]
+        }
         return self.bins.isEmpty ? nil : self.bins
     }
 
-    private static func mergeBins(_ left: [HistogramBin], _ right: [HistogramBin]) -> [HistogramBin] {
+    private static func mergeBins(_ left: [HistogramBin], _ right: [HistogramBin]) -> [HistogramBin]
+    {
         var out: [HistogramBin] = []
         out.reserveCapacity(max(left.count, right.count))
         var next = 0
         for bin in left {
             while next < right.count, right[next].value <= bin.value {
-                self.append(right[next], to: &out)
+                self.appendOrMergeBin(right[next], to: &out)
                 next += 1
             }
-            self.append(bin, to: &out)
+            self.appendOrMergeBin(bin, to: &out)
         }
-        for bin in right[next...] { self.append(bin, to: &out) }
+        for bin in right[next...] { self.appendOrMergeBin(bin, to: &out) }
         return out
     }
 
-    private static func append(_ bin: HistogramBin, to bins: inout [HistogramBin]) {
+    private static func appendOrMergeBin(_ bin: HistogramBin, to bins: inout [HistogramBin]) {
         guard bins.last?.value == bin.value else { return bins.append(bin) }
         bins[bins.count - 1].count += bin.count
     }
@@ -137,13 +140,18 @@ public struct StatisticSet: Equatable, Sendable {
         while count > MonitoringLimits.binsMax {
             (dropped, count) = (dropped + 1, 1)
             for index in 1..<bins.count {
-                count += roundedValue(bins[index], dropped) == roundedValue(bins[index - 1], dropped) ? 0 : 1
+                count +=
+                    roundedValue(bins[index], dropped) == roundedValue(bins[index - 1], dropped)
+                    ? 0 : 1
             }
         }
         var out: [HistogramBin] = []
         out.reserveCapacity(count)
         for bin in bins {
-            self.append(HistogramBin(value: roundedValue(bin, dropped), count: bin.count), to: &out)
+            self.appendOrMergeBin(
+                HistogramBin(value: roundedValue(bin, dropped), count: bin.count),
+                to: &out
+            )
         }
         return out
     }
@@ -166,7 +174,9 @@ extension StatisticSet {
     /// Reads an encoded set without its bins.
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         (self.count, self.sum) = (try reader.readCompactDouble(), try reader.readCompactDouble())
-        (self.minimum, self.maximum) = (try reader.readCompactDouble(), try reader.readCompactDouble())
+        (self.minimum, self.maximum) = (
+            try reader.readCompactDouble(), try reader.readCompactDouble()
+        )
     }
 
     /// Reads the bins of a decoded set.

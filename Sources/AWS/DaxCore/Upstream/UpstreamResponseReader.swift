@@ -44,7 +44,8 @@ public struct UpstreamResponseReader {
         var writes: [BatchWriteTable] = []
         try self.forEachMember { reader, name in
             switch (name, operation) {
-            case ("Item", _), ("Attributes", _), ("LastEvaluatedKey", _): item = try reader.readItem()
+            case ("Item", _), ("Attributes", _), ("LastEvaluatedKey", _):
+                item = try reader.readItem()
             case ("Items", _): items = try reader.readList { try $0.readItem() }
             case ("Responses", .transactGetItems):
                 slots = try reader.readList { try $0.readMember("Item") { try $0.readItem() } }
@@ -57,13 +58,18 @@ public struct UpstreamResponseReader {
             case ("UnprocessedKeys", .batchGetItem(let request)):
                 try reader.forEachMember { reader, name in
                     var table = request.tables.first { $0.table == name }
-                    table?.keys = try reader.readMember("Keys") { try $0.readList { try $0.readItem() } } ?? []
+                    table?.keys =
+                        try reader.readMember("Keys") { try $0.readList { try $0.readItem() } }
+                        ?? []
                     batch.unprocessed += table.map { [$0] } ?? []
                 }
             case ("UnprocessedItems", _):
                 try reader.forEachMember {
                     writes.append(
-                        BatchWriteTable(table: $1, writes: try $0.readList { try $0.readBatchWrite() })
+                        BatchWriteTable(
+                            table: $1,
+                            writes: try $0.readList { try $0.readBatchWrite() }
+                        )
                     )
                 }
             default:
@@ -73,7 +79,9 @@ public struct UpstreamResponseReader {
         }
         try self.json.expectEndOfInput()
         let reported = self.metadata["ConsumedCapacity"]
-        let consumed = (reported?.array ?? reported.map { [$0] } ?? []).map(Self.parseConsumedCapacity)
+        let consumed = (reported?.array ?? reported.map { [$0] } ?? []).map(
+            Self.parseConsumedCapacity
+        )
         let metrics = self.metadata["ItemCollectionMetrics"]
         let collections = { () throws in
             try (metrics?.members ?? []).map {
@@ -99,7 +107,8 @@ public struct UpstreamResponseReader {
         case .transactGetItems: return .transactGetItems(.init(items: slots, consumed: consumed))
         case .transactWriteItems:
             return .transactWriteItems(.init(consumed: consumed, collections: try collections()))
-        case .query, .scan: return .page(self.makePage(items: items, lastKey: item, consumed: consumed.first))
+        case .query, .scan:
+            return .page(self.makePage(items: items, lastKey: item, consumed: consumed.first))
         case .statement, .table, .stream, .load, .immediate, .searchVectors:
             preconditionFailure("a host passes these on as they came")
         }

@@ -50,13 +50,18 @@ struct DaxExpressionPrinter {
     }
 
     /// Reads `[1, tree, values]`.
-    mutating func renderExpression(_ kind: ExpressionKind, from bytes: CBORCursor?) throws(ServiceError)
+    mutating func renderExpression(_ kind: ExpressionKind, from bytes: CBORCursor?)
+        throws(ServiceError)
         -> [UInt8]?
     {
         guard var cursor = bytes else { return nil }
         (self.kind, self.text, self.used) = (kind, [], [])
-        guard cursor.remaining > 0 else { throw self.invalidExpression("The expression can not be empty;") }
-        guard try cursor.beginContainer(.array) == 3, try cursor.readInt() == 1 else { throw .malformed }
+        guard cursor.remaining > 0 else {
+            throw self.invalidExpression("The expression can not be empty;")
+        }
+        guard try cursor.beginContainer(.array) == 3, try cursor.readInt() == 1 else {
+            throw .malformed
+        }
         if kind == .update {
             try self.appendUpdateActions(&cursor)
         } else {
@@ -83,7 +88,8 @@ struct DaxExpressionPrinter {
     }
 
     /// The text of a projection.
-    mutating func renderProjection(_ paths: [[DaxDocumentPathStep]]) throws(ServiceError) -> [UInt8] {
+    mutating func renderProjection(_ paths: [[DaxDocumentPathStep]]) throws(ServiceError) -> [UInt8]
+    {
         (self.kind, self.text) = (.projection, [])
         for path in paths {
             if !self.text.isEmpty { try self.appendText(",") }
@@ -105,7 +111,12 @@ struct DaxExpressionPrinter {
             if offset == clauses.count { clauses.append((action, [])) }
             self.text = clauses[offset].text
             try self.appendText(self.text.isEmpty ? action.spelling : ",")
-            try self.appendList(count: arguments, separator: action == .set ? "=" : " ", from: &cursor, depth: 0)
+            try self.appendList(
+                count: arguments,
+                separator: action == .set ? "=" : " ",
+                from: &cursor,
+                depth: 0
+            )
             clauses[offset].text = self.text
         }
         self.text = Array(clauses.map(\.text).joined(separator: " ".utf8))
@@ -122,7 +133,8 @@ struct DaxExpressionPrinter {
         let depth = depth + 1
         if node.precedence < precedence { try self.appendText("(") }
         switch (node, count) {
-        case (.path, 1...): try self.appendPath(DaxDocumentPathStep.readPath(count: count, from: &cursor))
+        case (.path, 1...):
+            try self.appendPath(DaxDocumentPathStep.readPath(count: count, from: &cursor))
         case (.value, 1):
             let index = try cursor.readInt()
             guard (0..<ExpressionLimits.textBytesMax).contains(index) else { throw .malformed }
@@ -141,10 +153,20 @@ struct DaxExpressionPrinter {
         case (.between, 3):
             try self.appendNode(&cursor, depth: depth)
             try self.appendText(node.spelling)
-            try self.appendList(count: 2, separator: Operator.and.spelling, from: &cursor, depth: depth)
+            try self.appendList(
+                count: 2,
+                separator: Operator.and.spelling,
+                from: &cursor,
+                depth: depth
+            )
         case (.isIn, 2):
             try self.appendNode(&cursor, depth: depth)
-            try self.appendCall(node, argumentCount: cursor.beginContainer(.array), from: &cursor, depth: depth)
+            try self.appendCall(
+                node,
+                argumentCount: cursor.beginContainer(.array),
+                from: &cursor,
+                depth: depth
+            )
         case (.exists, _), (.notExists, _), (.type, _), (.beginsWith, _), (.contains, _),
             (.size, _), (.ifNotExists, _), (.listAppend, _):
             try self.appendCall(node, argumentCount: count, from: &cursor, depth: depth)
@@ -182,9 +204,13 @@ struct DaxExpressionPrinter {
         }
     }
 
-    private static func readOperator(_ cursor: inout CBORCursor) throws(ServiceError) -> (Operator, Int) {
+    private static func readOperator(_ cursor: inout CBORCursor) throws(ServiceError) -> (
+        Operator, Int
+    ) {
         let count = try cursor.beginContainer(.array)
-        guard count > 0, let node = Operator(rawValue: try cursor.readInt()) else { throw .malformed }
+        guard count > 0, let node = Operator(rawValue: try cursor.readInt()) else {
+            throw .malformed
+        }
         return (node, count - 1)
     }
 

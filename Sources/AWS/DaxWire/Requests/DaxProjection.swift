@@ -8,12 +8,16 @@ enum DaxDocumentPathStep: Equatable, Sendable {
     case position(Int)
 
     /// Reads the steps of one path, of which the first is a name.
-    static func readPath(count: Int, from cursor: inout CBORCursor) throws(ServiceError) -> [DaxDocumentPathStep] {
+    static func readPath(count: Int, from cursor: inout CBORCursor) throws(ServiceError)
+        -> [DaxDocumentPathStep]
+    {
         guard count <= ExpressionLimits.textBytesMax / 2 else { throw .malformed }
         var steps = [DaxDocumentPathStep.name(Array(try cursor.readString(.text)))]
         while steps.count < count {
             var ahead = cursor
-            if let head = try ahead.readHeaderIfComplete(), head.major == .tag, head.argument == DaxCBORTag.position {
+            if let head = try ahead.readHeaderIfComplete(), head.major == .tag,
+                head.argument == DaxCBORTag.position
+            {
                 steps.append(.position(try ahead.readInt()))
                 cursor = ahead
             } else {
@@ -36,7 +40,9 @@ struct DaxProjection: Sendable {
     /// Reads `[1, paths]` and validates it as the database would.
     init?(_ bytes: CBORCursor?) throws(ServiceError) {
         guard var cursor = bytes else { return nil }
-        guard try cursor.beginContainer(.array) == 2, try cursor.readInt() == 1 else { throw .malformed }
+        guard try cursor.beginContainer(.array) == 2, try cursor.readInt() == 1 else {
+            throw .malformed
+        }
         var (count, steps) = (try cursor.beginContainer(.array), 0)
         // More steps would exceed the expression length limit, which is enforced below.
         while steps <= ExpressionLimits.textBytesMax, cursor.hasNext(&count) {
@@ -56,9 +62,13 @@ struct DaxProjection: Sendable {
     }
 
     /// The attributes that the paths begin with, as an expression.
-    func topLevelExpression(using expressions: inout DaxExpressionPrinter) throws(ServiceError) -> [UInt8] {
+    func topLevelExpression(using expressions: inout DaxExpressionPrinter) throws(ServiceError)
+        -> [UInt8]
+    {
         let names = self.paths.compactMap { if case .name(let name) = $0[0] { name } else { nil } }
-        return try expressions.renderProjection(AttributeValue.sortedUnique(names).map { [.name($0)] })
+        return try expressions.renderProjection(
+            AttributeValue.sortedUnique(names).map { [.name($0)] }
+        )
     }
 
     /// Returns the values of the paths that exist in an item.

@@ -5,7 +5,7 @@ import DynamoAPI
 /// For a duplicate key the last value wins, because the Python client sends a condition's text
 /// before its tree. Expressions are therefore parsed only after the entire map.
 struct DaxRequestOptions {
-    private enum Key: Int {
+    private enum OptionID: Int {
         case projection, names, consistentRead, capacity, condition, values, collectionSizes
         case returnValues, update, startKey, filter, index, keyCondition, limit, scansForward
         case select, segment, totalSegments
@@ -23,7 +23,7 @@ struct DaxRequestOptions {
     var returnsCollectionSizes = false
     var capacity = ReturnConsumedCapacity.none
     var returnValues = ReturnValues.none
-    var select: Select?
+    var select: SelectMode?
     var index: String?
     var limit: Int?
     var token: [UInt8]?
@@ -35,7 +35,7 @@ struct DaxRequestOptions {
         var count = try cursor.beginContainer(.map)
         while cursor.hasNext(&count) {
             let number = try cursor.readInt()
-            switch Key(rawValue: number) {
+            switch OptionID(rawValue: number) {
             case .projection: self.projection = try cursor.readEmbeddedCBOR()
             case .condition: self.condition = try cursor.readEmbeddedCBOR()
             case .update: self.update = try cursor.readEmbeddedCBOR()
@@ -49,7 +49,7 @@ struct DaxRequestOptions {
             case .returnValues:
                 self.returnValues = try cursor.readEnum(ReturnValues.allCases, from: 1)
             case .select:
-                let all: [Select] = [
+                let all: [SelectMode] = [
                     .allAttributes, .allProjectedAttributes, .count, .specificAttributes,
                 ]
                 self.select = try cursor.readEnum(all, from: 1)
@@ -76,7 +76,8 @@ struct DaxRequestOptions {
 
 extension CBORCursor {
     /// Reads an enumeration value whose wire codes start at `first`.
-    mutating func readEnum<Choice>(_ all: [Choice], from first: Int) throws(ServiceError) -> Choice {
+    mutating func readEnum<Choice>(_ all: [Choice], from first: Int) throws(ServiceError) -> Choice
+    {
         let number = try self.readInt()
         guard (first..<first + all.count).contains(number) else { throw .malformed }
         return all[number - first]

@@ -5,7 +5,7 @@ import DynamoAPI
 /// Encodes consumed capacity and item collection sizes.
 extension CBORWriter {
     /// Writes a table's name and the header of its array.
-    mutating func beginTable(_ name: String, count: Int) {
+    mutating func writeTableHeader(_ name: String, count: Int) {
         self.encode(.text(name))
         self.writeLength(of: .array, count)
     }
@@ -32,9 +32,9 @@ extension CBORWriter {
     mutating func writeCapacities(ofTransaction all: [ConsumedCapacity]) {
         self.writeLength(of: .array, all.count)
         for consumed in all {
-            func capacityEntries(_ halfUnits: Int) -> [CBOR.Entry] {
+            func capacityEntries(_ halfUnits: Int) -> [CBOR.MapEntry] {
                 let keys = consumed.kind.map { [1, $0 == .read ? 2 : 3] } ?? [1]
-                return keys.map { CBOR.Entry(.integer($0), Self.encodeCapacityUnits(halfUnits)) }
+                return keys.map { CBOR.MapEntry(.integer($0), Self.encodeCapacityUnits(halfUnits)) }
             }
             let shares: [CBOR?] = [
                 .text(consumed.table),
@@ -43,7 +43,7 @@ extension CBORWriter {
                 Self.encodeIndexCapacities(consumed.locals) { .map(capacityEntries($0)) },
             ]
             let more = zip(4..., shares).compactMap { key, share in
-                share.map { CBOR.Entry(.integer(key), $0) }
+                share.map { CBOR.MapEntry(.integer(key), $0) }
             }
             self.encode(.map(capacityEntries(consumed.halfUnits) + more))
         }
@@ -61,15 +61,20 @@ extension CBORWriter {
     mutating func writeCollectionSizes(_ tables: [TableItemCollectionSizes]) {
         self.writeLength(of: .map, tables.count)
         for table in tables {
-            self.beginTable(table.table, count: table.sizes.count)
+            self.writeTableHeader(table.table, count: table.sizes.count)
             for size in table.sizes { self.writeCollectionSize(size) }
         }
     }
 
-    private static func encodeCapacityUnits(_ halfUnits: Int) -> CBOR { .float(Double(halfUnits) / 2) }
+    private static func encodeCapacityUnits(_ halfUnits: Int) -> CBOR {
+        .float(Double(halfUnits) / 2)
+    }
 
-    private static func encodeIndexCapacities(_ shares: [IndexCapacity], _ value: (Int) -> CBOR) -> CBOR? {
-        shares.isEmpty ? nil : .map(shares.map { CBOR.Entry(.text($0.index), value($0.halfUnits)) })
+    private static func encodeIndexCapacities(_ shares: [IndexCapacity], _ value: (Int) -> CBOR)
+        -> CBOR?
+    {
+        shares.isEmpty
+            ? nil : .map(shares.map { CBOR.MapEntry(.text($0.index), value($0.halfUnits)) })
     }
 }
 

@@ -28,14 +28,14 @@ public enum DaxResponse {
                 .integer(node.port), .integer(node.isPrimary ? 1 : 2), .text(node.zone),
                 .integer(term),
             ]
-            return CBOR.map(fields.enumerated().map { CBOR.Entry(.integer($0), $1) })
+            return CBOR.map(fields.enumerated().map { CBOR.MapEntry(.integer($0), $1) })
         }
         return CBOR.array([]).encoded + CBOR.array(maps).encoded
     }
 
     public static func encodeKeySchema(_ schema: KeySchema) -> [UInt8] {
         let entries = schema.attributes.map { attribute in
-            CBOR.Entry(
+            CBOR.MapEntry(
                 .text(String(decoding: attribute.name, as: UTF8.self)),
                 .text(attribute.type.attributeType.code)
             )
@@ -62,10 +62,16 @@ public enum DaxResponse {
             reasons.encode(reason.message.map(CBOR.text) ?? .null)
             reasons.bytes += item ?? [CBORMarker.null]
         }
-        return self.encodeError(error, codes: self.errorCodes(of: error.kind), reasons: reasons.bytes)
+        return self.encodeError(
+            error,
+            codes: self.errorCodes(of: error.kind),
+            reasons: reasons.bytes
+        )
     }
 
-    private static func encodeError(_ error: ServiceError, codes: [Int], reasons: [UInt8]?) -> [UInt8] {
+    private static func encodeError(_ error: ServiceError, codes: [Int], reasons: [UInt8]?)
+        -> [UInt8]
+    {
         var out = CBORWriter()
         out.encode(.array(codes.map(CBOR.integer)))
         out.encode(.text(error.message))

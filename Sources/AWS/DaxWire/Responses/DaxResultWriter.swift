@@ -1,7 +1,7 @@
 import DataModel
 public import DynamoAPI
 
-extension DaxCall {
+extension DaxItemRequest {
     /// Appends the response to this call, registering new attribute lists as needed.
     public func appendResponse(
         _ outcome: Result<OperationResponse, ServiceError>,
@@ -18,7 +18,10 @@ extension DaxCall {
             case .failure(let error): try writer.writeError(error)
             }
         } catch {
-            writer.out.bytes.replaceSubrange(start..., with: DaxResponse.encodeNonRetryableError(error))
+            writer.out.bytes.replaceSubrange(
+                start...,
+                with: DaxResponse.encodeNonRetryableError(error)
+            )
         }
     }
 }
@@ -32,12 +35,14 @@ private struct DaxResultWriter {
         case count, lastKey, scannedCount
     }
 
-    let call: DaxCall
+    let call: DaxItemRequest
     let lists: AttributeListRegistry
     var out = CBORWriter()
 
     mutating func writeError(_ error: ServiceError) throws(ServiceError) {
-        guard !error.reasons.isEmpty else { return self.out.bytes += DaxResponse.encodeError(error) }
+        guard !error.reasons.isEmpty else {
+            return self.out.bytes += DaxResponse.encodeError(error)
+        }
         var items: [[UInt8]?] = []
         for (reason, part) in zip(error.reasons, self.call.parts) {
             var item = CBORWriter()
@@ -64,7 +69,8 @@ private struct DaxResultWriter {
             try self.writeItemChange(result, write.options.returnValues)
         case (.page(let page), .query(let query)):
             try self.writePage(page, isIndexPage: query.index != nil)
-        case (.page(let page), .scan(let scan)): try self.writePage(page, isIndexPage: scan.index != nil)
+        case (.page(let page), .scan(let scan)):
+            try self.writePage(page, isIndexPage: scan.index != nil)
         case (.batchGetItem(let result), .batchGetItem): try self.writeBatchGet(result)
         case (.batchWriteItem(let result), .batchWriteItem): try self.writeBatchWrite(result)
         case (.transactGetItems(let result), .transactGetItems): try self.writeTransactGet(result)
@@ -82,7 +88,9 @@ private struct DaxResultWriter {
         self.out.writeLength(of: .map, (one ? 1 : 0) + (two ? 1 : 0) + (three ? 1 : 0) + more)
     }
 
-    private mutating func writeMemberKey(_ member: ResultFieldID) { self.out.writeInt(member.rawValue) }
+    private mutating func writeMemberKey(_ member: ResultFieldID) {
+        self.out.writeInt(member.rawValue)
+    }
 
     private mutating func writeCapacity(_ consumed: ConsumedCapacity?) {
         guard let consumed else { return }
@@ -91,7 +99,9 @@ private struct DaxResultWriter {
     }
 
     /// Writes the projected values, or else the non-key attributes, since the client has the key.
-    private mutating func writeItem(_ item: Item, _ part: DaxCall.TableContext) throws(ServiceError) {
+    private mutating func writeItem(_ item: Item, _ part: DaxItemRequest.TableContext)
+        throws(ServiceError)
+    {
         guard let values = part.projection?.projectedValues(in: item) else {
             return try self.out.writeAttributes(of: item, without: part.schema, self.lists)
         }
@@ -102,14 +112,18 @@ private struct DaxResultWriter {
         }
     }
 
-    private func tableContext(of table: String) throws(ServiceError) -> DaxCall.TableContext {
+    private func tableContext(of table: String) throws(ServiceError) -> DaxItemRequest.TableContext
+    {
         guard let part = self.call.parts.first(where: { $0.table == table }) else {
             throw .internalServer
         }
         return part
     }
 
-    private mutating func writeItemChange(_ result: ItemChangedResponse, _ returnValues: ReturnValues)
+    private mutating func writeItemChange(
+        _ result: ItemChangedResponse,
+        _ returnValues: ReturnValues
+    )
         throws(ServiceError)
     {
         self.beginMap(result.attributes != nil, result.consumed != nil, result.collection != nil)
@@ -133,7 +147,12 @@ private struct DaxResultWriter {
 
     private mutating func writePage(_ page: PageResponse, isIndexPage: Bool) throws(ServiceError) {
         let part = self.call.parts[0]
-        self.beginMap(page.items != nil, page.lastEvaluatedKey != nil, page.consumed != nil, more: 2)
+        self.beginMap(
+            page.items != nil,
+            page.lastEvaluatedKey != nil,
+            page.consumed != nil,
+            more: 2
+        )
         if let items = page.items {
             self.writeMemberKey(.items)
             self.out.writeLength(of: .array, items.count)
@@ -151,7 +170,11 @@ private struct DaxResultWriter {
         self.out.writeInt(page.scannedCount)
         if let key = page.lastEvaluatedKey {
             self.writeMemberKey(.lastKey)
-            if isIndexPage { self.out.writeIndexKey(key) } else { try self.out.writeKey(of: key, part.schema) }
+            if isIndexPage {
+                self.out.writeIndexKey(key)
+            } else {
+                try self.out.writeKey(of: key, part.schema)
+            }
         }
         self.writeCapacity(page.consumed)
     }
@@ -161,7 +184,7 @@ private struct DaxResultWriter {
         self.out.writeLength(of: .map, batch.results.count)
         for result in batch.results {
             let part = try self.tableContext(of: result.table)
-            self.out.beginTable(
+            self.out.writeTableHeader(
                 result.table,
                 count: result.items.count * (part.projection == nil ? 2 : 1)
             )
@@ -173,7 +196,7 @@ private struct DaxResultWriter {
         self.out.writeLength(of: .map, batch.unprocessed.count)
         for left in batch.unprocessed {
             let schema = try self.tableContext(of: left.table).schema
-            self.out.beginTable(left.table, count: left.keys.count)
+            self.out.writeTableHeader(left.table, count: left.keys.count)
             for key in left.keys { try self.out.writeKey(of: key, schema) }
         }
         self.out.writeCapacities(batch.consumed)
@@ -183,7 +206,7 @@ private struct DaxResultWriter {
         self.out.writeLength(of: .map, batch.unprocessed.count)
         for left in batch.unprocessed {
             let schema = try self.tableContext(of: left.table).schema
-            self.out.beginTable(left.table, count: 2 * left.writes.count)
+            self.out.writeTableHeader(left.table, count: 2 * left.writes.count)
             for write in left.writes {
                 switch write {
                 case .delete(let key):
@@ -201,7 +224,9 @@ private struct DaxResultWriter {
         self.out.writeCollectionSizes(batch.collections)
     }
 
-    private mutating func writeTransactGet(_ transaction: TransactGetItemsResponse) throws(ServiceError) {
+    private mutating func writeTransactGet(_ transaction: TransactGetItemsResponse)
+        throws(ServiceError)
+    {
         guard transaction.items.count == self.call.parts.count else { throw .internalServer }
         self.out.writeLength(of: .array, 2)
         self.out.writeLength(of: .array, transaction.items.count)

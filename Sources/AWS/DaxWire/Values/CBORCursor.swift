@@ -51,7 +51,9 @@ struct CBORCursor {
                 head.argument = head.argument << 8 | UInt64(self.bytes[self.offset + index])
             }
         } else if head.first != CBORMarker.stop {
-            guard head.isIndefinite, head.major == .array || head.major == .map else { throw .malformed }
+            guard head.isIndefinite, head.major == .array || head.major == .map else {
+                throw .malformed
+            }
         }
         self.offset += 1 + width
         return head
@@ -92,14 +94,16 @@ struct CBORCursor {
     }
 
     /// Reads a byte string or a UTF-8-validated text string.
-    mutating func readString(_ major: CBORMajorType) throws(ServiceError) -> UnsafeRawBufferPointer {
+    mutating func readString(_ major: CBORMajorType) throws(ServiceError) -> UnsafeRawBufferPointer
+    {
         let head = try self.readHeader()
         guard head.major == major else { throw .malformed }
         let content = try self.readBytes(head.argument)
         return major == .text ? try Self.validatedUTF8(content) : content
     }
 
-    static func validatedUTF8(_ bytes: UnsafeRawBufferPointer) throws(ServiceError) -> UnsafeRawBufferPointer
+    static func validatedUTF8(_ bytes: UnsafeRawBufferPointer) throws(ServiceError)
+        -> UnsafeRawBufferPointer
     {
         guard bytes.allSatisfy({ $0 < 0x80 }) || String(validating: bytes, as: UTF8.self) != nil
         else { throw .malformed }
@@ -136,7 +140,7 @@ struct CBORCursor {
     mutating func skip() throws(ServiceError) -> CBORCursor {
         let before = self
         var scanner = CBORScanner(items: 1)
-        guard try scanner.scan(&self) else { throw .malformed }
+        guard try scanner.scanToEndOfItems(&self) else { throw .malformed }
         return before
     }
 }
@@ -154,12 +158,14 @@ struct CBORScanner {
     init(items: Int) { self.pendingItems = items }
 
     /// Advances over complete heads and strings, and returns true at the end of the last item.
-    mutating func scan(_ cursor: inout CBORCursor) throws(ServiceError) -> Bool {
+    mutating func scanToEndOfItems(_ cursor: inout CBORCursor) throws(ServiceError) -> Bool {
         while self.pendingItems > 0 || !self.outer.isEmpty {
             let start = cursor.offset
             guard let head = try cursor.readHeaderIfComplete() else { return false }
             if head.first == CBORMarker.stop {
-                guard self.pendingItems == 0, let pendingItems = self.outer.popLast() else { throw .malformed }
+                guard self.pendingItems == 0, let pendingItems = self.outer.popLast() else {
+                    throw .malformed
+                }
                 self.pendingItems = pendingItems
                 continue
             }
@@ -186,7 +192,9 @@ struct CBORScanner {
     }
 
     private static func length(of head: CBORCursor.ItemHeader) throws(ServiceError) -> Int {
-        guard head.argument <= UInt64(DaxFramer.messageBytesMax) else { throw .messageTooLarge }
+        guard head.argument <= UInt64(DaxMessageFramer.messageBytesMax) else {
+            throw .messageTooLarge
+        }
         return Int(head.argument)
     }
 }

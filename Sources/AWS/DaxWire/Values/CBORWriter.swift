@@ -9,10 +9,14 @@ struct CBORWriter {
         let power: UInt8 =
             argument <= 0xFF ? 0 : argument <= 0xFFFF ? 1 : argument <= 0xFFFF_FFFF ? 2 : 3
         self.writeByte(major.rawValue << 5 | (24 + power))
-        withUnsafeBytes(of: argument.bigEndian) { self.writeRawBytes($0, (8 - 1 << Int(power))..<8) }
+        withUnsafeBytes(of: argument.bigEndian) {
+            self.writeRawBytes($0, (8 - 1 << Int(power))..<8)
+        }
     }
 
-    mutating func writeLength(of major: CBORMajorType, _ count: Int) { self.writeHeader(major, UInt64(count)) }
+    mutating func writeLength(of major: CBORMajorType, _ count: Int) {
+        self.writeHeader(major, UInt64(count))
+    }
 
     mutating func writeByte(_ byte: UInt8) { self.bytes.append(byte) }
 

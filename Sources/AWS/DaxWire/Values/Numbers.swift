@@ -73,7 +73,9 @@ extension CBORCursor {
         guard try self.beginContainer(.array) == 2 else { throw .malformed }
         let exponent = Int32(clamping: try self.readInt())
         let mantissa = try self.readHeader()
-        return try DecimalNumber(spelled: self.readIntegerText(mantissa) + Array("E\(exponent)".utf8))
+        return try DecimalNumber(
+            spelled: self.readIntegerText(mantissa) + Array("E\(exponent)".utf8)
+        )
     }
 
     mutating func readNumber() throws(ServiceError) -> DecimalNumber {

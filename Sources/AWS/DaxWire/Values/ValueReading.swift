@@ -23,12 +23,15 @@ extension CBORCursor {
             do { try writer.endMap() } catch { throw ServiceError(error) }
         case .simple where head.first == CBORMarker.null: writer.writeNull()
         case .simple:
-            guard head.first == CBORMarker.yes || head.first == CBORMarker.no else { throw .malformed }
+            guard head.first == CBORMarker.yes || head.first == CBORMarker.no else {
+                throw .malformed
+            }
             writer.writeBool(head.first == CBORMarker.yes)
         }
     }
 
-    private mutating func readMapEntries(_ count: Int, into writer: inout PackedValueWriter) throws(ServiceError)
+    private mutating func readMapEntries(_ count: Int, into writer: inout PackedValueWriter)
+        throws(ServiceError)
     {
         var count = count
         while self.hasNext(&count) {
@@ -37,29 +40,39 @@ extension CBORCursor {
         }
     }
 
-    private mutating func readSet(_ tag: UInt64, into writer: inout PackedValueWriter) throws(ServiceError) {
+    private mutating func readSet(_ tag: UInt64, into writer: inout PackedValueWriter)
+        throws(ServiceError)
+    {
         var count = try self.beginContainer(.array)
         writer.beginSet(
-            tag == DaxCBORTag.stringSet ? .stringSet : tag == DaxCBORTag.numberSet ? .numberSet : .binarySet
+            tag == DaxCBORTag.stringSet
+                ? .stringSet : tag == DaxCBORTag.numberSet ? .numberSet : .binarySet
         )
         while self.hasNext(&count) {
             if tag == DaxCBORTag.numberSet {
                 writer.writeSetMember(try self.readNumber())
             } else {
-                writer.writeSetMember(try self.readString(tag == DaxCBORTag.stringSet ? .text : .bytes))
+                writer.writeSetMember(
+                    try self.readString(tag == DaxCBORTag.stringSet ? .text : .bytes)
+                )
             }
         }
         do { try writer.endSet() } catch { throw ServiceError(error) }
     }
 
-    /// Reads a key as an item, adding the non-key attributes in `others`, if any.
+    /// Reads a key as an item, adding the non-key attributes in `attributes`, if any.
     ///
     /// Those are encoded as an attribute list number followed by the values.
-    mutating func readKeyedItem(_ schema: KeySchema, attributes: (CBORCursor, AttributeListRegistry)? = nil)
+    mutating func readKeyAndAttributes(
+        _ schema: KeySchema,
+        attributes: (CBORCursor, AttributeListRegistry)? = nil
+    )
         throws(ServiceError) -> Item
     {
         var key = CBORCursor(try self.readString(.bytes))
-        var writer = PackedValueWriter(reserving: 64 + key.remaining + (attributes?.0.remaining ?? 0))
+        var writer = PackedValueWriter(
+            reserving: 64 + key.remaining + (attributes?.0.remaining ?? 0)
+        )
         writer.beginItem()
         writer.writeName(schema.partitionKey.name)
         switch schema.partitionKey.type {
@@ -92,7 +105,10 @@ extension CBORCursor {
     }
 
     /// Reads the last component of a key, which has no CBOR head.
-    private mutating func readLastKeyPart(_ type: ScalarKeyType, into writer: inout PackedValueWriter)
+    private mutating func readLastKeyPart(
+        _ type: ScalarKeyType,
+        into writer: inout PackedValueWriter
+    )
         throws(ServiceError)
     {
         let bytes = try self.readBytes(UInt64(self.remaining))

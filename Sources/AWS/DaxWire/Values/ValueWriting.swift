@@ -7,7 +7,8 @@ extension CBORWriter {
         switch value.type {
         case .null: self.writeByte(CBORMarker.null)
         case .bool: self.writeByte(value.bool == true ? CBORMarker.yes : CBORMarker.no)
-        case .string, .number, .binary: self.writeScalar(value.type, from: value.bytes, in: value.payload)
+        case .string, .number, .binary:
+            self.writeScalar(value.type, from: value.bytes, in: value.payload)
         case .list:
             self.writeLength(of: .array, value.count)
             for element in value.elements { self.writeValue(element) }
@@ -20,7 +21,11 @@ extension CBORWriter {
         }
     }
 
-    private mutating func writeScalar(_ type: AttributeType, from bytes: [UInt8], in range: Range<Int>) {
+    private mutating func writeScalar(
+        _ type: AttributeType,
+        from bytes: [UInt8],
+        in range: Range<Int>
+    ) {
         guard type == .number else {
             return self.writeString(type == .string ? .text : .bytes, from: bytes, in: range)
         }
@@ -42,7 +47,7 @@ extension CBORWriter {
         }
     }
 
-    /// Writes the key of an item, in the format that `CBORCursor.readKeyedItem` reads.
+    /// Writes the key of an item, in the format that `CBORCursor.readKeyAndAttributes` reads.
     mutating func writeKey(of item: Item, _ schema: KeySchema) throws(ServiceError) {
         let start = self.bytes.count
         for (index, attribute) in schema.attributes.enumerated() {
@@ -77,7 +82,7 @@ extension CBORWriter {
         _ lists: AttributeListRegistry,
         areNumbered: Bool = false
     ) throws(ServiceError) {
-        func isKey(_ entry: PackedMapEntry) -> Bool {
+        func isKeyAttribute(_ entry: PackedMapEntry) -> Bool {
             guard let key else { return false }
             return entry.isNamed(key.partitionKey.name)
                 || key.sortKey.map { entry.isNamed($0.name) } == true
@@ -85,7 +90,7 @@ extension CBORWriter {
         // Use the output buffer as scratch space to look up the list.
         let start = self.bytes.count
         var count = 0
-        for entry in item.entries where !isKey(entry) {
+        for entry in item.entries where !isKeyAttribute(entry) {
             self.writeString(.text, from: entry.value.bytes, in: entry.nameRange)
             count += 1
         }
@@ -96,7 +101,7 @@ extension CBORWriter {
         self.writeInt(number)
         if areNumbered { self.writeLength(of: .map, count) }
         var position = 0
-        for entry in item.entries where !isKey(entry) {
+        for entry in item.entries where !isKeyAttribute(entry) {
             if areNumbered { self.writeInt(position) }
             self.writeValue(entry.value)
             position += 1

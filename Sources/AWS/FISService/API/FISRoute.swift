@@ -50,7 +50,7 @@ public struct FISRoute: Sendable {
     /// The resource ID in the path, or an empty string.
     let id: String
 
-    public init(_ call: ServiceCall) {
+    public init(_ call: AWSServiceRequest) {
         var path = call.segments
         // Some SDKs do not escape the slash in an ARN.
         if path.first == "tags", path.count > 2 {

@@ -4,7 +4,7 @@ public import Primitives
 
 /// Request dispatch, and the operations that describe the supported actions and resource types.
 extension FaultInjector {
-    public mutating func respond(to call: ServiceCall, at now: WallTime) -> ServiceReply {
+    public mutating func respond(to call: AWSServiceRequest, at now: WallTime) -> ServiceReply {
         do throws(ServiceFailure) {
             return ServiceReply(try self.executeCall(call, at: now), .restJSON)
         } catch {
@@ -13,7 +13,7 @@ extension FaultInjector {
     }
 
     private mutating func executeCall(
-        _ call: ServiceCall,
+        _ call: AWSServiceRequest,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         let route = FISRoute(call)
@@ -52,11 +52,17 @@ extension FaultInjector {
     }
 
     /// Returns one action, or lists all if `id` is empty.
-    private func describeActions(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+    private func describeActions(_ id: String, _ call: AWSServiceRequest) throws(ServiceFailure)
+        -> JSONValue
+    {
         let all = FISActionType.all.map { (key: $0.id, json: $0.toJSON(in: self.region)) }
         guard !id.isEmpty else {
             let members = ["id", "arn", "description", "targets", "tags"]
-            return try FISPagination.renderPage(all.map { ($0.key, $0.json.keepingMembers(members)) }, as: "actions", call)
+            return try FISPagination.renderPage(
+                all.map { ($0.key, $0.json.keepingMembers(members)) },
+                as: "actions",
+                call
+            )
         }
         try FISInput.checkLength(of: id, name: "id", max: 128)
         guard let action = all.first(where: { $0.key == id }) else {
@@ -68,7 +74,7 @@ extension FaultInjector {
     /// Returns one resource type, or lists all if `id` is empty.
     private func describeResourceTypes(
         _ id: String,
-        _ call: ServiceCall
+        _ call: AWSServiceRequest
     ) throws(ServiceFailure) -> JSONValue {
         guard !id.isEmpty else {
             let all = FISResourceType.allCases.map {

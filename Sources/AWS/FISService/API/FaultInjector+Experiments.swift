@@ -21,8 +21,9 @@ extension FaultInjector {
         }
         let source = self.templates[try self.index(ofTemplate: templateID)].json
         let template = try ExperimentTemplate(source)
-        let minute = try FISDurations.parseMinuteLength(
-            (tags[FISDurations.minuteTag] ?? source["tags"]?[FISDurations.minuteTag])?.string
+        let minute = try FISDurationParser.parseTimeScaleTag(
+            (tags[FISDurationParser.minuteTag] ?? source["tags"]?[FISDurationParser.minuteTag])?
+                .string
         )
         guard self.active.count < FISQuotas.activeExperimentsMax else {
             throw .quotaExceeded("active experiments", FISQuotas.activeExperimentsMax)
@@ -34,14 +35,22 @@ extension FaultInjector {
         json["startTime"] = .epochSeconds(now)
         json["tags"] = tags
         json["targetAccountConfigurationsCount"] = 0
-        let record = self.makeRecord(prefix: "EXP", kind: "experiment", members: json, token: token, at: now)
+        let record = self.makeRecord(
+            prefix: "EXP",
+            kind: "experiment",
+            members: json,
+            token: token,
+            at: now
+        )
         self.evictOldestExperiment()
         self.experiments.append(record)
         self.active.append(
             Experiment(id: record.id, template, minute: minute, skipsAll: mode == "skip-all")
         )
         let isBarred = self.lever.isEngaged
-        self.updateExperiment(record.id) { if isBarred { $0.stop(Self.engaged, as: .cancelled, at: now) } }
+        self.updateExperiment(record.id) {
+            if isBarred { $0.stop(Self.engaged, as: .cancelled, at: now) }
+        }
         return try self.getExperiment(record.id)
     }
 
@@ -52,7 +61,7 @@ extension FaultInjector {
         self.experiments.remove(at: oldest)
     }
 
-    private func requireExperiment(_ id: String) throws(ServiceFailure) -> FISRecord {
+    private func requireExperiment(_ id: String) throws(ServiceFailure) -> FISStoredResource {
         try FISInput.checkLength(of: id, name: "id", max: 64)
         guard let record = self.experiments.first(where: { $0.id == id }) else {
             throw .notFound("Experiment with ID \(id) not found.")
@@ -64,7 +73,7 @@ extension FaultInjector {
         ["experiment": try self.requireExperiment(id).json]
     }
 
-    func listExperiments(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+    func listExperiments(_ call: AWSServiceRequest) throws(ServiceFailure) -> JSONValue {
         let wanted = call.queryValue("experimentTemplateId")
         try FISInput.checkLength(of: wanted ?? "", name: "experimentTemplateId", max: 64)
         let members = [
@@ -74,7 +83,11 @@ extension FaultInjector {
         let records = self.experiments.filter {
             wanted == nil || $0.json["experimentTemplateId"]?.string == wanted
         }
-        return try FISPagination.renderPage(records.map { $0.summaryEntry(members: members) }, as: "experiments", call)
+        return try FISPagination.renderPage(
+            records.map { $0.summaryEntry(members: members) },
+            as: "experiments",
+            call
+        )
     }
 
     mutating func stopExperiment(
@@ -88,10 +101,14 @@ extension FaultInjector {
         return try self.getExperiment(id)
     }
 
-    func listResolvedTargets(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+    func listResolvedTargets(_ id: String, _ call: AWSServiceRequest) throws(ServiceFailure)
+        -> JSONValue
+    {
         try FISInput.checkLength(of: id, name: "experimentId", max: 64)
         // FIS uses a different message here than for GetExperiment.
-        guard let record = try? self.requireExperiment(id) else { throw .notFound("Experiment not found") }
+        guard let record = try? self.requireExperiment(id) else {
+            throw .notFound("Experiment not found")
+        }
         guard record.resolved != nil || record.status?.isFinal == true else {
             throw .invalid("Target resolution is ongoing. Retry after target resolution ends.")
         }

@@ -27,7 +27,13 @@ extension FaultInjector {
         json["tags"] = try request.readTags()
         json["lastUpdateTime"] = .epochSeconds(now)
         json["targetAccountConfigurationsCount"] = 0
-        let record = self.makeRecord(prefix: "EXT", kind: "experiment-template", members: json, token: token, at: now)
+        let record = self.makeRecord(
+            prefix: "EXT",
+            kind: "experiment-template",
+            members: json,
+            token: token,
+            at: now
+        )
         self.templates.append(record)
         return ["experimentTemplate": record.json]
     }
@@ -44,9 +50,13 @@ extension FaultInjector {
         ["experimentTemplate": self.templates[try self.index(ofTemplate: id)].json]
     }
 
-    func listTemplates(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+    func listTemplates(_ call: AWSServiceRequest) throws(ServiceFailure) -> JSONValue {
         let members = ["id", "arn", "description", "creationTime", "lastUpdateTime", "tags"]
-        return try FISPagination.renderPage(self.templates.map { $0.summaryEntry(members: members) }, as: "experimentTemplates", call)
+        return try FISPagination.renderPage(
+            self.templates.map { $0.summaryEntry(members: members) },
+            as: "experimentTemplates",
+            call
+        )
     }
 
     /// Replaces the given members of a template, without affecting running experiments.

@@ -35,7 +35,7 @@ public struct FISTargetInventory: Sendable {
 }
 
 /// Specifies an error to inject and the requests that receive it.
-public struct InjectedErrorPlan: Equatable, Sendable {
+public struct ErrorInjectionSpec: Equatable, Sendable {
     public var error: String
     /// The affected operations, or all if empty.
     public var operations: [String]
@@ -60,33 +60,33 @@ public enum FISDisruption: Equatable, Sendable {
     case isolate(zone: String)
     /// Partitions two regions from each other.
     case cut(String, from: String)
-    case errors(InjectedErrorPlan, in: String)
+    case errors(ErrorInjectionSpec, in: String)
 }
 
 /// An action of an experiment.
-public struct ActionID: Hashable, Sendable {
+public struct FISActionID: Hashable, Sendable {
     public var experiment: String
     public var name: String
 }
 
 /// An action for the host, which reports a result, in any order, for each except `logEvent`.
-public enum FISEffect: Equatable, Sendable {
+public enum FISHostAction: Equatable, Sendable {
     /// Fetches the resources that an experiment can target.
     ///
     /// The host completes it with `FaultInjector.resolveTargets` or
     /// `FaultInjector.failTargetResolution`.
     case fetchInventory(experiment: String, withTables: Bool)
     /// Injects a fault that heals itself after its duration; completed by `injected` or `rejected`.
-    case inject(ActionID, FISDisruption, lasts: Nanoseconds)
+    case inject(FISActionID, FISDisruption, lasts: Nanoseconds)
     /// Heals a fault early.
-    case heal(ActionID)
+    case heal(FISActionID)
     /// Logs a message for the user.
     case logEvent(String)
 }
 
 /// A change in the state of an action's fault; `injected` is followed by one of the last three
 /// cases.
-public enum FISFaultUpdate: Equatable, Sendable {
+public enum FISFaultStateChange: Equatable, Sendable {
     /// The fault is active; the object holds its `id`, its `title` and evidence of its effect.
     case injected(JSONValue)
     /// The fault did not take effect, for the given reason.

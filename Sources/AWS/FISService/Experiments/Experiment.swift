@@ -26,18 +26,18 @@ struct Experiment: Sendable {
     /// The final state to enter once all actions have stopped.
     private var ending: State?
     private var endedAt: WallTime?
-    private var runs: [ActionRun]
+    private var runs: [FISActionExecution]
     /// The resolved target resources, or nil before resolution.
     private(set) var resolved: [(target: FISTarget, resource: String)]?
     /// The effects that the host has yet to collect.
-    var effects: [FISEffect] = []
+    var effects: [FISHostAction] = []
 
     init(id: String, _ template: ExperimentTemplate, minute: Nanoseconds, skipsAll: Bool) {
         self.id = id
         self.template = template
         self.minute = minute
         self.skipsAll = skipsAll
-        self.runs = template.actions.map(ActionRun.init)
+        self.runs = template.actions.map(FISActionExecution.init)
         let withTables = template.targets.contains(where: \.targetsTables)
         self.effects = [.fetchInventory(experiment: id, withTables: withTables)]
     }
@@ -47,7 +47,11 @@ struct Experiment: Sendable {
     private static let emptySet = "Target resolution returned empty set. "
 
     /// Resolves all targets up front, so that an experiment that cannot run fully injects no fault.
-    mutating func resolveTargets(in inventory: FISTargetInventory, _ random: inout SplitMix64, at now: WallTime) {
+    mutating func resolveTargets(
+        in inventory: FISTargetInventory,
+        _ random: inout SplitMix64,
+        at now: WallTime
+    ) {
         guard self.state.status == .initiating, self.resolved == nil else { return }
         let targets = self.template.targets.map { ($0, $0.resolve(in: inventory, &random)) }
         self.resolved = targets.flatMap { target, resolution -> [(FISTarget, String)] in
@@ -66,7 +70,12 @@ struct Experiment: Sendable {
             }
             guard isFatal, case .skip(let reason) = self.runs[index].behavior else { continue }
             let location = action.target ?? action.name
-            return self.fail(reason: Self.emptySet + reason, code: "EmptyTarget", in: location, at: now)
+            return self.fail(
+                reason: Self.emptySet + reason,
+                code: "EmptyTarget",
+                in: location,
+                at: now
+            )
         }
     }
 
@@ -74,7 +83,9 @@ struct Experiment: Sendable {
 
     /// Runs the steps that are due; `alarms` maps the ARNs of existing alarms to their states.
     mutating func advance(to now: WallTime, alarms: [String: String]) {
-        if self.state.status == .initiating, self.resolved != nil { self.startIfAlarmsOK(alarms, at: now) }
+        if self.state.status == .initiating, self.resolved != nil {
+            self.startIfAlarmsOK(alarms, at: now)
+        }
         guard self.state.status == .running else { return }
         if let arn = self.template.stopAlarms.first(where: { alarms[$0] == "ALARM" }) {
             self.logEvent("stopped by the alarm \(ARNParts(arn)?.name ?? arn)")
@@ -106,7 +117,9 @@ struct Experiment: Sendable {
         self.logEvent("running: \(self.template.description)")
     }
 
-    private func duration(of run: ActionRun) -> Nanoseconds { run.action.seconds * self.minute / 60 }
+    private func duration(of run: FISActionExecution) -> Nanoseconds {
+        run.action.seconds * self.minute / 60
+    }
 
     private func isActionDue(_ index: Int, at now: WallTime) -> Bool {
         let run = self.runs[index]
@@ -119,7 +132,8 @@ struct Experiment: Sendable {
             }
     }
 
-    private mutating func advanceAction(_ index: Int, _ alarms: [String: String], at now: WallTime) {
+    private mutating func advanceAction(_ index: Int, _ alarms: [String: String], at now: WallTime)
+    {
         let run = self.runs[index]
         if run.status == .running { return self.completeAction(index, at: now) }
         switch run.behavior {
@@ -135,13 +149,20 @@ struct Experiment: Sendable {
         case .wait: self.runs[index].transition(to: .running, reason: "Action is running.", at: now)
         case .disrupt(let disruption):
             self.runs[index].transition(to: .initiating, reason: "Action is initiating.", at: now)
-            self.effects.append(.inject(self.actionID(at: index), disruption, lasts: self.duration(of: run)))
+            self.effects.append(
+                .inject(self.actionID(at: index), disruption, lasts: self.duration(of: run))
+            )
         case .assertAlarms(let arns, let states):
             guard let mismatch = arns.first(where: { !states.contains(alarms[$0] ?? "") }) else {
                 return self.completeAction(index, at: now)
             }
             guard let state = alarms[mismatch] else {
-                return self.failAction(index, reason: "There is no alarm \(mismatch).", code: "AlarmNotFound", at: now)
+                return self.failAction(
+                    index,
+                    reason: "There is no alarm \(mismatch).",
+                    code: "AlarmNotFound",
+                    at: now
+                )
             }
             let wanted = states.joined(separator: " or ")
             let reason = "The alarm \(mismatch) is in state \(state), not \(wanted)."
@@ -155,16 +176,20 @@ struct Experiment: Sendable {
 
     // MARK: Faults
 
-    private func actionID(at index: Int) -> ActionID {
-        ActionID(experiment: self.id, name: self.runs[index].action.name)
+    private func actionID(at index: Int) -> FISActionID {
+        FISActionID(experiment: self.id, name: self.runs[index].action.name)
     }
 
     /// Whether an action's fault is still to be injected.
-    func needsInjection(_ name: String) -> Bool {
+    func isFaultPending(forAction name: String) -> Bool {
         self.runs.contains { $0.action.name == name && $0.status == .initiating }
     }
 
-    mutating func handleFaultUpdate(_ update: FISFaultUpdate, of name: String, at now: WallTime) {
+    mutating func handleFaultUpdate(
+        _ update: FISFaultStateChange,
+        of name: String,
+        at now: WallTime
+    ) {
         guard let index = self.runs.firstIndex(where: { $0.action.name == name }),
             !self.runs[index].status.isFinal
         else { return }
@@ -183,9 +208,15 @@ struct Experiment: Sendable {
                 "Recovery from fault \(fault) could not be verified: \(why). Try: atoll heal "
                 + "\(fault)"
             self.failAction(index, reason: reason, code: "FaultNotHealed", at: now)
-        case _ where isStopping: self.runs[index].transition(to: .stopped, reason: "Action was stopped.", at: now)
+        case _ where isStopping:
+            self.runs[index].transition(to: .stopped, reason: "Action was stopped.", at: now)
         case .rejected(let why):
-            self.failAction(index, reason: "The fault did not take effect: \(why).", code: "FaultRefused", at: now)
+            self.failAction(
+                index,
+                reason: "The fault did not take effect: \(why).",
+                code: "FaultRefused",
+                at: now
+            )
         case .expired: self.completeAction(index, at: now)
         case .healed:
             // A user who heals the cluster does not want the next action to break it again.
@@ -203,7 +234,10 @@ struct Experiment: Sendable {
     }
 
     mutating func fail(reason: String, code: String, in location: String, at now: WallTime) {
-        self.beginStopping(finalState: State(status: .failed, reason: reason, error: (code, location)), at: now)
+        self.beginStopping(
+            finalState: State(status: .failed, reason: reason, error: (code, location)),
+            at: now
+        )
     }
 
     private mutating func failStopCondition(_ why: String, at now: WallTime) {
@@ -225,7 +259,12 @@ struct Experiment: Sendable {
         self.state = State(status: .stopping, reason: "Stopping Experiment.")
         for (index, run) in self.runs.enumerated() {
             switch run.status {
-            case .pending: self.runs[index].transition(to: .cancelled, reason: "Action was cancelled.", at: now)
+            case .pending:
+                self.runs[index].transition(
+                    to: .cancelled,
+                    reason: "Action was cancelled.",
+                    at: now
+                )
             case .running where run.behavior == .wait:
                 self.runs[index].transition(to: .stopped, reason: "Action was stopped.", at: now)
             case .initiating, .running:

@@ -9,13 +9,15 @@ public struct ARNParts: Equatable, Sendable {
     public init?(_ arn: String) {
         let parts = arn.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         guard parts.count == 6, parts[0] == "arn" else { return nil }
-        self.region = Self.nonPlaceholder(String(parts[3]))
-        self.name = Self.nonPlaceholder(String(parts[5].drop { $0 != "/" && $0 != ":" }.dropFirst()))
+        self.region = Self.nilIfPlaceholder(String(parts[3]))
+        self.name = Self.nilIfPlaceholder(
+            String(parts[5].drop { $0 != "/" && $0 != ":" }.dropFirst())
+        )
     }
 
     /// Returns nil for the placeholders of public templates, such as `<YOUR REGION>` or
     /// `{{region}}`.
-    static func nonPlaceholder(_ text: String?) -> String? {
+    static func nilIfPlaceholder(_ text: String?) -> String? {
         guard let text, let first = text.first, !"<{$".contains(first) else { return nil }
         return text
     }

@@ -48,7 +48,9 @@ public struct ExperimentTemplate: Sendable {
         json["targets"] = try members.readObject("targets").json
         self.json = json
         try self.readStopConditions(members)
-        for entry in try members.readMapEntries("targets") { self.targets.append(try FISTarget(entry)) }
+        for entry in try members.readMapEntries("targets") {
+            self.targets.append(try FISTarget(entry))
+        }
         for entry in try members.readMapEntries("actions") {
             self.actions.append(try FISAction(entry, among: self.targets))
         }

@@ -10,7 +10,7 @@ struct FISAction: Sendable {
         case pauseReplication
         case disrupt(scope: String)
         case disruptRegions(other: String?)
-        case errors(InjectedErrorPlan, region: String?)
+        case errors(ErrorInjectionSpec, region: String?)
         /// Atoll has no equivalent of the action, for the given reason.
         case unsupported(String)
     }
@@ -55,7 +55,9 @@ struct FISAction: Sendable {
         try self.readParameters(parameters, of: type)
     }
 
-    private mutating func readParameters(_ parameters: FISInput, of type: FISActionType) throws(ServiceFailure) {
+    private mutating func readParameters(_ parameters: FISInput, of type: FISActionType)
+        throws(ServiceFailure)
+    {
         let known = (type.required + type.optional).map(\.rawValue)
         if let unexpected = parameters.json.members?.first(where: { !known.contains($0.name) }) {
             throw .invalid("Unexpected parameter '\(unexpected.name)' in action \(self.name).")
@@ -65,16 +67,20 @@ struct FISAction: Sendable {
                 "Missing required parameter '\(lacking.rawValue)' in action \(self.name)."
             )
         }
-        if let text = parameters["duration"]?.string { self.seconds = try FISDurations.parseActionDuration(text) }
+        if let text = parameters["duration"]?.string {
+            self.seconds = try FISDurationParser.parseActionDuration(text)
+        }
         switch type.kind {
         case .wait: self.intent = .wait
         case .pauseReplication: self.intent = .pauseReplication
         case .assertAlarms: self.intent = try Self.parseAssertion(parameters)
         case .disrupt: self.intent = try Self.parseDisruption(parameters)
         case .disruptRegions:
-            self.intent = .disruptRegions(other: ARNParts.nonPlaceholder(parameters["region"]?.string))
+            self.intent = .disruptRegions(
+                other: ARNParts.nilIfPlaceholder(parameters["region"]?.string)
+            )
         case .apiError(let error): self.intent = try Self.parseErrorInjection(error, parameters)
-        case .automation: try self.readAutomation(parameters)
+        case .automation: try self.readSSMAutomationParameters(parameters)
         }
     }
 
@@ -82,7 +88,9 @@ struct FISAction: Sendable {
         (value?.string ?? "").split(separator: ",").map { String($0.drop { $0 == " " }) }
     }
 
-    private static func parseAssertion(_ parameters: FISInput) throws(ServiceFailure) -> RequestedBehavior {
+    private static func parseAssertion(_ parameters: FISInput) throws(ServiceFailure)
+        -> RequestedBehavior
+    {
         let arns = self.splitAtCommas(parameters["alarmArns"])
         guard (1...FISQuotas.arnsMax).contains(arns.count),
             arns.allSatisfy({ ARNParts($0) != nil })
@@ -93,7 +101,9 @@ struct FISAction: Sendable {
         return .assertAlarms(arns, states: states)
     }
 
-    private static func parseDisruption(_ parameters: FISInput) throws(ServiceFailure) -> RequestedBehavior {
+    private static func parseDisruption(_ parameters: FISInput) throws(ServiceFailure)
+        -> RequestedBehavior
+    {
         let ours = ["all", "availability-zone", "dynamodb"]
         let others = ["prefix-list", "s3", "s3express", "vpc"]
         let scope = try parameters.readEnum("scope", among: ours + others)
@@ -115,7 +125,10 @@ struct FISAction: Sendable {
         guard !operations.isEmpty else { throw .invalid("'operations' must name one, or be *.") }
         guard service == "dynamodb" else { return .unsupported("Atoll does not serve \(service).") }
         let named = operations.contains("*") ? [] : operations
-        return .errors(InjectedErrorPlan(error, operations: named, percentage: percentage), region: nil)
+        return .errors(
+            ErrorInjectionSpec(error, operations: named, percentage: percentage),
+            region: nil
+        )
     }
 
     /// The operations that the automation document denies through a temporary table policy.
@@ -126,17 +139,25 @@ struct FISAction: Sendable {
         "BatchWriteItem", "TransactGetItems", "TransactWriteItems",
     ]
 
-    private mutating func readAutomation(_ parameters: FISInput) throws(ServiceFailure) {
+    private mutating func readSSMAutomationParameters(_ parameters: FISInput) throws(ServiceFailure)
+    {
         let document = parameters["documentArn"]?.string ?? ""
         guard ARNParts(document)?.name == FISActionType.impairment else {
-            self.intent = .unsupported("Atoll supports only the document \(FISActionType.impairment).")
+            self.intent = .unsupported(
+                "Atoll supports only the document \(FISActionType.impairment)."
+            )
             return
         }
         let text = parameters["documentParameters"]?.string ?? "{}"
         let given = try FISInput(try? JSONValue(parsing: Array(text.utf8)), "'documentParameters'")
-        self.seconds = try FISDurations.parseActionDuration(try given.readString("duration", max: 32) ?? "PT10M")
-        var plan = InjectedErrorPlan("AccessDeniedException", operations: Self.denied)
-        plan.table = ARNParts.nonPlaceholder(given["tableName"]?.string)
-        self.intent = .errors(plan, region: ARNParts.nonPlaceholder(given["targetRegion"]?.string))
+        self.seconds = try FISDurationParser.parseActionDuration(
+            try given.readString("duration", max: 32) ?? "PT10M"
+        )
+        var plan = ErrorInjectionSpec("AccessDeniedException", operations: Self.denied)
+        plan.table = ARNParts.nilIfPlaceholder(given["tableName"]?.string)
+        self.intent = .errors(
+            plan,
+            region: ARNParts.nilIfPlaceholder(given["targetRegion"]?.string)
+        )
     }
 }

@@ -58,7 +58,12 @@ struct FISActionType: Sendable {
         .makeAPIErrorAction("internal", "InternalServerError"),
         .makeAPIErrorAction("throttle", "ThrottlingException"),
         .makeAPIErrorAction("unavailable", "ServiceUnavailableException"),
-        FISActionType(id: "aws:fis:wait", kind: .wait, description: "Waits.", required: [.duration]),
+        FISActionType(
+            id: "aws:fis:wait",
+            kind: .wait,
+            description: "Waits.",
+            required: [.duration]
+        ),
         FISActionType(
             id: "aws:network:disrupt-connectivity",
             kind: .disrupt,
@@ -68,7 +73,11 @@ struct FISActionType: Sendable {
             target: ("Subnets", .subnet)
         ),
         .makeCrossRegionAction("route-table", targetKey: "Subnets", type: .subnet),
-        .makeCrossRegionAction("transit-gateway", targetKey: "TransitGateways", type: .transitGateway),
+        .makeCrossRegionAction(
+            "transit-gateway",
+            targetKey: "TransitGateways",
+            type: .transitGateway
+        ),
         FISActionType(
             id: "aws:ssm:start-automation-execution",
             kind: .automation,

@@ -11,7 +11,7 @@ struct FISTarget: Sendable {
     }
 
     /// The resources that a target resolves to in a cluster.
-    enum Resolution: Equatable, Sendable {
+    enum ResolvedResources: Equatable, Sendable {
         /// Tables, zones, or the region.
         case found([String])
         /// No resource matches, for the given reason; the template decides whether this is an
@@ -35,7 +35,9 @@ struct FISTarget: Sendable {
         let members = try FISInput(entry.value, "Target \(entry.name)")
         self.name = entry.name
         self.type = try members.requireString("resourceType", max: 128)
-        self.selection = try Self.parseSelection(try members.requireString("selectionMode", max: 64))
+        self.selection = try Self.parseSelection(
+            try members.requireString("selectionMode", max: 64)
+        )
         self.tags = (try members.readTags("resourceTags").members ?? []).map {
             Tag($0.name, $0.value.string ?? "")
         }
@@ -75,7 +77,8 @@ struct FISTarget: Sendable {
 
     // MARK: Resolution
 
-    func resolve(in inventory: FISTargetInventory, _ random: inout SplitMix64) -> Resolution {
+    func resolve(in inventory: FISTargetInventory, _ random: inout SplitMix64) -> ResolvedResources
+    {
         let all = self.matchingResources(in: inventory)
         guard case .found(let names) = all else { return all }
         let count =
@@ -88,13 +91,14 @@ struct FISTarget: Sendable {
         return .found(names.sorted().shuffled(using: &random).prefix(count).sorted())
     }
 
-    private func matchingResources(in inventory: FISTargetInventory) -> Resolution {
+    private func matchingResources(in inventory: FISTargetInventory) -> ResolvedResources {
         switch FISResourceType(rawValue: self.type) {
         case nil: return .empty("Atoll has no resource of type \(self.type).")
         case .transitGateway, .role: return .found([inventory.region])
         case .subnet:
             let zones = inventory.zones.enumerated().filter { index, zone in
-                self.zones.isEmpty || self.zones.contains { Self.matchesZone($0, zone: zone, at: index) }
+                self.zones.isEmpty
+                    || self.zones.contains { Self.matchesZone($0, zone: zone, at: index) }
             }
             guard !zones.isEmpty else {
                 return .empty(
@@ -102,17 +106,18 @@ struct FISTarget: Sendable {
                 )
             }
             return .found(zones.map(\.element))
-        case .globalTable: return self.arns.isEmpty ? self.resolveByTags(inventory) : self.resolveByARNs(inventory)
+        case .globalTable:
+            return self.arns.isEmpty ? self.resolveByTags(inventory) : self.resolveByARNs(inventory)
         }
     }
 
     /// Matches a zone name or ID; `use1-az2` means the second zone, and a placeholder the first.
     private static func matchesZone(_ word: String, zone: String, at index: Int) -> Bool {
         word == zone || word.hasSuffix("-az\(index + 1)")
-            || ARNParts.nonPlaceholder(word) == nil && index == 0
+            || ARNParts.nilIfPlaceholder(word) == nil && index == 0
     }
 
-    private func resolveByTags(_ inventory: FISTargetInventory) -> Resolution {
+    private func resolveByTags(_ inventory: FISTargetInventory) -> ResolvedResources {
         let tables = inventory.globalTables.filter { self.tags.allSatisfy($0.tags.contains) }
         guard !tables.isEmpty else {
             let tags = self.tags.map(\.text).joined(separator: " and ")
@@ -121,7 +126,7 @@ struct FISTarget: Sendable {
         return .found(tables.map(\.name))
     }
 
-    private func resolveByARNs(_ inventory: FISTargetInventory) -> Resolution {
+    private func resolveByARNs(_ inventory: FISTargetInventory) -> ResolvedResources {
         let known = inventory.globalTables.map(\.name)
         for arn in self.arns {
             if let region = arn.region, region != inventory.region {

@@ -7,7 +7,7 @@ public enum DownCommand {
     private static let timeout: UInt64 = 20_000_000_000
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
-        try ClusterDirectory.awaitStarts(of: command.optionValue("--cluster"))
+        try ClusterDirectory.waitForStartingClusters(named: command.optionValue("--cluster"))
         guard command.hasOption("--all") else {
             return try self.stopCluster(
                 ClusterDirectory.runningCluster(named: command.optionValue("--cluster")),
@@ -25,9 +25,9 @@ public enum DownCommand {
         _ state: ClusterState,
         console: Console
     ) throws(ClusterError) -> Int32 {
-        state.restrictConnectionsIfClosed()
+        state.applyInternalAccessPolicy()
         do throws(ClusterError) {
-            _ = try ControlClient(cluster: state).call(SupervisorAPI.shutdown)
+            _ = try ControlClient(cluster: state).callRoute(SupervisorAPI.shutdown)
         } catch {
             // The supervisor may be starting or stuck, so signal it, and resume it in case it is
             // suspended.

@@ -24,10 +24,13 @@ struct MembershipChangeCommand {
     func run() throws(ClusterError) -> Int32 {
         let name = self.command.spec.verb
         guard name != "wait" else {
-            if let change = try self.client.call(SupervisorAPI.change).value {
+            if let change = try self.client.callRoute(SupervisorAPI.change).value {
                 return try self.followProgress(of: change, plan: [:])
             }
-            self.printResult(text: "no changes since the cluster started\n", json: ["change": .null])
+            self.printResult(
+                text: "no changes since the cluster started\n",
+                json: ["change": .null]
+            )
             return ExitCode.success
         }
         let (plan, json) = try self.submitChange(
@@ -36,7 +39,10 @@ struct MembershipChangeCommand {
         let text = plan.render(self.console.style) + self.retainedReplicasText(plan)
         if let rejection = plan.refusals.first {
             let isOfFile = name == "plan" || name == "apply"
-            self.printResult(text: isOfFile ? text + plan.rejectionText(self.console.style) : "", json: json)
+            self.printResult(
+                text: isOfFile ? text + plan.rejectionText(self.console.style) : "",
+                json: json
+            )
             guard isOfFile else { throw ClusterError(rejection.reason, hint: rejection.wayOut) }
             throw ClusterError(
                 name == "plan" ? "this plan cannot be applied" : "nothing was changed",
@@ -52,13 +58,19 @@ struct MembershipChangeCommand {
     }
 
     /// Returns the plan, even if it was rejected, and the JSON that `--json` prints.
-    private func submitChange(to route: Route<ChangeSpec, ChangePlan>) throws(ClusterError) -> (
-        ChangePlan, JSONValue
-    ) {
-        switch try self.client.callReturningResult(route, self.makeChangeSpec(), timeoutMilliseconds: 180_000) {
+    private func submitChange(to route: Route<TopologyChangeSpec, TopologyChangePreview>)
+        throws(ClusterError) -> (
+            TopologyChangePreview, JSONValue
+        )
+    {
+        switch try self.client.callRouteForResult(
+            route,
+            self.makeChangeSpec(),
+            timeoutMilliseconds: 180_000
+        ) {
         case .success(let reply): return (reply.value, reply.json)
         case .failure(let error):
-            if let plan = try? error.details.decoded(as: ChangePlan.self) {
+            if let plan = try? error.details.decoded(as: TopologyChangePreview.self) {
                 return (plan, JSONValue(encoding: plan))
             }
             if !self.printsText { self.console.print(error.details) }
@@ -71,12 +83,12 @@ struct MembershipChangeCommand {
     }
 
     /// Explains the replicas that the plan counts and `atoll ring` does not list.
-    private func retainedReplicasText(_ plan: ChangePlan) -> String {
+    private func retainedReplicasText(_ plan: TopologyChangePreview) -> String {
         guard self.printsText, plan.refusals.isEmpty, !plan.differences.isEmpty else { return "" }
         var text = ""
         for moves in plan.moves where moves.replicas != 0 {
             let filter = SupervisorAPI.TableFilter { $0.region = moves.region }
-            guard let tables = try? self.client.call(SupervisorAPI.ring, filter).value.tables
+            guard let tables = try? self.client.callRoute(SupervisorAPI.ring, filter).value.tables
             else { continue }
             let serving = tables.flatMap(\.partitions).map(\.nodes.count).reduce(0, +)
             guard serving < moves.replicas else { continue }
@@ -92,19 +104,19 @@ struct MembershipChangeCommand {
     }
 
     /// Suggests the next step for a plan that was not started.
-    private func nextStepHint(for plan: ChangePlan) -> String {
+    private func nextStepHint(for plan: TopologyChangePreview) -> String {
         let notice = plan.change?.renderProgress(self.console.style) ?? ""
         guard !plan.differences.isEmpty else {
             return notice + "nothing to change: the cluster matches the file\n"
         }
-        let file = self.command.positional(at: 0).map { " " + Escape.shell($0) } ?? ""
+        let file = self.command.positional(at: 0).map { " " + TextEscaper.quoteForShell($0) } ?? ""
         let replicas = self.command.hasOption("--without-replicas") ? " --without-replicas" : ""
         return notice
             + "to apply this to the running cluster: atoll cluster apply\(file)\(replicas)"
             + self.command.clusterOption + "\n"
     }
 
-    private func makeChangeSpec() throws(ClusterError) -> ChangeSpec {
+    private func makeChangeSpec() throws(ClusterError) -> TopologyChangeSpec {
         let command = self.command
         switch command.spec.name {
         case "node add":
@@ -115,15 +127,17 @@ struct MembershipChangeCommand {
                     hint: "For example: --count 3"
                 )
             }
-            return ChangeSpec {
+            return TopologyChangeSpec {
                 ($0.kind, $0.region) = ("add", command.positionals[0])
                 ($0.count, $0.zone) = (count, command.optionValue("--zone"))
             }
         case "node remove", "node replace":
-            return ChangeSpec { ($0.kind, $0.node) = (command.spec.verb, command.positionals[0]) }
+            return TopologyChangeSpec {
+                ($0.kind, $0.node) = (command.spec.verb, command.positionals[0])
+            }
         default:
             let (path, bytes) = try self.readTopologyFile()
-            return ChangeSpec {
+            return TopologyChangeSpec {
                 ($0.kind, $0.path, $0.text) = ("file", path, String(decoding: bytes, as: UTF8.self))
                 $0.replicas = !command.hasOption("--without-replicas")
             }
@@ -147,7 +161,9 @@ struct MembershipChangeCommand {
 
     // MARK: Progress
 
-    private func followProgress(of change: ChangeStatus, plan: JSONValue) throws(ClusterError) -> Int32 {
+    private func followProgress(of change: TopologyChangeStatus, plan: JSONValue)
+        throws(ClusterError) -> Int32
+    {
         let end = try MainLoop.run { loop throws(ClusterError) in
             try await self.waitForCompletion(of: change, on: loop)
         }
@@ -167,8 +183,9 @@ struct MembershipChangeCommand {
         }
     }
 
-    @MainLoop private func waitForCompletion(of first: ChangeStatus, on loop: EventLoop) async throws(ClusterError)
-        -> ChangeStatus
+    @MainLoop private func waitForCompletion(of first: TopologyChangeStatus, on loop: EventLoop)
+        async throws(ClusterError)
+        -> TopologyChangeStatus
     {
         let isTerminal = isatty(STDOUT_FILENO) == 1
         var (change, printed, printedAt) = (first, Set<String>(), loop.now)
@@ -191,8 +208,10 @@ struct MembershipChangeCommand {
             }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
             do throws(ClusterError) {
-                let query = ChangeQuery { $0.id = "\(first.id)" }
-                change = try self.client.call(SupervisorAPI.change, query).value ?? ChangeStatus()
+                let query = TopologyChangeQuery { $0.id = "\(first.id)" }
+                change =
+                    try self.client.callRoute(SupervisorAPI.change, query).value
+                    ?? TopologyChangeStatus()
             } catch {
                 let hint =
                     "The change resumes when the cluster is running again; to follow it: atoll "

@@ -8,13 +8,14 @@ public enum TopologyCommand {
         let name = command.positional(at: 0) ?? StartCommand.defaultTopology
         let result =
             command.spec.verb == "check"
-            ? self.check(name) : self.show(name, asJSON: command.hasOption("--json"))
+            ? self.validateTopology(name)
+            : self.renderTopology(name, asJSON: command.hasOption("--json"))
         console.print(result.output)
         return result.exitCode
     }
 
     /// Returns one line for a valid topology, or else its errors and exit code 1.
-    public static func check(
+    public static func validateTopology(
         _ nameOrPath: String,
         files: TopologyFiles = .standard
     ) -> (output: String, exitCode: Int32) {
@@ -27,12 +28,14 @@ public enum TopologyCommand {
     }
 
     /// Returns the topology as a table or as JSON, or else its errors and exit code 1.
-    public static func show(
+    public static func renderTopology(
         _ nameOrPath: String,
         asJSON: Bool,
         files: TopologyFiles = .standard
     ) -> (output: String, exitCode: Int32) {
-        self.loadAndRender(nameOrPath, files: files) { asJSON ? $0.json.prettyPrinted() + "\n" : $0.table }
+        self.loadAndRender(nameOrPath, files: files) {
+            asJSON ? $0.json.prettyPrinted() + "\n" : $0.table
+        }
     }
 
     private static func loadAndRender(
@@ -41,7 +44,9 @@ public enum TopologyCommand {
         render output: (Topology) -> String
     ) -> (output: String, exitCode: Int32) {
         do throws(TopologyError) {
-            return (output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.success)
+            return (
+                output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.success
+            )
         } catch {
             let count = error.diagnostics.count
             let total = count > 1 ? "\(count) errors\n" : ""

@@ -51,7 +51,8 @@ extension Topology {
     }
 
     private var daxPlans: [DaxClusterLayout] {
-        ClusterPorts(self, offset: 0).map { DaxClusterLayout.declaredClusters(in: self, ports: $0) } ?? []
+        ClusterPorts(self, offset: 0).map { DaxClusterLayout.declaredClusters(in: self, ports: $0) }
+            ?? []
     }
 
     private var daxTable: String {
@@ -68,7 +69,7 @@ extension Topology {
             + (self.hasHosts ? ["agent", "host"] : [])
         var table = ReportTable(indent: 2, headings: headings + (hasClocks ? ["clock"] : []))
         for region in self.regions {
-            for (node, share) in self.ringShares(in: region) {
+            for (node, share) in self.hashRingShares(in: region) {
                 let tenths = (share + 500) / 1_000
                 let cells: [TableCell] = [
                     .plain(node.name), .plain(node.zone), .number("\(node.clientPort)"),
@@ -77,7 +78,9 @@ extension Topology {
                 let far: [TableCell]? = node.host.map {
                     [.number("\(node.agentPort)"), .plain($0)]
                 }
-                table.addRow(cells + (far ?? []) + (hasClocks ? [.plain(Self.formatClock(node.clock))] : []))
+                table.addRow(
+                    cells + (far ?? []) + (hasClocks ? [.plain(Self.formatClock(node.clock))] : [])
+                )
             }
         }
         return table.rendered(.plain)
@@ -124,7 +127,9 @@ extension Topology {
                     Quantity.format(partsPerMillion: link.lossPerMillion),
                     link.bandwidth.map { Quantity.format(bandwidth: $0) } ?? "unlimited",
                 ]
-                table.addRow([.plain(source.name), .plain(target.name)] + metrics.map { .number($0) })
+                table.addRow(
+                    [.plain(source.name), .plain(target.name)] + metrics.map { .number($0) }
+                )
             }
         }
         var text = ""
@@ -205,7 +210,7 @@ extension Topology {
     }
 
     private func encodeRegion(_ region: Region) -> JSONValue {
-        let nodes = self.ringShares(in: region).map { node, share -> JSONValue in
+        let nodes = self.hashRingShares(in: region).map { node, share -> JSONValue in
             [
                 "id": .integer(node.id.index), "name": .string(node.name),
                 "zone": .string(node.zone), "clientPort": .integer(node.clientPort),

@@ -6,19 +6,19 @@ import JSON
 /// Runs `atoll cluster upgrade`: it requests one step at a time, and prints each result.
 struct UpgradeCommand {
     /// The output of `--json`.
-    private struct Report: Encodable {
+    private struct JSONOutput: Encodable {
         var done = false
         var steps: [JSONValue] = []
-        @Omitted var program: JSONValue?
-        @IfPresent var programs: [ProgramStatus]??
-        @Omitted var error: String?
-        @Omitted var hint: String?
+        @OmitIfNil var program: JSONValue?
+        @AbsentOrNullable var programs: [BinaryVersionStatus]??
+        @OmitIfNil var error: String?
+        @OmitIfNil var hint: String?
     }
 
     private let command: ParsedCommand
     private let console: Console
     private let client: ControlClient
-    private var report = Report()
+    private var report = JSONOutput()
 
     /// A long timeout, because the supervisor itself fails a step that makes no progress.
     private static let timeoutMilliseconds = 3_600_000
@@ -33,7 +33,9 @@ struct UpgradeCommand {
         let client = try ControlClient(for: command)
         var upgrade = UpgradeCommand(command: command, console: console, client: client)
         var failure: ClusterError?
-        do throws(ClusterError) { try upgrade.upgradeNodes(toBinary: file) } catch { failure = error }
+        do throws(ClusterError) { try upgrade.upgradeNodes(toBinary: file) } catch {
+            failure = error
+        }
         upgrade.printResult(failure)
         return failure == nil ? ExitCode.success : ExitCode.failed
     }
@@ -46,7 +48,9 @@ struct UpgradeCommand {
         self.report.program = program.json
         let only = self.command.optionValue("--only")
         let steps =
-            try self.sendUpgradeRequest(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
+            try self.sendUpgradeRequest(
+                UpgradeRequest { ($0.build, $0.only) = (program.build, only) }
+            ).steps ?? []
         let count = DisplayFormat.pluralize(steps.joined().count, "node")
         self.printText(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
         self.printText(program.text + "\n")
@@ -76,11 +80,17 @@ struct UpgradeCommand {
     }
 
     /// Sends a request, and records in the report which processes run which binary.
-    private mutating func sendUpgradeRequest(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
+    private mutating func sendUpgradeRequest(_ request: UpgradeRequest) throws(ClusterError)
+        -> UpgradeResponse
+    {
         // The previous list may be stale after this step.
         self.report.programs = .some(nil)
         let timeout = Self.timeoutMilliseconds
-        switch try self.client.callReturningResult(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout)
+        switch try self.client.callRouteForResult(
+            SupervisorAPI.upgrade,
+            request,
+            timeoutMilliseconds: timeout
+        )
         {
         case .success(let reply):
             self.report.programs = reply.value.programs
@@ -93,9 +103,13 @@ struct UpgradeCommand {
     }
 
     private func formatStepResult(_ step: UpgradeResponse) -> String {
-        func formatMilliseconds(_ span: UInt64?) -> String { DisplayFormat.duration((span ?? 0) * 1_000_000) }
+        func formatMilliseconds(_ span: UInt64?) -> String {
+            DisplayFormat.duration((span ?? 0) * 1_000_000)
+        }
         let style = self.console.style
-        let transferred = step.handedOver.map { "transferred \(DisplayFormat.pluralize($0, "leader")), " }
+        let transferred = step.handedOver.map {
+            "transferred \(DisplayFormat.pluralize($0, "leader")), "
+        }
         let isNoticed = step.unnoticed == false
         return (transferred ?? "")
             + "ready in \(formatMilliseconds(step.readyMs)), caught up in \(formatMilliseconds(step.caughtUpMs)) "

@@ -18,11 +18,16 @@ public enum FaultCommand {
         let client = try ControlClient(for: command)
         let view = FaultView(console.style, clusterOption: command.clusterOption)
         let printsText = !command.hasOption("--json")
-        switch try client.callReturningResult(SupervisorAPI.injectFault, request, timeoutMilliseconds: 120_000)
+        switch try client.callRouteForResult(
+            SupervisorAPI.injectFault,
+            request,
+            timeoutMilliseconds: 120_000
+        )
         {
         case .failure(let error):
             if !printsText { console.print(error.details) }
-            if printsText, let failure = try? error.details.decoded(as: FaultFailure.self) {
+            if printsText, let failure = try? error.details.decoded(as: FaultInjectionFailure.self)
+            {
                 console.print(view.renderMeasurements(failure.measurements))
             }
             throw ClusterError(error.message, hint: error.hint ?? "")
@@ -31,7 +36,11 @@ public enum FaultCommand {
             var isRebuilt = true
             // A killed node is rebuilt only after its heal.
             if reply.value.wipes, request.kind == .restart {
-                let rebuild = RefillView(client: client, console: console, isShown: printsText)
+                let rebuild = RebuildProgressView(
+                    client: client,
+                    console: console,
+                    isShown: printsText
+                )
                 (isRebuilt, reply.json["refill"]) = try rebuild.waitForRebuild(after: reply.value)
             }
             if !printsText { console.print(reply.json) }
@@ -44,10 +53,13 @@ public enum FaultCommand {
         isRebuilt || fault.hasLostData ? ExitCode.success : ExitCode.failed
     }
 
-    public static func makeRequest(from command: ParsedCommand) throws(ClusterError) -> FaultRequest {
+    public static func makeRequest(from command: ParsedCommand) throws(ClusterError) -> FaultRequest
+    {
         var request = FaultRequest(try self.parseFaultSpec(command))
-        request.timing.forMs = try command.durationOption("--for").map { max(1, $0 / 1_000_000) } ?? 0
-        request.timing.everyMs = try command.durationOption("--every").map { max(1, $0 / 1_000_000) } ?? 0
+        request.timing.forMs =
+            try command.durationOption("--for").map { max(1, $0 / 1_000_000) } ?? 0
+        request.timing.everyMs =
+            try command.durationOption("--every").map { max(1, $0 / 1_000_000) } ?? 0
         guard let text = command.optionValue("--count") else { return request }
         guard let count = UInt64(text), count > 0 else {
             throw ClusterError(
@@ -71,42 +83,67 @@ public enum FaultCommand {
         let region = command.optionValue("--region")
         switch kind {
         case .kill, .restart:
-            var options = FaultSpec.Kill { $0.target = first }
-            (options.wipe, options.force) = (command.hasOption("--wipe"), command.hasOption("--force"))
+            var options = FaultSpec.KillNode { $0.target = first }
+            (options.wipe, options.force) = (
+                command.hasOption("--wipe"), command.hasOption("--force")
+            )
             options.leader = try self.parseLeaderTarget(command)
             return kind == .kill ? .kill(options) : .restart(options)
         case .freeze, .pause:
             let leader = try self.parseLeaderTarget(command)
             return .freeze(.init { ($0.target, $0.leader) = (first, leader) })
         case .partition:
-            var cut = FaultSpec.Partition {
+            var cut = FaultSpec.NetworkPartition {
                 ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay)
             }
             cut.leader = try self.parseLeaderTarget(command)
             return .partition(cut)
         case .slow:
-            var slow = FaultSpec.Slow { ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay) }
+            var slow = FaultSpec.SlowNetwork {
+                ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay)
+            }
             slow.leader = try self.parseLeaderTarget(command)
             slow.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
             slow.jitterUs = try (command.durationOption("--jitter") ?? 0) / 1_000
-            slow.lossPpm = UInt64(try command.quantityOption("--loss", kind: .ratio, parse: Quantity.parsePartsPerMillion) ?? 0)
-            slow.bandwidth = try command.quantityOption("--bandwidth", kind: .bandwidth, parse: Quantity.parseBandwidth) ?? 0
+            slow.lossPpm = UInt64(
+                try command.quantityOption(
+                    "--loss",
+                    kind: .ratio,
+                    parse: Quantity.parsePartsPerMillion
+                ) ?? 0
+            )
+            slow.bandwidth =
+                try command.quantityOption(
+                    "--bandwidth",
+                    kind: .bandwidth,
+                    parse: Quantity.parseBandwidth
+                ) ?? 0
             return .slow(slow)
         case .clock:
-            var clock = FaultSpec.Clock { $0.target = first }
+            var clock = FaultSpec.ClockSkew { $0.target = first }
             clock.leader = try self.parseLeaderTarget(command)
             clock.offsetNs =
-                try command.quantityOption("--offset", kind: .signedDuration, parse: Quantity.parseSignedDuration) ?? 0
-            clock.driftPpm = Int64(try command.quantityOption("--drift", kind: .drift, parse: Quantity.parseDrift) ?? 0)
+                try command.quantityOption(
+                    "--offset",
+                    kind: .signedDuration,
+                    parse: Quantity.parseSignedDuration
+                ) ?? 0
+            clock.driftPpm = Int64(
+                try command.quantityOption("--drift", kind: .drift, parse: Quantity.parseDrift) ?? 0
+            )
             return .clock(clock)
         case .disk:
-            var disk = FaultSpec.Disk { ($0.target, $0.shape) = (first, command.optionValue("--shape")) }
+            var disk = FaultSpec.DiskFaultOptions {
+                ($0.target, $0.shape) = (first, command.optionValue("--shape"))
+            }
             disk.leader = try self.parseLeaderTarget(command)
             disk.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
             return .disk(disk)
         case .pauseReplication:
             var pause = FaultSpec.PauseReplication { ($0.a, $0.b) = (first, second) }
-            (pause.oneWay, pause.tables, pause.key) = (oneWay, tables, try command.singleOptionValue("--key"))
+            (pause.oneWay, pause.tables, pause.key) = (
+                oneWay, tables, try command.singleOptionValue("--key")
+            )
             return .pauseReplication(pause)
         case .pauseIndex:
             return .pauseIndex(.init { ($0.table, $0.index, $0.region) = (first, second, region) })
@@ -120,29 +157,35 @@ public enum FaultCommand {
         }
     }
 
-    private static func parseLeaderTarget(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Leader? {
+    private static func parseLeaderTarget(_ command: ParsedCommand) throws(ClusterError)
+        -> FaultSpec.LeaderTarget?
+    {
         guard let table = command.optionValue("--table") else {
-            guard let option = ["--key", "--region"].first(where: command.hasOption) else { return nil }
+            guard let option = ["--key", "--region"].first(where: command.hasOption) else {
+                return nil
+            }
             throw ClusterError(
                 "\(option) requires the target leader and --table",
                 hint: "For example: atoll fault kill leader --table shop --key pk=tea"
             )
         }
-        return FaultSpec.Leader {
+        return FaultSpec.LeaderTarget {
             ($0.table, $0.key, $0.region) = (
                 table, command.optionValue("--key"), command.optionValue("--region")
             )
         }
     }
 
-    private static func parseRequestFault(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Request {
+    private static func parseRequestFault(_ command: ParsedCommand) throws(ClusterError)
+        -> FaultSpec.RequestFaultOptions
+    {
         guard let effect = command.optionValue("--effect") else {
             throw ClusterError(
                 "the fault requires --effect",
                 hint: "For example: atoll fault request --effect lost-response --nth 1"
             )
         }
-        var options = FaultSpec.Request {
+        var options = FaultSpec.RequestFaultOptions {
             ($0.effect, $0.error) = (effect, command.optionValue("--error"))
         }
         options.selector = try self.parseRequestSelector(command)
@@ -152,7 +195,9 @@ public enum FaultCommand {
         return options
     }
 
-    private static func parseRequestSelector(_ command: ParsedCommand) throws(ClusterError) -> RequestSelector {
+    private static func parseRequestSelector(_ command: ParsedCommand) throws(ClusterError)
+        -> RequestSelector
+    {
         var selector = RequestSelector { $0.table = command.optionValue("--table") }
         let lists = command.optionValues("--operation") + command.optionValues("--operations")
         if !lists.isEmpty {
@@ -164,23 +209,30 @@ public enum FaultCommand {
         (selector.nth, selector.times) = (
             try command.integerOption("--nth"), try command.integerOption("--times")
         )
-        selector.sharePpm = try command.quantityOption("--share", kind: .ratio, parse: Quantity.parsePartsPerMillion).map(
+        selector.sharePpm = try command.quantityOption(
+            "--share",
+            kind: .ratio,
+            parse: Quantity.parsePartsPerMillion
+        ).map(
             UInt64.init
         )
         selector.seed = try command.integerOption("--seed")
         return selector
     }
 
-    private static func parseOutage(_ command: ParsedCommand) throws(ClusterError) -> FaultSpec.Endpoint
+    private static func parseOutage(_ command: ParsedCommand) throws(ClusterError)
+        -> FaultSpec.EndpointOutage
     {
         if command.hasOption("--shape"),
             let option = ["--refuse", "--blackhole"].first(where: command.hasOption)
         {
             throw ClusterError("\(option) conflicts with --shape", hint: "Use only --shape.")
         }
-        var outage = FaultSpec.Endpoint()
+        var outage = FaultSpec.EndpointOutage()
         (outage.region, outage.shape) = (command.positionals[0], command.optionValue("--shape"))
-        (outage.refuse, outage.blackhole) = (command.hasOption("--refuse"), command.hasOption("--blackhole"))
+        (outage.refuse, outage.blackhole) = (
+            command.hasOption("--refuse"), command.hasOption("--blackhole")
+        )
         outage.error = command.optionValue("--error").map(JSONValue.string)
         outage.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
         (outage.inFlight, outage.selector) = (
@@ -224,6 +276,11 @@ extension ParsedCommand {
         parse: (String) throws(QuantityError) -> Value
     ) throws(ClusterError) -> Value? {
         guard let text = self.optionValue(option) else { return nil }
-        return try OptionValueParser.parseQuantity(option: option, text: text, form: kind, using: parse)
+        return try OptionValueParser.parseQuantity(
+            option: option,
+            text: text,
+            form: kind,
+            using: parse
+        )
     }
 }

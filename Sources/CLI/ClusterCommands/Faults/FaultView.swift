@@ -52,7 +52,8 @@ public struct FaultView {
                 let end = fault.endedBefore
                 text += Self.formatEndReason(end) + "\(self.style.bold(id)) \(fault.title)\n"
             }
-            text += self.renderMeasurements(fault.measurements) + self.renderAffectedRequests(of: fault)
+            text +=
+                self.renderMeasurements(fault.measurements) + self.renderAffectedRequests(of: fault)
         }
         if isAll {
             if healed.isEmpty { text += "no faults to heal\n" }
@@ -70,7 +71,7 @@ public struct FaultView {
     }
 
     /// Describes how a fault ended; nil means that this command healed it.
-    private static func formatEndReason(_ end: FaultStatus.End?) -> String {
+    private static func formatEndReason(_ end: FaultStatus.EndReason?) -> String {
         switch end {
         case nil: "healed "
         case .byItself: "already expired: "
@@ -88,7 +89,7 @@ public struct FaultView {
             table.addRow([
                 .plain(fault.id), .plain(fault.title),
                 .number(Self.formatMilliseconds(fault.ageMs)),
-                .number(Self.formatTimeRemaining(fault)), Self.effectCell(for: fault),
+                .number(Self.formatTimeRemaining(fault)), Self.measuredImpactCell(for: fault),
             ])
         }
         return table.rendered(self.style) + faults.map(self.renderAffectedRequests).joined()
@@ -113,15 +114,18 @@ public struct FaultView {
         )
         for hit in shown {
             let cells = [hit.region, hit.operation, hit.table ?? "", hit.key ?? "", hit.outcome]
-            table.addRow([.number("\(hit.number)")] + cells.map { .plain(Escape.terminal($0)) })
+            table.addRow(
+                [.number("\(hit.number)")] + cells.map { .plain(TextEscaper.escapeForTerminal($0)) }
+            )
         }
         text += shown.isEmpty ? "\n" : ":\n" + table.rendered(self.style)
         guard let reason = requests.skipReason else { return text }
         let count = requests.skipped.map { DisplayFormat.pluralize(Int(clamping: $0), "request") }
-        return text + "  skipped \(count ?? "requests"): \(Escape.terminal(reason, max: 200))\n"
+        return text
+            + "  skipped \(count ?? "requests"): \(TextEscaper.escapeForTerminal(reason, max: 200))\n"
     }
 
-    private static func formatHitCount(of requests: RequestHits) -> String {
+    private static func formatHitCount(of requests: RequestFaultHits) -> String {
         guard let hits = requests.hitCount, let matched = requests.matched else {
             return "hit an unknown number of requests (\(requests.unknown ?? "no counters"))"
         }
@@ -130,7 +134,7 @@ public struct FaultView {
     }
 
     /// Summarizes the first measurement, or explains why there is none.
-    private static func effectCell(for fault: FaultStatus) -> TableCell {
+    private static func measuredImpactCell(for fault: FaultStatus) -> TableCell {
         if let problem = fault.problem { return .bad("not healed: " + problem) }
         if fault.measuring { return .warning("being measured") }
         if fault.everyMs != nil {
@@ -148,7 +152,7 @@ public struct FaultView {
     }
 
     /// A table of what was measured before and after.
-    func renderMeasurements(_ measurements: [Measurement]) -> String {
+    func renderMeasurements(_ measurements: [FaultMeasurement]) -> String {
         guard !measurements.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["measured", "before", "after", ""])
         for measurement in measurements {
@@ -161,7 +165,7 @@ public struct FaultView {
         return table.rendered(self.style)
     }
 
-    private static func verdictCell(for measurement: Measurement) -> TableCell {
+    private static func verdictCell(for measurement: FaultMeasurement) -> TableCell {
         let expected = measurement.expected
         guard measurement.ok else { return .bad("✗ expected: \(expected)") }
         if let reason = measurement.unproved {

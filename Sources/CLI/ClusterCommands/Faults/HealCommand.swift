@@ -16,7 +16,11 @@ enum HealCommand {
         let view = FaultView(console.style, clusterOption: command.clusterOption)
         let printsText = !command.hasOption("--json")
         let request = HealRequest { $0.id = id }
-        switch try client.callReturningResult(SupervisorAPI.heal, request, timeoutMilliseconds: 180_000) {
+        switch try client.callRouteForResult(
+            SupervisorAPI.heal,
+            request,
+            timeoutMilliseconds: 180_000
+        ) {
         case .failure(let error):
             guard let report = try? error.details.decoded(as: HealReport.self) else {
                 throw ClusterError(error.message, hint: error.hint ?? "")
@@ -29,7 +33,11 @@ enum HealCommand {
             var isRebuilt = true
             // After --all, the supervisor has already waited for the rebuild.
             if id != nil, let fault = reply.value.healed.first, fault.wipes {
-                let rebuild = RefillView(client: client, console: console, isShown: printsText)
+                let rebuild = RebuildProgressView(
+                    client: client,
+                    console: console,
+                    isShown: printsText
+                )
                 var healed = JSONValue(encoding: fault)
                 (isRebuilt, healed["refill"]) = try rebuild.waitForRebuild(after: fault)
                 reply.json["healed"] = [healed]

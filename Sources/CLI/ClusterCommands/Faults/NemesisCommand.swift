@@ -26,7 +26,9 @@ struct NemesisCommand {
             throw ClusterError("the cluster is still starting", hint: "See atoll status.")
         }
         let schedule = NemesisSchedule(seed: seed, length: length, nodes: nodes)
-        console.print(schedule.renderExperimentFile(topology: self.topologyNameOrPath(of: client.cluster)))
+        console.print(
+            schedule.renderExperimentFile(topology: self.topologyNameOrPath(of: client.cluster))
+        )
         guard !command.hasOption("--dry-run") else { return ExitCode.success }
         let nemesis = NemesisCommand(schedule: schedule, client: client, console: console)
         return try InterruptSignal.withHandler(also: [SIGTERM, SIGHUP]) { () throws(ClusterError) in
@@ -77,7 +79,8 @@ struct NemesisCommand {
         request.timing.isUnscaled = true
         do throws(ClusterError) {
             let route = SupervisorAPI.injectFault
-            guard case .failure(let error) = try self.client.callReturningResult(route, request) else {
+            guard case .failure(let error) = try self.client.callRouteForResult(route, request)
+            else {
                 return nil
             }
             return error.message
@@ -90,7 +93,8 @@ struct NemesisCommand {
 
     private func healAllFaults(clusterOption: String) throws(ClusterError) -> Bool {
         let view = FaultView(self.console.errorStyle, clusterOption: clusterOption)
-        switch try self.client.callReturningResult(SupervisorAPI.heal, timeoutMilliseconds: 180_000) {
+        switch try self.client.callRouteForResult(SupervisorAPI.heal, timeoutMilliseconds: 180_000)
+        {
         case .success(let reply):
             self.printProgress(view.renderHealReport(reply.value, isAll: true))
             return true

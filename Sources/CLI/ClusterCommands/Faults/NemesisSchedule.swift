@@ -38,7 +38,9 @@ public struct NemesisSchedule: Equatable, Sendable {
     }
 
     private func pickRandomFault(among nodes: [String], using random: inout SplitMix64) -> String {
-        func pickRandom(_ words: [String]) -> String { words[Int(random.next(below: UInt64(words.count)))] }
+        func pickRandom(_ words: [String]) -> String {
+            words[Int(random.next(below: UInt64(words.count)))]
+        }
         let (node, region) = (pickRandom(nodes), pickRandom(self.regions))
         let latency = pickRandom(["50ms", "100ms", "200ms"])
         let effect = pickRandom(["lost-response", "throttle", "error", "stale-read"])

@@ -12,14 +12,14 @@ public struct RebuildProgressTracker {
     }
 
     private let names: [String]
-    private var last = Totals()
+    private var last = ReplicaTotals()
     /// The best progress seen since a node last started responding.
     private var best = (whole: 0, missing: UInt64.max)
     private var responding: Set<String> = []
     /// The time of the latest progress.
     private var progressedAt: Nanoseconds
     /// The latest status of each node.
-    public private(set) var nodes: [CopyStatus.Node] = []
+    public private(set) var nodes: [ReplicaHealthStatus.Node] = []
 
     /// The time without progress after which the rebuild is stuck, with and without a known
     /// blocker.
@@ -33,9 +33,9 @@ public struct RebuildProgressTracker {
         self.progressedAt = now
     }
 
-    public mutating func update(_ status: CopyStatus, now: Nanoseconds) -> Stage {
+    public mutating func update(_ status: ReplicaHealthStatus, now: Nanoseconds) -> Stage {
         self.nodes = status.nodes.filter { self.names.contains($0.name) }
-        let sum = Totals(self.nodes)
+        let sum = ReplicaTotals(self.nodes)
         if self.recordProgress(sum) { self.progressedAt = now }
         self.last = sum
         guard !sum.isComplete else { return .complete }
@@ -50,19 +50,20 @@ public struct RebuildProgressTracker {
     }
 
     /// Returns whether the rebuild advanced; growth from client writes does not count.
-    private mutating func recordProgress(_ sum: Totals) -> Bool {
+    private mutating func recordProgress(_ sum: ReplicaTotals) -> Bool {
         let responding = Set(self.nodes.filter { $0.copies != nil }.map(\.name))
         defer { self.responding = responding }
         let hasNewResponder = !responding.isSubset(of: self.responding)
         let former = hasNewResponder ? (whole: 0, missing: .max) : self.best
         self.best.whole = max(former.whole, sum.inSync)
         // The missing bytes of an unresponsive node are unknown.
-        self.best.missing = sum.allResponded ? min(former.missing, sum.bytesMissing) : former.missing
+        self.best.missing =
+            sum.allResponded ? min(former.missing, sum.bytesMissing) : former.missing
         return hasNewResponder || self.best != former
     }
 
     /// Returns why a node cannot be rebuilt, if it is down or unresponsive.
-    private static func blockingReason(_ node: CopyStatus.Node) -> String? {
+    private static func blockingReason(_ node: ReplicaHealthStatus.Node) -> String? {
         let (name, holders) = (node.name, node.heldBy)
         if let first = holders.first {
             return "\(name) is not running because of \(holders.joined(separator: ", ")); heal "
@@ -79,10 +80,12 @@ public struct RebuildProgressTracker {
     }
 
     /// The final totals: `17 replicas, 9.8 MB`.
-    public var total: String { "\(self.last.inSync) replicas, \(DisplayFormat.bytes(self.last.bytes))" }
+    public var total: String {
+        "\(self.last.inSync) replicas, \(DisplayFormat.bytes(self.last.bytes))"
+    }
 
     /// The replica counts and sizes of all nodes together.
-    private struct Totals {
+    private struct ReplicaTotals {
         var placed = 0
         var inSync = 0
         var bytes: UInt64 = 0
@@ -91,7 +94,7 @@ public struct RebuildProgressTracker {
 
         init() {}
 
-        init(_ nodes: [CopyStatus.Node]) {
+        init(_ nodes: [ReplicaHealthStatus.Node]) {
             let copies = nodes.compactMap(\.copies)
             self.allResponded = copies.count == nodes.count && !copies.isEmpty
             for filling in copies {

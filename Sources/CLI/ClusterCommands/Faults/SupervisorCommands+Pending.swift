@@ -7,16 +7,19 @@ import UserText
 extension SupervisorCommands {
     func showPendingChanges() throws(ClusterError) -> Int32 {
         let command = self.command
-        var request = PendingRequest { $0.table = command.optionValue("--table") }
-        (request.source, request.destination) = (command.optionValue("--from"), command.optionValue("--to"))
+        var request = PendingChangesRequest { $0.table = command.optionValue("--table") }
+        (request.source, request.destination) = (
+            command.optionValue("--from"), command.optionValue("--to")
+        )
         request.limit = try command.integerOption("--limit").map { Int(clamping: $0) }
-        return try self.callAndPrint(SupervisorAPI.pending, request) { pending, style in
+        return try self.callSupervisorAndPrint(SupervisorAPI.pending, request) { pending, style in
             var text = Self.renderPendingChanges(pending.changes, style: style)
             if pending.changes.isEmpty, pending.unknown.isEmpty { text = "No pending changes.\n" }
             if pending.more { text += "More changes are pending; raise --limit to list them.\n" }
             for reason in pending.unknown {
                 text +=
-                    style.yellow("may be incomplete: ") + Escape.terminal(reason, max: .max) + "\n"
+                    style.yellow("may be incomplete: ")
+                    + TextEscaper.escapeForTerminal(reason, max: .max) + "\n"
             }
             guard !pending.changes.isEmpty else { return text }
             return text + style.dim("deliver them: atoll deliver ID\(command.clusterOption)\n")
@@ -25,12 +28,18 @@ extension SupervisorCommands {
 
     func deliverPendingChanges() throws(ClusterError) -> Int32 {
         let command = self.command
-        let request = DeliverRequest {
+        let request = DeliverChangesRequest {
             ($0.ids, $0.table) = (command.positionals, command.optionValue("--table"))
             ($0.next, $0.all) = (command.hasOption("--next"), command.hasOption("--all"))
-            ($0.source, $0.destination) = (command.optionValue("--from"), command.optionValue("--to"))
+            ($0.source, $0.destination) = (
+                command.optionValue("--from"), command.optionValue("--to")
+            )
         }
-        let reply = try self.callSupervisor(SupervisorAPI.deliver, request, timeoutMilliseconds: 180_000)
+        let reply = try self.callSupervisor(
+            SupervisorAPI.deliver,
+            request,
+            timeoutMilliseconds: 180_000
+        )
         let text =
             Self.renderPendingChanges(reply.value.delivered, style: self.console.style)
             + "delivered \(DisplayFormat.pluralize(reply.value.count, "change"))\n"
@@ -38,7 +47,8 @@ extension SupervisorCommands {
         return ExitCode.success
     }
 
-    private static func renderPendingChanges(_ changes: [PendingChange], style: TextStyle) -> String {
+    private static func renderPendingChanges(_ changes: [PendingChange], style: TextStyle) -> String
+    {
         guard !changes.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["id", "source", "destination", "table", "key", "values"],
@@ -49,7 +59,10 @@ extension SupervisorCommands {
             let names = [change.id, change.source, change.destination, change.table]
             table.addRow(
                 names.map { .plain($0) }
-                    + [.plain(AttributeFormatter.formatKey(change.key)), self.attributeValuesCell(for: change)]
+                    + [
+                        .plain(AttributeFormatter.formatKey(change.key)),
+                        self.attributeValuesCell(for: change),
+                    ]
             )
         }
         return table.rendered(style)
@@ -58,8 +71,8 @@ extension SupervisorCommands {
     private static func attributeValuesCell(for change: PendingChange) -> TableCell {
         guard let members = change.item.members else { return .dim("(deleted)") }
         let values = members.filter { change.key[$0.name] == nil }.map {
-            "\(Escape.terminal($0.name, max: 24))=\(AttributeFormatter.formatValue($0.value))"
+            "\(TextEscaper.escapeForTerminal($0.name, max: 24))=\(AttributeFormatter.formatValue($0.value))"
         }
-        return .plain(Escape.terminal(values.joined(separator: " ")))
+        return .plain(TextEscaper.escapeForTerminal(values.joined(separator: " ")))
     }
 }

@@ -5,19 +5,19 @@ import UserText
 
 /// Renders the output of `atoll conflicts`: a list, or the details of one conflict.
 public struct ConflictView {
-    public typealias Conflict = SupervisorAPI.Conflict
+    public typealias Conflict = SupervisorAPI.WriteConflictInfo
 
     let style: TextStyle
 
     /// Lists the first `limit` conflicts, then the causes, which stay visible above the prompt.
     func renderList(
-        _ report: SupervisorAPI.Conflicts,
+        _ report: SupervisorAPI.WriteConflictList,
         limit: Int,
         table name: String?,
-        causes: ConflictCauses
+        causes: ConflictCauseAnalysis
     ) -> String {
         let conflicts = report.conflicts.prefix(limit)
-        let name = name.map { Escape.terminal($0, max: 255) }
+        let name = name.map { TextEscaper.escapeForTerminal($0, max: 255) }
         let total = report.total
         guard total > 0 else {
             let isSure = report.silent.isEmpty
@@ -39,7 +39,8 @@ public struct ConflictView {
                 .plain(LocalTimeFormat.localTime(conflict.decidedAtNs)),
                 .plain(conflict.table), .plain(AttributeFormatter.formatKey(conflict.key)),
                 .plain(Self.summarizeWrite(of: conflict, won: true)),
-                .plain(Self.summarizeWrite(of: conflict, won: false)), .number(Self.formatTimestampGap(conflict)),
+                .plain(Self.summarizeWrite(of: conflict, won: false)),
+                .number(Self.formatTimestampGap(conflict)),
                 .warning(
                     Self.clockSkewNote(conflict) ?? Self.tornTransactionNote(conflict)
                         ?? (conflict.hasEqualItems ? "equal items" : "")
@@ -49,19 +50,26 @@ public struct ConflictView {
         var text = table.rendered(self.style)
         if total > conflicts.count {
             text += "\(conflicts.count) of \(total); more: atoll conflicts --limit \(total)"
-            text += (name.map { " --table \(Escape.shell($0))" } ?? "") + "\n"
+            text += (name.map { " --table \(TextEscaper.quoteForShell($0))" } ?? "") + "\n"
         }
         if let id = conflicts.first?.id {
             text += self.style.dim("details: atoll conflicts \(id)\n")
         }
         text += "\n" + self.style.bold("By cause") + "\n"
-        text += LostWriteCauseView.render(LostWriteCauseView.encodeCauses(causes.causes), max: 20, indent: 0, style: self.style)
-        text += causes.notes.map { self.style.dim(Escape.terminal($0, max: 500)) + "\n" }.joined()
+        text += LostWriteCauseView.render(
+            LostWriteCauseView.encodeCauses(causes.causes),
+            max: 20,
+            indent: 0,
+            style: self.style
+        )
+        text += causes.notes.map {
+            self.style.dim(TextEscaper.escapeForTerminal($0, max: 500)) + "\n"
+        }.joined()
         return text + self.renderCaveats(report)
     }
 
     /// Explains why the list may be incomplete.
-    private func renderCaveats(_ report: SupervisorAPI.Conflicts) -> String {
+    private func renderCaveats(_ report: SupervisorAPI.WriteConflictList) -> String {
         var text = ""
         if report.forgotten {
             text += "older conflicts were discarded: each partition keeps its latest 16,384\n"
@@ -95,7 +103,7 @@ public struct ConflictView {
             + self.renderWrite(title: "lost", write: conflict.loser)
     }
 
-    private func renderWrite(title: String, write side: NodeAPI.Conflict.Write) -> String {
+    private func renderWrite(title: String, write side: NodeAPI.WriteConflictInfo.Write) -> String {
         let time = side.time
         var text = "\n\(title): \(side.region), timestamp "
         text += LocalTimeFormat.localTime(UInt64(time) ?? 0) + self.style.dim(" (\(time))") + "\n"
@@ -103,7 +111,9 @@ public struct ConflictView {
         case "delete": return text + "  a deletion\n"
         case "put":
             let lines = (side.item ?? .null).prettyPrinted().split(separator: "\n")
-            return text + lines.map { "  \(Escape.terminal(String($0), max: .max))\n" }.joined()
+            return text
+                + lines.map { "  \(TextEscaper.escapeForTerminal(String($0), max: .max))\n" }
+                .joined()
         case "unknown": return text + "  not recorded by the release that stored this conflict\n"
         default: return text + "  an item too large for the conflict log\n"
         }
@@ -135,8 +145,9 @@ public struct ConflictView {
         values.removeAll { conflict.key[$0.name] != nil }
         guard !values.isEmpty else { return "\(region) wrote only the key" }
         let shown = values.prefix(3).map { name, own, other in
-            let name = Escape.terminal(name, max: 40)
-            return own == .null ? "no \(name)" : "\(name)=\(AttributeFormatter.formatValue(own, comparedTo: other))"
+            let name = TextEscaper.escapeForTerminal(name, max: 40)
+            return own == .null
+                ? "no \(name)" : "\(name)=\(AttributeFormatter.formatValue(own, comparedTo: other))"
         }
         let more = values.count - shown.count
         return ([region] + shown + (more > 0 ? ["+\(more)"] : [])).joined(separator: " ")
@@ -168,7 +179,7 @@ public struct ConflictView {
             return "timestamp \(span) ahead: clock skew on an unknown node"
         }
         let nodes = clock.nodes
-        let owner = nodes.isEmpty ? region : NameList.format(nodes, max: self.nodesMax)
+        let owner = nodes.isEmpty ? region : NameListFormatter.format(nodes, max: self.nodesMax)
         return "clock of \(owner) \(span) " + (lead > 0 ? "ahead" : "behind")
     }
 }

@@ -4,7 +4,7 @@ public import ControlAPI
 
 /// Renders the output of `atoll lag`.
 public struct LagView {
-    let report: SupervisorAPI.Lag
+    let report: SupervisorAPI.ReplicationLagReport
     let style: TextStyle
     /// The window to show; nil selects the longest.
     var seconds: Int?
@@ -21,11 +21,12 @@ public struct LagView {
         let unlagged =
             strong.isEmpty
             ? ""
-            : "strongly consistent (MRSC), no replication lag: \(NameList.format(strong, max: 8))\n"
+            : "strongly consistent (MRSC), no replication lag: \(NameListFormatter.format(strong, max: 8))\n"
                 + self.style.dim("for the state of their replicas: atoll status\n")
         guard !entries.isEmpty else {
             guard strong.isEmpty else {
-                return unlagged + UnreplicatedDataView.render(self.report.stranded, style: self.style)
+                return unlagged
+                    + UnreplicatedDataView.render(self.report.stranded, style: self.style)
             }
             guard silent.isEmpty else { return silent }
             guard !self.isOfIndexes else { return "no table has a global index\n" }
@@ -66,12 +67,17 @@ public struct LagView {
     }
 
     /// Even without global tables, a failed region may have data that exists nowhere else.
-    public static func renderNoGlobalTables(_ stranded: [SupervisorAPI.Stranded], style: TextStyle) -> String
+    public static func renderNoGlobalTables(_ stranded: [SupervisorAPI.Stranded], style: TextStyle)
+        -> String
     {
         "no table replicates between regions\n"
             + style.dim(
                 "add a replica from a region that has the table: "
-                    + AddReplicaSuggestion.awsCommandLine(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
+                    + AddReplicaSuggestion.awsCommandLine(
+                        to: "OTHER",
+                        from: "REGION",
+                        table: "TABLE"
+                    ) + "\n"
             ) + UnreplicatedDataView.render(stranded, style: style)
     }
 
@@ -96,7 +102,9 @@ public struct LagView {
         ]
     }
 
-    private static func formatMicroseconds(_ value: UInt64) -> String { DisplayFormat.duration(value * 1_000) }
+    private static func formatMicroseconds(_ value: UInt64) -> String {
+        DisplayFormat.duration(value * 1_000)
+    }
 }
 
 /// Renders the data that exists only in regions that cannot replicate it.
@@ -104,7 +112,9 @@ public enum UnreplicatedDataView {
     private static let namedMax = 8
 
     public static func render(_ stranded: [SupervisorAPI.Stranded], style: TextStyle) -> String {
-        stranded.map { self.renderBacklog($0, style: style) + self.renderSingleRegionTables($0, style: style) }.joined()
+        stranded.map {
+            self.renderBacklog($0, style: style) + self.renderSingleRegionTables($0, style: style)
+        }.joined()
     }
 
     /// Describes a region's unreplicated changes to global tables.
@@ -131,7 +141,9 @@ public enum UnreplicatedDataView {
     }
 
     /// Lists the tables that exist only in an unresponsive region.
-    private static func renderSingleRegionTables(_ entry: SupervisorAPI.Stranded, style: TextStyle) -> String {
+    private static func renderSingleRegionTables(_ entry: SupervisorAPI.Stranded, style: TextStyle)
+        -> String
+    {
         let names = entry.ownTables
         guard !names.isEmpty else { return "" }
         let region = entry.region

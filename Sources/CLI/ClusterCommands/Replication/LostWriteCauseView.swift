@@ -31,7 +31,8 @@ public enum LostWriteCauseView {
         let causes = report.arrayMember("causes").prefix(max)
         var table = ReportTable(indent: indent)
         for cause in causes {
-            let line = { (name: String) in cause[name]?.string.map { Escape.terminal($0, max: 300) }
+            let line = { (name: String) in
+                cause[name]?.string.map { TextEscaper.escapeForTerminal($0, max: 300) }
             }
             let severity = line("severity") ?? ""
             let label: TableCell =

@@ -3,7 +3,7 @@ public import ControlAPI
 
 /// Renders the output of `atoll diff`.
 public struct ReplicaDiffView {
-    public typealias Diff = SupervisorAPI.Diff
+    public typealias Diff = SupervisorAPI.RegionDiffReport
 
     private let report: Diff
     private let style: TextStyle
@@ -12,7 +12,12 @@ public struct ReplicaDiffView {
     /// The options that select the cluster in suggested commands.
     private let clusterOption: String
 
-    public init(_ report: Diff, style: TextStyle, arguments: String = "", clusterOption: String = "") {
+    public init(
+        _ report: Diff,
+        style: TextStyle,
+        arguments: String = "",
+        clusterOption: String = ""
+    ) {
         self.report = report
         self.style = style
         self.arguments = arguments
@@ -29,7 +34,8 @@ public struct ReplicaDiffView {
         )
         for table in self.tables { grid.addRow(Self.makeTableRow(table)) }
         return grid.rendered(self.style) + self.tables.map(self.renderDifferences).joined()
-            + self.notCompared + self.summary + UnreplicatedDataView.render(self.report.stranded, style: self.style)
+            + self.notCompared + self.summary
+            + UnreplicatedDataView.render(self.report.stranded, style: self.style)
     }
 
     /// Returns the item count of each region; a dash if a partition did not respond.
@@ -92,7 +98,7 @@ public struct ReplicaDiffView {
         }.joined()
     }
 
-    private static func formatSkipReason(_ left: Diff.Skipped) -> String {
+    private static func formatSkipReason(_ left: Diff.SkippedRegion) -> String {
         let region = left.region
         switch left.reason {
         case "alone": return "among the selected regions, only \(region) has a replica"
@@ -209,7 +215,7 @@ public struct ReplicaDiffView {
         return grid.rendered(self.style) + more
     }
 
-    private static func versionCell(_ state: Diff.Version) -> TableCell {
+    private static func versionCell(_ state: Diff.RegionItemVersion) -> TableCell {
         guard let timestamp = state.stamp else { return .warning("absent") }
         let parts = timestamp.split(separator: ".", maxSplits: 1)
         let time = UInt64(parts[0]).map { LocalTimeFormat.localTime($0) } ?? "?"

@@ -3,7 +3,7 @@ public import ControlAPI
 
 /// Renders the output of `atoll transactions`.
 public struct TransactionView {
-    public typealias Report = SupervisorAPI.Transactions
+    public typealias Report = SupervisorAPI.TransactionStats
 
     let report: Report
     let style: TextStyle
@@ -17,7 +17,8 @@ public struct TransactionView {
         let tables = self.report.tables
         let links = self.report.ways
         var text =
-            tables.isEmpty ? "no transactions recorded\n" : self.renderOutcomeCounts(tables) + self.explanation
+            tables.isEmpty
+            ? "no transactions recorded\n" : self.renderOutcomeCounts(tables) + self.explanation
         if let since = self.report.countedSinceNs {
             text += self.style.dim(
                 "counts reset when a node starts; latest start: \(LocalTimeFormat.localTime(since))\n"
@@ -47,7 +48,7 @@ public struct TransactionView {
     }
 
     /// Describes items that stay locked until another partition reports their outcome.
-    private func renderLockedItems(_ held: Report.Held) -> String {
+    private func renderLockedItems(_ held: Report.PendingIntents) -> String {
         let items = held.items
         let age = held.ageNs.map { ", for \(DisplayFormat.duration($0))" } ?? ""
         let what = "\(items) \(items == 1 ? "item" : "items")"
@@ -69,7 +70,7 @@ public struct TransactionView {
         )
     }
 
-    private func renderOutcomeCounts(_ tables: [NodeAPI.Transactions.Table]) -> String {
+    private func renderOutcomeCounts(_ tables: [NodeAPI.TransactionStats.Table]) -> String {
         var table = ReportTable(
             headings: ["table", "committed", "cancelled", "conflicts", "recovered"],
             shrinking: [.drop("recovered"), .drop("cancelled"), .shorten("table", to: 12)]
@@ -87,7 +88,7 @@ public struct TransactionView {
         return table.rendered(self.style)
     }
 
-    private func renderRegionPairs(_ links: [Report.Way]) -> String {
+    private func renderRegionPairs(_ links: [Report.PartialVisibilityStats]) -> String {
         var table = ReportTable(
             headings: [
                 "from", "to", "measured", "partial p50", "p99", "max", "partial reads",
@@ -99,7 +100,9 @@ public struct TransactionView {
             let times = [link.p50Us, link.p99Us, link.maxUs].map { time in
                 TableCell.number(time.map { DisplayFormat.duration($0 * 1_000) } ?? "–")
             }
-            let (reads, hasMore, partial, unknown) = (link.reads, link.moreReads, link.apart, link.untold)
+            let (reads, hasMore, partial, unknown) = (
+                link.reads, link.moreReads, link.apart, link.untold
+            )
             table.addRow(
                 [
                     .plain(link.source), .plain(link.destination),

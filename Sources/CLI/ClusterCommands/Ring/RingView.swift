@@ -4,7 +4,7 @@ import UserText
 
 /// Prints `atoll ring` and `atoll ring locate`.
 enum RingView {
-    private typealias Partition = SupervisorAPI.Partitions.Partition
+    private typealias Partition = SupervisorAPI.PartitionsResponse.Partition
 
     static let help = """
         ring: show a region's hash ring: nodes, partitions, replicas, leaders and load
@@ -25,7 +25,11 @@ enum RingView {
     /// The most partitions of a table in the list of all tables.
     private static let partitionsMax = 16
 
-    static func renderRing(_ ring: SupervisorAPI.Ring, isOfOneTable: Bool, style: TextStyle) -> String {
+    static func renderRing(
+        _ ring: SupervisorAPI.HashRingStatus,
+        isOfOneTable: Bool,
+        style: TextStyle
+    ) -> String {
         var nodes = ReportTable(
             indent: 2,
             headings: ["node", "zone", "state", "ring share", "replicas", "leads"]
@@ -39,7 +43,7 @@ enum RingView {
                 [
                     .plain(node.name), .plain(node.zone),
                     node.state == "up" ? .good(state) : .bad(state),
-                    .number(self.percent(Double(node.partsPerMillion) / 1e6)),
+                    .number(self.formatPercent(Double(node.partsPerMillion) / 1e6)),
                 ] + counts
             )
         }
@@ -54,11 +58,19 @@ enum RingView {
             return text + "\nThere are no tables. Create one with traffic: atoll load\n"
         }
         return text
-            + tables.map { self.renderPartitions(of: $0, limit: isOfOneTable ? .max : self.partitionsMax, style: style) }
+            + tables.map {
+                self.renderPartitions(
+                    of: $0,
+                    limit: isOfOneTable ? .max : self.partitionsMax,
+                    style: style
+                )
+            }
             .joined()
     }
 
-    static func renderKeyLocation(_ location: SupervisorAPI.Location, _ style: TextStyle) -> String {
+    static func renderKeyLocation(_ location: SupervisorAPI.KeyLocationReport, _ style: TextStyle)
+        -> String
+    {
         var rows = ReportTable(
             indent: 2,
             headings: ["region", "partition", "hashes", "leader", "followers"]
@@ -73,13 +85,15 @@ enum RingView {
                 )
             }
         }
-        return "\(Escape.terminal(location.key, max: 60)) has the hash \(location.hash), "
-            + "at \(self.percent(self.share(location.hash))) of all hashes\n" + rows.rendered(style)
+        return
+            "\(TextEscaper.escapeForTerminal(location.key, max: 60)) has the hash \(location.hash), "
+            + "at \(self.formatPercent(self.ringFraction(atBoundary: location.hash))) of all hashes\n"
+            + rows.rendered(style)
             + location.silent.map { "No node in \($0) responds.\n" }.joined()
     }
 
     private static func renderPartitions(
-        of table: SupervisorAPI.Partitions.Table,
+        of table: SupervisorAPI.PartitionsResponse.Table,
         limit: Int,
         style: TextStyle
     ) -> String {
@@ -87,10 +101,18 @@ enum RingView {
             indent: 2,
             headings: ["partition", "hashes", "leader", "followers", "units/s"]
         )
-        for one in self.mostNotable(table.partitions, limit: limit) {
+        for one in self.partitionsToDisplay(table.partitions, limit: limit) {
             let load =
-                BoundedMetric(exact: one.readUnits, lowerBound: one.readUnitsMin, upperBound: one.readUnitsMax)
-                + BoundedMetric(exact: one.writeUnits, lowerBound: one.writeUnitsMin, upperBound: one.writeUnitsMax)
+                BoundedMetric(
+                    exact: one.readUnits,
+                    lowerBound: one.readUnitsMin,
+                    upperBound: one.readUnitsMax
+                )
+                + BoundedMetric(
+                    exact: one.writeUnits,
+                    lowerBound: one.writeUnitsMin,
+                    upperBound: one.writeUnitsMax
+                )
             rows.addRow(
                 [.number("\(one.place)")] + self.partitionCells(one) + [
                     one.hotForNs == nil
@@ -102,27 +124,32 @@ enum RingView {
             table.table + (table.index.map { ", index " + $0 } ?? ""),
             table.partitions.dropFirst(limit).count
         )
-        return "\n\(style.bold(name)): \(DisplayFormat.pluralize(table.partitions.count, "partition"))\n"
+        return
+            "\n\(style.bold(name)): \(DisplayFormat.pluralize(table.partitions.count, "partition"))\n"
             + rows.rendered(style)
             + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
     }
 
     /// Keeps the partitions without a leader and then the busiest, in the order of their hashes.
-    private static func mostNotable(_ partitions: [Partition], limit: Int) -> [Partition] {
-        func rank(_ one: Partition) -> (Int, UInt64) {
+    private static func partitionsToDisplay(_ partitions: [Partition], limit: Int) -> [Partition] {
+        func displayPriority(_ one: Partition) -> (Int, UInt64) {
             (one.leader == nil ? 1 : 0, (one.readUnitsMin ?? 0) + (one.writeUnitsMin ?? 0))
         }
-        return partitions.sorted { rank($0) > rank($1) }.prefix(limit).sorted {
+        return partitions.sorted { displayPriority($0) > displayPriority($1) }.prefix(limit).sorted
+        {
             $0.place < $1.place
         }
     }
 
     private static func partitionCells(_ partition: Partition) -> [TableCell] {
-        let bounds = [self.share(partition.from), self.share(partition.to)]
+        let bounds = [
+            self.ringFraction(atBoundary: partition.from),
+            self.ringFraction(atBoundary: partition.to),
+        ]
         // With one decimal, both ends of a narrow range would look the same.
         let steps: Double = bounds[1] - bounds[0] < 0.002 ? 100 : 10
         return [
-            .plain(bounds.map { self.percent($0, steps: steps) }.joined(separator: " to ")),
+            .plain(bounds.map { self.formatPercent($0, steps: steps) }.joined(separator: " to ")),
             partition.leader.map(TableCell.plain) ?? .bad("none"),
             .plain(
                 partition.nodes.filter { $0 != partition.leader }.sorted().joined(separator: " ")
@@ -131,12 +158,12 @@ enum RingView {
     }
 
     /// A nil boundary is the end of the table.
-    private static func share(_ boundary: String?) -> Double {
+    private static func ringFraction(atBoundary boundary: String?) -> Double {
         boundary.map { Double(UInt64($0.prefix(16), radix: 16) ?? 0) / 0x1p64 } ?? 1
     }
 
     /// Rounds to a multiple of one percent divided by `steps`.
-    private static func percent(_ share: Double, steps: Double = 10) -> String {
+    private static func formatPercent(_ share: Double, steps: Double = 10) -> String {
         "\((share * 100 * steps).rounded() / steps)%"
     }
 }

@@ -24,29 +24,35 @@ extension SupervisorCommands {
 
     func runLoadCommand() throws(ClusterError) -> Int32 {
         if self.command.spec.name == "load status" {
-            return try self.callAndPrint(SupervisorAPI.load, text: Self.renderLoadStatus)
+            return try self.callSupervisorAndPrint(SupervisorAPI.load, text: Self.renderLoadStatus)
         }
         guard self.command.hasOption("--stop") else { return try self.startLoadGenerator() }
         let settings = ["--rate", "--region", "--reads", "--hot-key", "--table"]
         if let option = settings.first(where: self.command.hasOption) {
             throw ClusterError("--stop ends all generated traffic", hint: "Omit \(option).")
         }
-        return try self.callAndPrint(SupervisorAPI.stopLoad, text: Self.renderLoadStatus)
+        return try self.callSupervisorAndPrint(SupervisorAPI.stopLoad, text: Self.renderLoadStatus)
     }
 
     private func startLoadGenerator() throws(ClusterError) -> Int32 {
-        var request = SupervisorAPI.LoadRequest()
+        var request = SupervisorAPI.LoadGeneratorRequest()
         request.rate = try self.parseIntegerOption("--rate")
         request.readPercent = try self.parseIntegerOption("--reads", unit: "%")
         request.hotPercent = try self.parseIntegerOption("--hot-key", unit: "%")
         request.table = self.command.optionValue("--table")
-        if self.command.hasOption("--region") { request.regions = self.command.optionValues("--region") }
-        return try self.callAndPrint(SupervisorAPI.startLoad, request) { status, _ in
-            Self.renderLoadSummary(status) + "Stop it: atoll load --stop\(self.command.clusterOption)\n"
+        if self.command.hasOption("--region") {
+            request.regions = self.command.optionValues("--region")
+        }
+        return try self.callSupervisorAndPrint(SupervisorAPI.startLoad, request) { status, _ in
+            Self.renderLoadSummary(status)
+                + "Stop it: atoll load --stop\(self.command.clusterOption)\n"
         }
     }
 
-    private static func renderLoadStatus(_ status: SupervisorAPI.LoadStatus, style: TextStyle) -> String {
+    private static func renderLoadStatus(
+        _ status: SupervisorAPI.LoadGeneratorStatus,
+        style: TextStyle
+    ) -> String {
         var table = ReportTable(
             indent: 2,
             headings: ["region", "reads", "writes", "failed", "not sent", "last error"]
@@ -57,10 +63,11 @@ extension SupervisorCommands {
             }
             table.addRow([.plain(region.region)] + counts + [.bad(region.lastError ?? "")])
         }
-        return self.renderLoadSummary(status) + (status.regions.isEmpty ? "" : table.rendered(style))
+        return self.renderLoadSummary(status)
+            + (status.regions.isEmpty ? "" : table.rendered(style))
     }
 
-    private static func renderLoadSummary(_ status: SupervisorAPI.LoadStatus) -> String {
+    private static func renderLoadSummary(_ status: SupervisorAPI.LoadGeneratorStatus) -> String {
         guard let settings = status.settings else {
             return "No traffic is being generated. Start it: atoll load\n"
         }
@@ -72,12 +79,13 @@ extension SupervisorCommands {
             + (hot > 0 ? ", \(hot)% on \(status.hotKey ?? "one key")\n" : "\n")
     }
 
-    private func parseIntegerOption(_ option: String, unit: Character? = nil) throws(ClusterError) -> Int?
+    private func parseIntegerOption(_ option: String, unit: Character? = nil) throws(ClusterError)
+        -> Int?
     {
         guard let text = self.command.optionValue(option) else { return nil }
         guard let number = Int(text.last == unit ? text.dropLast() : text[...]) else {
             throw ClusterError(
-                "\(option) \(Escape.terminal(text)) is not a whole number",
+                "\(option) \(TextEscaper.escapeForTerminal(text)) is not a whole number",
                 hint: "For example: \(option) 80"
             )
         }

@@ -4,9 +4,9 @@ import ControlAPI
 
 /// Renders which processes run which binary.
 struct BinaryVersionView {
-    private let programs: [ProgramStatus]
+    private let programs: [BinaryVersionStatus]
 
-    init(_ programs: [ProgramStatus]) { self.programs = programs }
+    init(_ programs: [BinaryVersionStatus]) { self.programs = programs }
 
     /// A line for each binary.
     var text: String {

@@ -19,11 +19,15 @@ public struct StatusView {
         let dax = DaxStatusView(clusters: self.status.dax ?? [], style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
         text += MRSCTableReport.renderStatus(self.status.strong ?? [], style: self.style)
-        let hosts = HostStatusView(self.status.hosts ?? [], cuts: self.status.cuts ?? [], self.style)
-            .render()
+        let hosts = HostStatusView(
+            self.status.hosts ?? [],
+            cuts: self.status.cuts ?? [],
+            self.style
+        )
+        .render()
         if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.status.nodes {
-            if let end = Self.longExitReason(of: node) {
+            if let end = Self.exitReasonIfTooLong(of: node) {
                 text +=
                     self.style.red("\(node.name) is not running: ") + end + "\n"
             }
@@ -43,7 +47,11 @@ public struct StatusView {
         text += StreamStatusView.renderEarlyTrimWarning(self.status.shortStreams, style: self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }
         if !self.status.faults.isEmpty {
-            text += "\n" + FaultView(self.style, clusterOption: self.clusterOption).renderFaultList(self.status.faults)
+            text +=
+                "\n"
+                + FaultView(self.style, clusterOption: self.clusterOption).renderFaultList(
+                    self.status.faults
+                )
         }
         for event in self.status.events.suffix(5) {
             let ago = DisplayFormat.duration(event.agoMs * 1_000_000)
@@ -160,7 +168,7 @@ public struct StatusView {
         case "disk full", "disk fails": return .bad(state)
         case "dead":
             return .bad(
-                self.longExitReason(of: node) == nil
+                self.exitReasonIfTooLong(of: node) == nil
                     ? "dead: \(node.lastExit ?? "?")" : "dead: see below"
             )
         default: return .warning(state)
@@ -168,7 +176,7 @@ public struct StatusView {
     }
 
     /// Returns a dead node's exit reason if it is too long for a table cell.
-    private static func longExitReason(of node: ClusterStatus.Node) -> String? {
+    private static func exitReasonIfTooLong(of node: ClusterStatus.Node) -> String? {
         node.lastExit.flatMap { node.state == "dead" && $0.count > 30 ? $0 : nil }
     }
 
@@ -186,7 +194,9 @@ public struct StatusView {
             headings: ["table", "region", "status", "partitions led", "items", "bytes", "leaders"],
             shrinking: [.shorten("leaders", to: 12), .drop("leaders"), .drop("bytes")]
         )
-        let all = self.status.regions.map { ($0.name, TableReport.collectTables(in: $0), $0.tables) }
+        let all = self.status.regions.map {
+            ($0.name, TableReport.collectTables(in: $0), $0.tables)
+        }
         let names = Set(all.flatMap { $0.1.map(\.name) + $0.2 }).sorted()
         for name in names {
             for (region, tables, last) in all {
@@ -203,7 +213,8 @@ public struct StatusView {
                 }
                 table.addRow([
                     .plain(name), .plain(region), report.statusCell, report.ledText,
-                    .number(report.items.formatted()), .number(report.bytes.formatted(DisplayFormat.bytes)),
+                    .number(report.items.formatted()),
+                    .number(report.bytes.formatted(DisplayFormat.bytes)),
                     .dim(report.leaders.joined(separator: " ")),
                 ])
             }
@@ -230,7 +241,9 @@ public struct StatusView {
                         lead.map { .plain($0.leader ?? "–") } ?? .bad("none"),
                         .count(lead?.term), .count(lead?.commit), .count(lead?.applied),
                         .count(lead?.items),
-                        .number(lead.map { DisplayFormat.bytes(UInt64(clamping: $0.bytes)) } ?? "–"),
+                        .number(
+                            lead.map { DisplayFormat.bytes(UInt64(clamping: $0.bytes)) } ?? "–"
+                        ),
                     ])
                 }
             }

@@ -3,10 +3,10 @@ public import ControlAPI
 
 /// Renders the output of `atoll streams`.
 public struct StreamStatusView {
-    let report: SupervisorAPI.Streams
+    let report: SupervisorAPI.StreamList
     let style: TextStyle
 
-    public init(_ report: SupervisorAPI.Streams, _ style: TextStyle) {
+    public init(_ report: SupervisorAPI.StreamList, _ style: TextStyle) {
         self.report = report
         self.style = style
     }
@@ -54,13 +54,15 @@ public struct StreamStatusView {
     }
 
     /// Returns the line for `atoll status` about streams that are trimmed early.
-    static func renderEarlyTrimWarning(_ streams: [SupervisorAPI.Stream], style: TextStyle) -> String {
+    static func renderEarlyTrimWarning(_ streams: [SupervisorAPI.Stream], style: TextStyle)
+        -> String
+    {
         guard !streams.isEmpty else { return "" }
         let names = streams.map { stream in
             let since = stream.keptSinceNs.map { " since \(LocalTimeFormat.localTime($0))" } ?? ""
             return "\(stream.table) in \(stream.region)\(since)"
         }
         return style.yellow("stream-limit is trimming records before stream-retention expires")
-            + ": records remain for \(NameList.format(names, max: 4))\n"
+            + ": records remain for \(NameListFormatter.format(names, max: 4))\n"
     }
 }

@@ -4,7 +4,7 @@ import ControlAPI
 
 extension SupervisorCommands {
     func showStatus() throws(ClusterError) -> Int32 {
-        try self.callAndPrint(SupervisorAPI.status) { status, style in
+        try self.callSupervisorAndPrint(SupervisorAPI.status) { status, style in
             var view = StatusView(status, style)
             view.hasPartitions = self.command.hasOption("--partitions")
             view.clusterOption = self.command.clusterOption
@@ -13,15 +13,15 @@ extension SupervisorCommands {
     }
 
     func showRouting() throws(ClusterError) -> Int32 {
-        try self.callAndPrint(SupervisorAPI.routing) { GlobalEndpointView($0, $1).text }
+        try self.callSupervisorAndPrint(SupervisorAPI.routing) { GlobalEndpointView($0, $1).text }
     }
 
     func toggleRegionRouting() throws(ClusterError) -> Int32 {
-        let request = RouteSwitch {
+        let request = RegionRoutingToggle {
             ($0.region, $0.on) = (self.command.positionals[0], self.command.spec.name == "route on")
             $0.force = self.command.hasOption("--force")
         }
-        let reply = try self.client.call(SupervisorAPI.switchRoute, request)
+        let reply = try self.client.callRoute(SupervisorAPI.switchRoute, request)
         let text = GlobalEndpointView(reply.value, self.console.style).text
         self.console.print(reply.json, for: self.command, or: text)
         return ExitCode.success

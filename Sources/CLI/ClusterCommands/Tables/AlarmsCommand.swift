@@ -20,7 +20,7 @@ struct AlarmsCommand {
             )
         }
         let request = AlarmRouteRequest { ($0.action, $0.address) = (action, address) }
-        let json = try self.client.call(SupervisorAPI.routeAlarms, request).json
+        let json = try self.client.callRoute(SupervisorAPI.routeAlarms, request).json
         let text =
             "notifications for \(action) \(address.map { "go to \($0)" } ?? "have no route")\n"
         self.console.print(json, for: self.command, or: text)
@@ -39,14 +39,15 @@ struct AlarmsCommand {
             ? "No alarms. Create one as on AWS: aws cloudwatch put-metric-alarm\n"
             : table.rendered(style)
         for (action, address) in list.routes.sorted(by: <) {
-            text += "notifications for \(Escape.terminal(action, max: .max)) go to \(address)\n"
+            text +=
+                "notifications for \(TextEscaper.escapeForTerminal(action, max: .max)) go to \(address)\n"
         }
         let unrouted = Set(alarms.flatMap { $0.stringArrayMember("Unrouted") }).sorted()
         for action in unrouted.prefix(5) {
-            let name = Escape.terminal(action, max: .max)
+            let name = TextEscaper.escapeForTerminal(action, max: .max)
             text +=
                 style.yellow("notifications for \(name) have no route") + "\n  atoll alarm route "
-                + "\(Escape.shell(action)) \(LocalhostURL.form)\(clusterOption)\n"
+                + "\(TextEscaper.quoteForShell(action)) \(LocalhostURL.form)\(clusterOption)\n"
         }
         return text
     }
@@ -75,7 +76,8 @@ struct AlarmsCommand {
             .plain(stringMember("Region") ?? ""), .plain(stringMember("AlarmName") ?? ""),
             state == "OK" ? .good(state) : state == "ALARM" ? .bad(state) : .warning(state),
             .number(DisplayFormat.duration(UInt64(age) * 1_000_000_000)),
-            .number(rule != nil ? "–" : self.formatMetricValue(alarm["Latest"])), .plain(rule ?? condition),
+            .number(rule != nil ? "–" : self.formatMetricValue(alarm["Latest"])),
+            .plain(rule ?? condition),
             .plain(rule != nil ? "–" : stringMember("WithoutData") ?? ""),
         ]
     }
@@ -89,7 +91,7 @@ struct AlarmsCommand {
 
 extension SupervisorCommands {
     func showAlarms() throws(ClusterError) -> Int32 {
-        try self.callAndPrint(SupervisorAPI.alarms) {
+        try self.callSupervisorAndPrint(SupervisorAPI.alarms) {
             AlarmsCommand.renderAlarms($0, style: $1, clusterOption: self.command.clusterOption)
         }
     }

@@ -4,7 +4,7 @@ public import ControlAPI
 
 /// Renders the output of `atoll dax`: each cluster's nodes, tables, entry ages and stale items.
 public struct CacheView {
-    private typealias Cluster = SupervisorAPI.DaxUse.Cluster
+    private typealias Cluster = SupervisorAPI.DaxUsage.Cluster
 
     private let reports: [Cluster]
     private let style: TextStyle
@@ -12,7 +12,7 @@ public struct CacheView {
 
     private static let staleShownMax = 10
 
-    public init(_ use: SupervisorAPI.DaxUse, _ style: TextStyle, clusterOption: String = "") {
+    public init(_ use: SupervisorAPI.DaxUsage, _ style: TextStyle, clusterOption: String = "") {
         self.reports = use.clusters
         self.style = style
         self.clusterOption = clusterOption
@@ -24,7 +24,10 @@ public struct CacheView {
                 + "cache would save: atoll cost\(self.clusterOption)\n"
         }
         let parts = self.reports.flatMap { report in
-            [self.renderHeading(report) + self.renderNodes(report), self.renderTableHitRates(report), self.renderAgeHistogram(report)]
+            [
+                self.renderHeading(report) + self.renderNodes(report),
+                self.renderTableHitRates(report), self.renderAgeHistogram(report),
+            ]
                 + [self.renderStaleItems(report)]
         }
         let note =
@@ -72,8 +75,12 @@ public struct CacheView {
 
     private func renderTableHitRates(_ report: Cluster) -> String {
         guard let totals = report.extra.totals else { return "" }
-        let unresponsive = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
-        let gap = unresponsive.isEmpty ? "" : self.style.yellow("  counters are missing for \(unresponsive)") + "\n"
+        let unresponsive = report.nodes.filter { $0.status == nil }.map(\.name).joined(
+            separator: ", "
+        )
+        let gap =
+            unresponsive.isEmpty
+            ? "" : self.style.yellow("  counters are missing for \(unresponsive)") + "\n"
         guard !totals.tables.isEmpty else { return "  no requests counted\n" + gap }
         var table = ReportTable(
             indent: 2,
@@ -147,7 +154,9 @@ public struct CacheView {
     }
 
     /// Renders the result of `atoll dax flush`.
-    static func renderFlushResult(_ report: SupervisorAPI.DaxFlush, style: TextStyle) -> String {
+    static func renderFlushResult(_ report: SupervisorAPI.DaxFlushResult, style: TextStyle)
+        -> String
+    {
         let what = report.table.map { "table \($0)" } ?? "all tables"
         let (done, open) = (report.flushed, report.unconfirmed)
         guard done.count + open.count > 0 else {

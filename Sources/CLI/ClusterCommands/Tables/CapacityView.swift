@@ -7,7 +7,7 @@ import UserText
 
 /// Renders the output of `atoll capacity`.
 struct CapacityView {
-    typealias Capacity = SupervisorAPI.Capacity
+    typealias Capacity = SupervisorAPI.CapacityUsageReport
 
     let report: Capacity
     let style: TextStyle
@@ -20,7 +20,9 @@ struct CapacityView {
     var text: String {
         let all = self.report.tables
         let shown = all.count <= 10 || self.isOfOneTable ? all : all.filter(Self.hasTraffic)
-        let details = shown.filter { self.isOfOneTable ? Self.hasTraffic($0) : Self.throttledCount($0) > 0 }
+        let details = shown.filter {
+            self.isOfOneTable ? Self.hasTraffic($0) : Self.throttledCount($0) > 0
+        }
         var notes = self.caveats.map(self.style.yellow)
         if shown.count < all.count {
             notes.append("\(all.count - shown.count) tables and indexes consumed no capacity")
@@ -62,7 +64,7 @@ struct CapacityView {
                 "up to a second of usage may be missing from nodes that exited: ", ""
             ),
         ]
-        return gaps.filter { !$0.0.isEmpty }.map { $1 + NameList.format($0, max: 6) + $2 }
+        return gaps.filter { !$0.0.isEmpty }.map { $1 + NameListFormatter.format($0, max: 6) + $2 }
     }
 
     private func renderOverview(_ tables: [Capacity.Table]) -> String {
@@ -77,7 +79,8 @@ struct CapacityView {
                 $0 == "PROVISIONED" ? "provisioned" : "on demand"
             }
             let names = [
-                PartitionView.qualifiedName(table.table, index: table.index), region, mode ?? "deleted",
+                PartitionView.qualifiedName(table.table, index: table.index), region,
+                mode ?? "deleted",
             ]
             let isKnown = !self.report.silentRegions.contains(region)
             for (use, metrics) in table.uses {
@@ -91,10 +94,14 @@ struct CapacityView {
     }
 
     /// An unresponsive region's last reported values are shown as lower bounds.
-    private static func metricCells(_ use: Capacity.Use, isKnown: Bool) -> [TableCell] {
+    private static func metricCells(_ use: Capacity.ConsumedUnits, isKnown: Bool) -> [TableCell] {
         let least = isKnown ? "" : "≥ "
-        let (peak, refused) = (least + Self.formatUnits(use.peakPerSecond), least + "\(use.refused)")
-        let limit = use.limitPerSecond.map { (use.limitMayHaveGrown ? "≥ " : "") + Self.formatUnits($0) }
+        let (peak, refused) = (
+            least + Self.formatUnits(use.peakPerSecond), least + "\(use.refused)"
+        )
+        let limit = use.limitPerSecond.map {
+            (use.limitMayHaveGrown ? "≥ " : "") + Self.formatUnits($0)
+        }
         return [
             .number(least + Self.formatUnits(use.units)),
             use.peakPerSecond > use.limitPerSecond ?? .infinity
@@ -112,7 +119,9 @@ struct CapacityView {
             }
         }
         if let units = table.writes.replicatedUnits, units > 0 {
-            lines.append("\(Self.formatUnits(units)) write units were consumed by replicated writes")
+            lines.append(
+                "\(Self.formatUnits(units)) write units were consumed by replicated writes"
+            )
             if !table.writes.refusedFor.isEmpty {
                 lines.append(
                     "replicated writes count as throttled on each retry; none is lost: atoll lag"
@@ -120,8 +129,19 @@ struct CapacityView {
             }
         }
         let grids = [
-            self.renderPartitions(table), self.renderHotKeys("key", of: table, used: table.hottestKeys, throttled: table.refusedKeys),
-            self.renderHotKeys("item", of: table, used: table.hottestItems, throttled: table.refusedItems),
+            self.renderPartitions(table),
+            self.renderHotKeys(
+                "key",
+                of: table,
+                used: table.hottestKeys,
+                throttled: table.refusedKeys
+            ),
+            self.renderHotKeys(
+                "item",
+                of: table,
+                used: table.hottestItems,
+                throttled: table.refusedItems
+            ),
         ]
         return self.style.bold(PartitionView.qualifiedName(table.table, index: table.index))
             + " in \(table.region)\n" + lines.map { "  \($0)\n" }.joined() + grids.joined()
@@ -141,7 +161,8 @@ struct CapacityView {
         for part in all.prefix(Self.partitionsMax) {
             grid.addRow([
                 .number("\(part.partition)"), .number(Self.formatUnits(part.readUnits)),
-                .number(Self.formatUnits(part.writeUnits)), .number("\(partitionLoad(part).refused)"),
+                .number(Self.formatUnits(part.writeUnits)),
+                .number("\(partitionLoad(part).refused)"),
             ])
         }
         let limits = table.uses.map { Self.formatUnits($1.partitionLimitPerSecond) }
@@ -158,8 +179,8 @@ struct CapacityView {
     private func renderHotKeys(
         _ heading: String,
         of table: Capacity.Table,
-        used: [Capacity.Key],
-        throttled refused: [Capacity.Key]
+        used: [Capacity.HotKeyUsage],
+        throttled refused: [Capacity.HotKeyUsage]
     ) -> String {
         let units = table.reads.units + 3 * table.writes.units
         var names: [String] = []
@@ -174,16 +195,19 @@ struct CapacityView {
             headings: [heading, "partition", "read units", "write units", "throttled"],
             shrinking: [.shorten(heading, to: 16)]
         )
-        func makeMetricCell(_ key: Capacity.Key?, _ value: (Capacity.Key) -> Double) -> TableCell {
+        func makeMetricCell(_ key: Capacity.HotKeyUsage?, _ value: (Capacity.HotKeyUsage) -> Double)
+            -> TableCell
+        {
             .number(key.map { ($0.error == 0 ? "" : "≥ ") + Self.formatUnits(value($0)) } ?? "–")
         }
         for name in names.prefix(Self.keysMax) {
             let (use, throttles) = (used.first { $0.key == name }, refused.first { $0.key == name })
             grid.addRow([
-                .plain(Escape.terminal(name, max: 60)),
+                .plain(TextEscaper.escapeForTerminal(name, max: 60)),
                 .number((use ?? throttles)?.partition?.description ?? "–"),
                 makeMetricCell(use, \.reads), makeMetricCell(use, \.writes),
-                Self.throttledCount(table) == 0 ? .number("0") : makeMetricCell(throttles, \.weight),
+                Self.throttledCount(table) == 0
+                    ? .number("0") : makeMetricCell(throttles, \.weight),
             ])
         }
         return grid.rendered(self.style)
@@ -204,8 +228,8 @@ struct CapacityView {
     }
 }
 
-extension SupervisorAPI.Capacity.Table {
-    fileprivate var uses: [(String, SupervisorAPI.Capacity.Use)] {
+extension SupervisorAPI.CapacityUsageReport.Table {
+    fileprivate var uses: [(String, SupervisorAPI.CapacityUsageReport.ConsumedUnits)] {
         [("reads", self.reads), ("writes", self.writes)]
     }
 }

@@ -36,7 +36,8 @@ struct RepartitionCommand {
             + self.console.style.green("✓") + "\n"
         for child in made {
             let items =
-                child.items.map { DisplayFormat.pluralize(Int(clamping: $0), "item") } ?? "no leader yet"
+                child.items.map { DisplayFormat.pluralize(Int(clamping: $0), "item") }
+                ?? "no leader yet"
             text += "  partition \(child.place): \(items)\n"
         }
         self.showProgress("")
@@ -47,10 +48,12 @@ struct RepartitionCommand {
         return ExitCode.success
     }
 
-    private func startRepartition() throws(ClusterError) -> SupervisorAPI.Reshape {
+    private func startRepartition() throws(ClusterError) -> SupervisorAPI.SplitOrMergeResponse {
         let command = self.command
-        var request = SupervisorAPI.ReshapeRequest { $0.table = command.positionals[0] }
-        (request.region, request.index) = (command.optionValue("--region"), command.optionValue("--index"))
+        var request = SupervisorAPI.SplitOrMergeRequest { $0.table = command.positionals[0] }
+        (request.region, request.index) = (
+            command.optionValue("--region"), command.optionValue("--index")
+        )
         (request.key, request.at) = (command.optionValue("--key"), command.optionValue("--at"))
         if let text = self.command.optionValue("--partition") {
             guard let position = Int(text) else {
@@ -64,10 +67,12 @@ struct RepartitionCommand {
         let isMerge = command.spec.verb == "merge"
         let route = isMerge ? SupervisorAPI.mergePartitions : SupervisorAPI.splitPartition
         while true {
-            switch try self.client.callReturningResult(route, request) {
+            switch try self.client.callRouteForResult(route, request) {
             case .success(let reply): return reply.value
             case .failure(let error) where error.status == 202:
-                request.id = try? error.details.decoded(as: SupervisorAPI.Reshape.Pending.self).id
+                request.id = try? error.details.decoded(
+                    as: SupervisorAPI.SplitOrMergeResponse.SplitPointPending.self
+                ).id
                 self.showProgress("finding the split point")
             case .failure(let error):
                 if command.hasOption("--json") { self.console.print(error.details) }
@@ -77,15 +82,21 @@ struct RepartitionCommand {
     }
 
     /// Returns the table or index and the finished operation, once these child partitions serve.
-    @MainLoop private func waitForChildPartitions(_ children: [UInt64], in region: String, on loop: EventLoop)
-        async throws(ClusterError) -> (SupervisorAPI.Partitions.Table, NodeAPI.Succession)
+    @MainLoop private func waitForChildPartitions(
+        _ children: [UInt64],
+        in region: String,
+        on loop: EventLoop
+    )
+        async throws(ClusterError) -> (
+            SupervisorAPI.PartitionsResponse.Table, NodeAPI.RepartitionStatus
+        )
     {
         let name = self.command.positionals[0]
         let filter = SupervisorAPI.TableFilter { ($0.table, $0.region) = (name, region) }
         let hint = "See atoll status, and atoll partitions \(name)\(self.command.clusterOption)"
         var (movedAt, copied) = (loop.now, UInt64?.none)
         while loop.now - movedAt < Self.timeout {
-            let tables = try self.client.call(SupervisorAPI.partitions, filter).value.tables
+            let tables = try self.client.callRoute(SupervisorAPI.partitions, filter).value.tables
             for table in tables {
                 guard let ended = table.history.first(where: { $0.heirs == children })
                 else { continue }

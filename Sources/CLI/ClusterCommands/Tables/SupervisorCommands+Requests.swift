@@ -15,7 +15,7 @@ extension SupervisorCommands {
         )
         query.limit = try self.command.integerOption("--limit").map { Int(clamping: $0) }
         guard !self.command.hasOption("--follow") else { return try self.followRequestLog(query) }
-        return try self.callAndPrint(SupervisorAPI.requests, query) { page, style in
+        return try self.callSupervisorAndPrint(SupervisorAPI.requests, query) { page, style in
             var table = ReportTable(
                 headings: [
                     "time", "region", "operation", "table", "key", "latency", "status", "fault",
@@ -25,7 +25,10 @@ extension SupervisorCommands {
             for request in page.requests { table.addRow(Self.makeRequestRow(request)) }
             let earlier =
                 page.missed == 0
-                ? "" : style.dim("earlier requests not listed: \(DisplayFormat.groupThousands(page.missed))\n")
+                ? ""
+                : style.dim(
+                    "earlier requests not listed: \(DisplayFormat.groupThousands(page.missed))\n"
+                )
             return earlier + (page.requests.isEmpty ? "No requests.\n" : table.rendered(style))
         }
     }
@@ -40,14 +43,16 @@ extension SupervisorCommands {
         while console.print(self.renderRequestLines(page.requests, widths: &widths)) {
             usleep(Self.followIntervalUs)
             (query.after, page.requests) = (page.next, [])
-            switch try client.callReturningResult(SupervisorAPI.requests, query) {
+            switch try client.callRouteForResult(SupervisorAPI.requests, query) {
             case .success(let reply) where reply.value.epoch != page.epoch:
                 console.printError("the gateway has restarted; its last requests may be missing")
                 (page.next, page.epoch) = (0, reply.value.epoch)
             case .success(let reply):
                 page = reply.value
                 if page.missed > 0 {
-                    console.printError("requests skipped to keep up: \(DisplayFormat.groupThousands(page.missed))")
+                    console.printError(
+                        "requests skipped to keep up: \(DisplayFormat.groupThousands(page.missed))"
+                    )
                 }
             // The supervisor restarts a gateway that has exited.
             case .failure(let error) where error.status == 503: continue
@@ -74,7 +79,10 @@ extension SupervisorCommands {
             for (text, width) in zip(row, widths) {
                 line +=
                     text
-                    + String(repeating: " ", count: max(0, width - TerminalText.displayWidth(of: text)) + 2)
+                    + String(
+                        repeating: " ",
+                        count: max(0, width - TerminalText.displayWidth(of: text)) + 2
+                    )
             }
             while line.last == " " { line.removeLast() }
             return line + "\n"
@@ -83,13 +91,15 @@ extension SupervisorCommands {
 
     private static func makeRequestRow(_ request: LoggedRequest) -> [TableCell] {
         func joinEscaped(_ parts: [String?], _ separator: String = " ") -> String {
-            Escape.terminal(parts.compactMap { $0 }.joined(separator: separator))
+            TextEscaper.escapeForTerminal(parts.compactMap { $0 }.joined(separator: separator))
         }
         let status = joinEscaped([request.status.map { "\($0)" } ?? "no response", request.error])
         return [
             .dim(LocalTimeFormat.localTime(request.atMs * 1_000_000)), .plain(request.region),
-            .plain(joinEscaped([request.operation])), .plain(joinEscaped([request.table, request.index], "/")),
-            .plain(joinEscaped([request.key])), .number(DisplayFormat.duration(request.latencyUs * 1_000)),
+            .plain(joinEscaped([request.operation])),
+            .plain(joinEscaped([request.table, request.index], "/")),
+            .plain(joinEscaped([request.key])),
+            .number(DisplayFormat.duration(request.latencyUs * 1_000)),
             request.status == 200 ? .plain(status) : .bad(status),
             .warning(joinEscaped([request.fault, request.effect])),
         ]

@@ -7,7 +7,7 @@ extension SupervisorCommands {
     private typealias TableSummary = SupervisorAPI.TableSummary
 
     func showTables() throws(ClusterError) -> Int32 {
-        try self.callAndPrint(SupervisorAPI.tables) { list, style in
+        try self.callSupervisorAndPrint(SupervisorAPI.tables) { list, style in
             var blocks = list.tables.map { Self.renderTableSummary($0, style: style) }
             if !list.unknown.isEmpty {
                 let regions = list.unknown.joined(separator: ", ")
@@ -24,7 +24,10 @@ extension SupervisorCommands {
         }
         addDetailRow(
             "key",
-            [Self.formatKeyAttributes([table.partitionKey]), table.sortKey.map { Self.formatKeyAttributes([$0]) }]
+            [
+                Self.formatKeyAttributes([table.partitionKey]),
+                table.sortKey.map { Self.formatKeyAttributes([$0]) },
+            ]
         )
         addDetailRow(
             "settings",
@@ -32,7 +35,7 @@ extension SupervisorCommands {
                 table.consistency.lowercased() + " consistency",
                 table.billingMode == "PAY_PER_REQUEST" ? "on-demand" : "provisioned",
                 table.stream.map { "stream \($0)" },
-                table.ttlAttribute.map { "TTL on \(Escape.terminal($0))" },
+                table.ttlAttribute.map { "TTL on \(TextEscaper.escapeForTerminal($0))" },
             ]
         )
         for index in table.indexes {
@@ -40,7 +43,7 @@ extension SupervisorCommands {
             addDetailRow(
                 "\(index.kind) index",
                 [
-                    Escape.terminal(index.name)
+                    TextEscaper.escapeForTerminal(index.name)
                         + (index.partitionKey.name.isEmpty ? "" : ": \(key)"),
                     index.sortKey.map { Self.formatKeyAttributes([$0] + index.moreSortKeys) },
                     "projects \(index.projection)", index.status == "ACTIVE" ? nil : index.status,
@@ -55,18 +58,23 @@ extension SupervisorCommands {
                 replica.status == "ACTIVE"
                     ? .good("ACTIVE") : .warning(replica.status ?? "unknown"),
                 .number(
-                    replica.itemCount.map { DisplayFormat.groupThousands($0) + ($0 == 1 ? " item" : " items") }
+                    replica.itemCount.map {
+                        DisplayFormat.groupThousands($0) + ($0 == 1 ? " item" : " items")
+                    }
                         ?? "? items"
                 ),
                 .number(replica.sizeBytes.map(DisplayFormat.bytes) ?? ""),
                 .plain(replica.deletionProtection == true ? "deletion protection" : ""),
             ])
         }
-        return style.bold(Escape.terminal(table.name, max: 255)) + "\n" + facts.rendered(style)
+        return style.bold(TextEscaper.escapeForTerminal(table.name, max: 255)) + "\n"
+            + facts.rendered(style)
             + replicas.rendered(style)
     }
 
     private static func formatKeyAttributes(_ keys: [TableSummary.Key]) -> String {
-        keys.map { "\(Escape.terminal($0.name)) (\($0.type))" }.joined(separator: " + ")
+        keys.map { "\(TextEscaper.escapeForTerminal($0.name)) (\($0.type))" }.joined(
+            separator: " + "
+        )
     }
 }

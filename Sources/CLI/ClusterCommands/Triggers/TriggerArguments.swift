@@ -10,7 +10,9 @@ struct TriggerArguments {
 
     init(_ command: ParsedCommand) throws(ClusterError) {
         var json: JSONValue = [
-            "StartingPosition": .string(command.hasOption("--from-start") ? "TRIM_HORIZON" : "LATEST"),
+            "StartingPosition": .string(
+                command.hasOption("--from-start") ? "TRIM_HORIZON" : "LATEST"
+            ),
             // A function that reports no item failures counts as successful, so this is always
             // safe.
             "FunctionResponseTypes": ["ReportBatchItemFailures"],
@@ -54,7 +56,7 @@ struct TriggerArguments {
 }
 
 /// Validates the command that a trigger runs.
-enum FunctionCommandLine {
+enum TriggerCommandValidator {
     /// The search path, used both for validation and for each invocation.
     static var path: String {
         getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
@@ -64,7 +66,8 @@ enum FunctionCommandLine {
 
     /// Splits a command, and throws with a hint if its first invocation would fail.
     static func validatedArguments(_ text: String) throws(ClusterError) -> [String] {
-        guard let arguments = CommandLineSplitter.split(text), let program = arguments.first, !program.isEmpty
+        guard let arguments = CommandLineSplitter.split(text), let program = arguments.first,
+            !program.isEmpty
         else {
             throw ClusterError(
                 "--exec \"\(text)\" is not a valid command",

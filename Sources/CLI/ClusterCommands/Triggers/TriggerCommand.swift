@@ -8,7 +8,7 @@ import HTTPClient
 import JSON
 import Topology
 
-/// Runs `atoll trigger add` and `removeTrigger`.
+/// Runs `atoll trigger add` and `remove`.
 ///
 /// It calls a region's Lambda API like any client, and stores function definitions in the cluster's
 /// directory.
@@ -39,7 +39,10 @@ struct TriggerCommand {
         request["EventSourceArn"] = .string(try self.ensureStream(of: table, in: region))
         request["FunctionName"] = .string(function)
         if let file = self.command.optionValue("--on-failure") {
-            let name = try self.defineFunction(.file(try Self.checkedWritablePath(file)), preferredName: "failures")
+            let name = try self.defineFunction(
+                .file(try Self.checkedWritablePath(file)),
+                preferredName: "failures"
+            )
             request["DestinationConfig"] = ["OnFailure": ["Destination": .string(name)]]
         }
         let response = try self.callLambda("POST", path: "", body: request, in: region)
@@ -65,7 +68,7 @@ struct TriggerCommand {
     private func waitForStreamReaders(trigger id: String) -> Bool {
         let client = ControlClient(cluster: self.cluster)
         for _ in 0..<60 {
-            let report = try? client.call(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
+            let report = try? client.callRoute(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
             guard let triggers = report?.value.triggers else { return false }
             if triggers.contains(where: { $0.id == id && $0.known }) { return true }
             usleep(50_000)
@@ -103,16 +106,19 @@ struct TriggerCommand {
         switch (self.command.optionValue("--url"), self.command.optionValue("--exec")) {
         case (let address?, nil): return address
         case (nil, let text?):
-            let arguments = try FunctionCommandLine.validatedArguments(text)
+            let arguments = try TriggerCommandValidator.validatedArguments(text)
             let definition = FunctionDefinition.command(
                 arguments,
                 directory: Files.currentDirectory,
-                path: FunctionCommandLine.path
+                path: TriggerCommandValidator.path
             )
             // Name the function after its script, if it has one.
             let named = arguments.dropFirst().first { !$0.hasPrefix("-") } ?? arguments[0]
             let file = named.split(separator: "/").last.map(String.init) ?? named
-            return try self.defineFunction(definition, preferredName: String(file.prefix { $0 != "." }))
+            return try self.defineFunction(
+                definition,
+                preferredName: String(file.prefix { $0 != "." })
+            )
         default:
             throw ClusterError(
                 "a trigger needs either --exec or --url",
@@ -168,7 +174,10 @@ struct TriggerCommand {
         var body = more
         body["TableName"] = .string(table)
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(region.port)")
-        let response = try Self.requireSuccess(self.sendRequest(request, body: body, in: region), from: region)
+        let response = try Self.requireSuccess(
+            self.sendRequest(request, body: body, in: region),
+            from: region
+        )
         return response["Table"] ?? response["TableDescription"] ?? .null
     }
 
@@ -192,7 +201,9 @@ struct TriggerCommand {
                 regionError = regionError ?? error
             }
         }
-        let isNamed = { (trigger: ExistingTrigger) in !selector.isEmpty && trigger.id.hasPrefix(selector) }
+        let isNamed = { (trigger: ExistingTrigger) in
+            !selector.isEmpty && trigger.id.hasPrefix(selector)
+        }
         // An unavailable region may use the same function, so only an id is unambiguous.
         if let regionError, !known.contains(where: isNamed) { throw regionError }
         let found = known.filter {
@@ -220,11 +231,16 @@ struct TriggerCommand {
         )
     }
 
-    private func listTriggers(in region: ClusterState.Region) throws(ClusterError) -> [ExistingTrigger] {
+    private func listTriggers(in region: ClusterState.Region) throws(ClusterError)
+        -> [ExistingTrigger]
+    {
         var entries: [JSONValue] = []
         var query: String? = ""
         while let current = query {
-            let page = try Self.requireSuccess(self.callLambda("GET", path: current, body: nil, in: region), from: region)
+            let page = try Self.requireSuccess(
+                self.callLambda("GET", path: current, body: nil, in: region),
+                from: region
+            )
             entries += page.arrayMember("EventSourceMappings")
             query = page["NextMarker"]?.string.map { "?Marker=\($0)" }
         }
@@ -271,7 +287,10 @@ struct TriggerCommand {
         let bytes = request.serialize(body: body?.serialized() ?? [])
         let response: Reply?
         do throws(LoopError) {
-            response = try BlockingConnection(port: region.port).sendAndReceive(bytes, timeoutMilliseconds: 20_000)
+            response = try BlockingConnection(port: region.port).sendAndReceive(
+                bytes,
+                timeoutMilliseconds: 20_000
+            )
         } catch {
             throw ClusterError(
                 "\(region.name) does not respond: \(error.description)",

@@ -21,12 +21,13 @@ struct TriggerView {
                 + [.shorten("function", to: 16), .drop("region")]
         )
         for trigger in triggers {
-            let abandoned = Self.boundedCount(trigger.abandoned, of: trigger)
+            let abandoned = Self.countOrLowerBound(trigger.abandoned, of: trigger)
             table.addRow([
                 .plain(Self.shortID(trigger.id)), .plain(trigger.table),
                 .plain(trigger.region),
                 .plain(Self.functionLabel(for: trigger)),
-                self.lagCell(trigger), .number(Self.boundedCount(trigger.taken, of: trigger).formatted()),
+                self.lagCell(trigger),
+                .number(Self.countOrLowerBound(trigger.taken, of: trigger).formatted()),
                 abandoned.lowerBound ?? 0 > 0
                     ? .warningNumber(abandoned.formatted()) : .number(abandoned.formatted()),
             ])
@@ -36,13 +37,15 @@ struct TriggerView {
     }
 
     /// Returns a lower bound if some partitions are not being read.
-    private static func boundedCount(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> BoundedMetric {
+    private static func countOrLowerBound(_ count: UInt64?, of trigger: SupervisorAPI.Trigger)
+        -> BoundedMetric
+    {
         guard let count else { return .unknown }
         return trigger.partitionsRead == trigger.partitions ? .exact(count) : .atLeast(count)
     }
 
     private static func functionLabel(for trigger: SupervisorAPI.Trigger) -> String {
-        Escape.terminal(trigger.command ?? trigger.function)
+        TextEscaper.escapeForTerminal(trigger.command ?? trigger.function)
     }
 
     static func shortID(_ id: String) -> String { String(id.prefix(8)) }
@@ -57,10 +60,12 @@ struct TriggerView {
     }
 
     /// Returns a trigger's warnings, one per line.
-    private func renderWarnings(of trigger: SupervisorAPI.Trigger, logs: (String) -> String?) -> String
+    private func renderWarnings(of trigger: SupervisorAPI.Trigger, logs: (String) -> String?)
+        -> String
     {
         let name = self.style.yellow(Self.shortID(trigger.id)) + ": "
-        var lines = self.statusMessages(for: trigger) + (trigger.warnings ?? []).map(Self.truncateError)
+        var lines =
+            self.statusMessages(for: trigger) + (trigger.warnings ?? []).map(Self.truncateError)
         if let error = trigger.reportError {
             lines.append("cannot record discarded batches: \(Self.truncateError(error))")
         }
@@ -88,7 +93,9 @@ struct TriggerView {
     private static let slowInvocationThreshold: UInt64 = 10_000_000_000
 
     /// Shortens a function's error message to one line.
-    private static func truncateError(_ error: String) -> String { Escape.terminal(error, max: 300) }
+    private static func truncateError(_ error: String) -> String {
+        TextEscaper.escapeForTerminal(error, max: 300)
+    }
 
     private func statusMessages(for trigger: SupervisorAPI.Trigger) -> [String] {
         var lines: [String] = []
@@ -132,18 +139,20 @@ struct TriggerView {
             )
         }
         if let skipped = trigger.skipped, skipped > 0 {
-            lines.append("its filters skipped \(DisplayFormat.pluralize(Int(clamping: skipped), "change"))")
+            lines.append(
+                "its filters skipped \(DisplayFormat.pluralize(Int(clamping: skipped), "change"))"
+            )
         }
         return lines
     }
 
     /// Renders one invocation for `--follow`.
-    func renderInvocation(_ call: NodeAPI.TriggerCall) -> String {
+    func renderInvocation(_ call: NodeAPI.TriggerInvocationRecord) -> String {
         let time = LocalTimeFormat.localTime(call.atNs)
         let changes = DisplayFormat.pluralize(call.changes, "change")
         let took = DisplayFormat.duration(call.tookNs)
         let location = "\(call.region ?? "") \(call.table)"
-        let function = Escape.terminal(call.function)
+        let function = TextEscaper.escapeForTerminal(call.function)
         let what = "\(time)  \(location) → \(function): \(changes) in \(took)"
         guard let error = call.error else { return what + "\n" }
         return what + self.style.yellow(", failed") + ": \(Self.truncateError(error))\n"

@@ -2,7 +2,7 @@ import CommandKit
 import ControlAPI
 import JSON
 
-/// `atoll backup` with `on`, `off` and `deleteBackup`, and `atoll backups`.
+/// `atoll backup` with `on`, `off` and `delete`, and `atoll backups`.
 struct BackupCommand {
     /// The time limit for refreshing PITR windows, in nanoseconds; the rest show their last state.
     private static let refreshTimeMax: UInt64 = 5_000_000_000
@@ -35,7 +35,9 @@ struct BackupCommand {
                 + ", \(stopwatch.formatElapsed())\n  to restore it: "
                 + self.context.commandLine("backup", "restore", "--from", word)
         )
-        self.reporter.printResult(JSONValue(encoding: backup).addingMembers(["elapsedMs": stopwatch.milliseconds]))
+        self.reporter.printResult(
+            JSONValue(encoding: backup).addingMembers(["elapsedMs": stopwatch.milliseconds])
+        )
     }
 
     func setPITR(enabled isOn: Bool) throws(ClusterError) {
@@ -54,8 +56,17 @@ struct BackupCommand {
                     throw ClusterError("interrupted before \(region)", hint: "")
                 }
                 let kept = isOn ? days ?? was?.days : nil
-                try PITRWindow.setPITREnabled(isOn, days: kept, table: table.name, in: region, context: self.context)
-                let outcome = isOn ? try self.waitUntilPITREnabled(table.name, in: region) : Self.pitrDisabledMessage(was)
+                try PITRWindow.setPITREnabled(
+                    isOn,
+                    days: kept,
+                    table: table.name,
+                    in: region,
+                    context: self.context
+                )
+                let outcome =
+                    isOn
+                    ? try self.waitUntilPITREnabled(table.name, in: region)
+                    : Self.pitrDisabledMessage(was)
                 self.reporter.printText("\(table.name) in \(region): \(outcome)")
             } catch {
                 failures.append(error)
@@ -66,15 +77,23 @@ struct BackupCommand {
         }
         if isOn {
             self.reporter.printText(
-                "  to restore: " + self.context.commandLine("backup", "restore", table.name, "--to", "TIME")
+                "  to restore: "
+                    + self.context.commandLine("backup", "restore", table.name, "--to", "TIME")
             )
         }
         let windows = try self.context.fetchBackupList(table: table.name).windows
         self.reporter.printResult(["windows": JSONValue(encoding: windows)])
     }
 
-    private func waitUntilPITREnabled(_ table: String, in region: String) throws(ClusterError) -> String {
-        guard let window = try PITRWindow.waitForBaseCopy(of: table, in: region, context: self.context),
+    private func waitUntilPITREnabled(_ table: String, in region: String) throws(ClusterError)
+        -> String
+    {
+        guard
+            let window = try PITRWindow.waitForBaseSnapshot(
+                of: table,
+                in: region,
+                context: self.context
+            ),
             let earliest = window.earliestNs
         else {
             throw ClusterError(
@@ -83,7 +102,8 @@ struct BackupCommand {
                 hint: "Check its progress: \(self.context.commandLine("backups", table))"
             )
         }
-        return "PITR is enabled; earliest restore time \(PITRWindow.formatRestoreTime(earliest: earliest)), "
+        return
+            "PITR is enabled; earliest restore time \(PITRWindow.formatRestoreTime(earliest: earliest)), "
             + "retention "
             + DisplayFormat.pluralize(window.days, "day")
     }
@@ -91,7 +111,9 @@ struct BackupCommand {
     private static func pitrDisabledMessage(_ window: PITRWindow?) -> String {
         guard let window else { return "PITR was already disabled" }
         return "PITR is disabled"
-            + (window.earliestNs.map { "; recovery data since \(LocalTimeFormat.localTime($0)) was deleted" }
+            + (window.earliestNs.map {
+                "; recovery data since \(LocalTimeFormat.localTime($0)) was deleted"
+            }
                 ?? "")
     }
 
@@ -108,7 +130,9 @@ struct BackupCommand {
             "DeleteBackup",
             ["BackupArn": .string(backup.arn)],
             in: backup.region,
-            hints: ["BackupInUseException": "See what uses it: \(self.context.commandLine("backups"))"]
+            hints: [
+                "BackupInUseException": "See what uses it: \(self.context.commandLine("backups"))"
+            ]
         )
         self.reporter.printText(
             "deleted \(backup.name): \(backup.table) in \(backup.region) "
@@ -121,7 +145,8 @@ struct BackupCommand {
     private func refreshPITRWindows(_ windows: [PITRWindow]) {
         let stopwatch = Stopwatch()
         var silent: Set<String> = []
-        for window in windows where stopwatch.elapsed < Self.refreshTimeMax && !InterruptSignal.wasReceived {
+        for window in windows
+        where stopwatch.elapsed < Self.refreshTimeMax && !InterruptSignal.wasReceived {
             let region = window.region
             guard !silent.contains(region) else { continue }
             let body: JSONValue = ["TableName": .string(window.table)]
@@ -141,8 +166,8 @@ struct BackupCommand {
             ($0.table, $0.region) = (table, self.command.optionValue("--region"))
         }
         let client = ControlClient(cluster: self.context.cluster)
-        self.refreshPITRWindows(try client.call(SupervisorAPI.backups, request).value.windows)
-        let reply = try client.call(SupervisorAPI.backups, request)
+        self.refreshPITRWindows(try client.callRoute(SupervisorAPI.backups, request).value.windows)
+        let reply = try client.callRoute(SupervisorAPI.backups, request)
         let view = BackupsView(reply.value, self.reporter.style)
         let name = table ?? "TABLE"
         self.reporter.printText(

@@ -44,7 +44,9 @@ public struct BackupsView {
 
     private func retentionCell(for window: PITRWindow) -> TableCell {
         let days = DisplayFormat.pluralize(window.days, "day")
-        if let problem = window.trouble { return .bad(Escape.terminal(problem, max: .max)) }
+        if let problem = window.trouble {
+            return .bad(TextEscaper.escapeForTerminal(problem, max: .max))
+        }
         switch window.limitedBy {
         case "bytes":
             let limit = DisplayFormat.bytes(self.list.limitBytes)
@@ -109,7 +111,7 @@ public struct BackupsView {
         let first = job.result?.arrayMember("refusals").first?["message"]?.string
         return .warning(
             "\(text), \(rejected) rejected"
-                + (first.map { ": " + Escape.terminal($0, max: .max) } ?? "")
+                + (first.map { ": " + TextEscaper.escapeForTerminal($0, max: .max) } ?? "")
         )
     }
 
@@ -119,7 +121,8 @@ public struct BackupsView {
 
     /// `3 items, 1.2 kB`.
     static func formatSize(items: Int?, bytes: UInt64?) -> String {
-        (items.map { DisplayFormat.pluralize($0, "item") } ?? "? items") + ", " + self.sizeCell(bytes).text
+        (items.map { DisplayFormat.pluralize($0, "item") } ?? "? items") + ", "
+            + self.sizeCell(bytes).text
     }
 
     private static func countCell(_ count: Int?) -> TableCell { .number(count?.description ?? "?") }
@@ -164,6 +167,7 @@ extension BackupList.Job {
     }
 
     var failureText: String {
-        self.failure.map { Escape.terminal("\($0.message) (\($0.code))", max: .max) } ?? self.status
+        self.failure.map { TextEscaper.escapeForTerminal("\($0.message) (\($0.code))", max: .max) }
+            ?? self.status
     }
 }

@@ -2,13 +2,15 @@ import CommandKit
 import ControlAPI
 import JSON
 
-typealias PITRWindow = BackupList.Window
+typealias PITRWindow = BackupList.RestoreWindow
 
 extension PITRWindow {
     /// Returns a table's PITR windows in the cluster's region order.
     ///
     /// They come from the supervisor, because an unavailable region still has its backups.
-    static func fetchAll(table: String, context: DataCommandContext) throws(ClusterError) -> [PITRWindow] {
+    static func fetchAll(table: String, context: DataCommandContext) throws(ClusterError)
+        -> [PITRWindow]
+    {
         let windows = try context.fetchBackupList(table: table).windows
         return context.regions.flatMap { region in windows.filter { $0.region == region } }
     }
@@ -32,13 +34,14 @@ extension PITRWindow {
     }
 
     /// Waits until the base copy is complete; nil after Ctrl-C.
-    static func waitForBaseCopy(
+    static func waitForBaseSnapshot(
         of table: String,
         in region: String,
         context: DataCommandContext
     ) throws(ClusterError) -> PITRWindow? {
         try context.pollForResult { () throws(ClusterError) -> PITRWindow? in
-            guard let window = try context.fetchBackupList(table: table, region: region).windows.first
+            guard
+                let window = try context.fetchBackupList(table: table, region: region).windows.first
             else {
                 throw ClusterError(
                     "PITR for \(table) in \(region) was disabled while this command was waiting",
@@ -54,10 +57,14 @@ extension PITRWindow {
     }
 
     /// Formats the earliest restore time, rounded up to a millisecond so that it is valid input.
-    static func formatRestoreTime(earliest: UInt64) -> String { LocalTimeFormat.localTime(earliest + 999_999) }
+    static func formatRestoreTime(earliest: UInt64) -> String {
+        LocalTimeFormat.localTime(earliest + 999_999)
+    }
 
     var text: String {
-        self.earliestNs.map { "\(self.region) can restore from \(Self.formatRestoreTime(earliest: $0))" }
+        self.earliestNs.map {
+            "\(self.region) can restore from \(Self.formatRestoreTime(earliest: $0))"
+        }
             ?? "\(self.region) is creating its base copy"
     }
 }
@@ -68,23 +75,32 @@ extension DataCommandContext {
         guard let text = self.command.optionValue(option) else { return nil }
         let now = LocalTimeFormat.now
         guard let time = RestoreTimeFormat.parse(text, now: now) else {
-            throw ClusterError("\(option) \(text) is not a valid time", hint: RestoreTimeFormat.forms)
+            throw ClusterError(
+                "\(option) \(text) is not a valid time",
+                hint: RestoreTimeFormat.forms
+            )
         }
         guard time <= now else {
             throw ClusterError(
                 "\(option) \(LocalTimeFormat.localTime(time)) is in the future",
-                hint: "The local time is \(LocalTimeFormat.localTime(now)). Append Z to a time for UTC."
+                hint:
+                    "The local time is \(LocalTimeFormat.localTime(now)). Append Z to a time for UTC."
             )
         }
         return time
     }
 
     /// The backup that a name, an id or an ARN stands for.
-    func findBackup(_ word: String, of table: String? = nil) throws(ClusterError) -> BackupList.Backup {
-        let found = try self.fetchBackupList(table: table, region: self.command.optionValue("--region"))
-            .backups.filter {
-                [$0.name, $0.arn, $0.id].contains(word)
-            }
+    func findBackup(_ word: String, of table: String? = nil) throws(ClusterError)
+        -> BackupList.Backup
+    {
+        let found = try self.fetchBackupList(
+            table: table,
+            region: self.command.optionValue("--region")
+        )
+        .backups.filter {
+            [$0.name, $0.arn, $0.id].contains(word)
+        }
         if found.count == 1 { return found[0] }
         guard !found.isEmpty else {
             throw ClusterError(

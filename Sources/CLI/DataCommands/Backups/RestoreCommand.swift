@@ -44,8 +44,12 @@ struct RestoreCommand {
         let job = try self.context.awaitJobSuccess(arn, activity: "restoring \(name)")
         let result = job.result ?? .null
         // The latest restorable time of an unavailable region may be long ago.
-        let reached = point.restoreTime == nil ? " as of " + BackupsView.formatTime(job.momentNs) : ""
-        let amount = BackupsView.formatSize(items: result["items"]?.int, bytes: result["bytes"]?.uint64)
+        let reached =
+            point.restoreTime == nil ? " as of " + BackupsView.formatTime(job.momentNs) : ""
+        let amount = BackupsView.formatSize(
+            items: result["items"]?.int,
+            bytes: result["bytes"]?.uint64
+        )
         self.reporter.printText(
             "\(self.reporter.style.bold(name)) in \(region): \(amount)\(reached), "
                 + stopwatch.formatElapsed(itemCount: result["items"]?.int ?? 0)
@@ -58,15 +62,25 @@ struct RestoreCommand {
         ]
         json["item"] = self.showConflictItem(of: point, table: name, region: region)
         json["replicas"] = .array(try self.addReplicas(replicas, to: name, in: region))
-        let left = UnrestoredSettings(point, source, self.context, name: name, regions: [region] + replicas)
+        let left = SettingsOmittedByRestore(
+            point,
+            source,
+            self.context,
+            name: name,
+            regions: [region] + replicas
+        )
         json["notRestored"] = left.json
         self.reporter.printText(left.render(self.reporter.style))
-        self.reporter.printText("to query it: " + self.context.sqlSelectCommand(for: name, in: region))
+        self.reporter.printText(
+            "to query it: " + self.context.sqlSelectCommand(for: name, in: region)
+        )
         self.reporter.printResult(json)
     }
 
     /// Returns a table name that is unused in all of the regions.
-    private func findUnusedTableName(for source: String, in regions: [String]) throws(ClusterError) -> String {
+    private func findUnusedTableName(for source: String, in regions: [String]) throws(ClusterError)
+        -> String
+    {
         for count in 1... {
             let name =
                 self.command.optionValue("--name")
@@ -99,7 +113,9 @@ struct RestoreCommand {
             request["SourceTableArn"] = .string(
                 "arn:aws:dynamodb:\(point.region):\(EmulatedAccount.id):table/\(point.table)"
             )
-            request["RestoreDateTime"] = point.restoreTime.map { .number(RestoreTimeFormat.formatEpochSeconds($0)) }
+            request["RestoreDateTime"] = point.restoreTime.map {
+                .number(RestoreTimeFormat.formatEpochSeconds($0))
+            }
             request["UseLatestRestorableTime"] = point.restoreTime == nil ? true : nil
         }
         try InterruptSignal.throwIfReceived()
@@ -110,7 +126,8 @@ struct RestoreCommand {
             in: region,
             hints: [
                 "InvalidRestoreTimeException": see, "BackupInUseException": see,
-                "": "The restore may still complete; check \(self.context.commandLine("backups")). To "
+                "":
+                    "The restore may still complete; check \(self.context.commandLine("backups")). To "
                     + "use another region: --target-region",
             ]
         )
@@ -118,7 +135,9 @@ struct RestoreCommand {
     }
 
     /// Shows the conflict's item in the restored table, so the user can verify the restore time.
-    private func showConflictItem(of point: RestorePoint, table name: String, region: String) -> JSONValue? {
+    private func showConflictItem(of point: RestorePoint, table name: String, region: String)
+        -> JSONValue?
+    {
         guard let conflict = point.conflict, conflict.table == point.table else { return nil }
         let key = conflict.key
         let request: JSONValue = ["TableName": .string(name), "Key": key, "ConsistentRead": true]
@@ -130,9 +149,11 @@ struct RestoreCommand {
         let values = names.filter { key[$0] == nil }.prefix(6).map { name in
             item?[name].map { "\(name)=\(AttributeFormatter.formatValue($0))" } ?? "no \(name)"
         }
-        var text = "  \(AttributeFormatter.formatKey(key)) " + (item == nil ? "did not exist yet" : "existed")
+        var text =
+            "  \(AttributeFormatter.formatKey(key)) "
+            + (item == nil ? "did not exist yet" : "existed")
         if item != nil, !values.isEmpty { text += ", with " + values.joined(separator: " ") }
-        self.reporter.printText(Escape.terminal(text, max: .max))
+        self.reporter.printText(TextEscaper.escapeForTerminal(text, max: .max))
         if item != nil, item == conflict.winner.item || item == conflict.loser.item {
             let warning =
                 "  this equals one of the conflicting writes; if the item differed before, use "
@@ -156,7 +177,13 @@ struct RestoreCommand {
             } catch {
                 let begun = (try? self.context.describeTable(name, in: region))?.regions ?? []
                 let later = replicas[index...].filter { !begun.contains($0) }.map {
-                    "\n    " + UnrestoredSettings.addReplicaCommand($0, of: name, in: region, context: self.context)
+                    "\n    "
+                        + SettingsOmittedByRestore.addReplicaCommand(
+                            $0,
+                            of: name,
+                            in: region,
+                            context: self.context
+                        )
                 }
                 throw ClusterError(
                     "\(name) is restored, but its replica in \(replica) is not ready: "
@@ -165,25 +192,33 @@ struct RestoreCommand {
                         + (later.isEmpty ? "" : "; not started:" + later.joined())
                 )
             }
-            self.reporter.printText("  its replica in \(replica) is active, \(stopwatch.formatElapsed())")
+            self.reporter.printText(
+                "  its replica in \(replica) is active, \(stopwatch.formatElapsed())"
+            )
             added.append(["region": .string(replica), "elapsedMs": stopwatch.milliseconds])
         }
         return added
     }
 
-    private func addReplica(_ replica: String, to name: String, in region: String) throws(ClusterError) {
+    private func addReplica(_ replica: String, to name: String, in region: String)
+        throws(ClusterError)
+    {
         let stopwatch = Stopwatch()
         let table = try self.context.describeTable(name, in: region)?.json
         try self.context.callOperation(
             "UpdateTable",
             [
                 "TableName": .string(name),
-                "ReplicaUpdates": [ReplicaCreation.makeCreateAction(in: replica, of: table)],
+                "ReplicaUpdates": [
+                    CreateReplicaActionBuilder.makeCreateAction(in: replica, of: table)
+                ],
             ],
             in: region
         )
         let isActive = try self.context.pollForResult { () throws(ClusterError) -> Bool? in
-            self.reporter.showProgress("backfilling its replica in \(replica), \(stopwatch.formatElapsed())")
+            self.reporter.showProgress(
+                "backfilling its replica in \(replica), \(stopwatch.formatElapsed())"
+            )
             guard let home = try self.context.describeTable(name, in: region)?.json else {
                 throw ClusterError("the table was deleted", hint: "")
             }

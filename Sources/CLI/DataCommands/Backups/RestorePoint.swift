@@ -8,7 +8,7 @@ struct RestorePoint {
     /// The time to restore to; nil for the latest restorable time.
     var restoreTime: UInt64?
     var backup: BackupList.Backup?
-    var conflict: SupervisorAPI.Conflict?
+    var conflict: SupervisorAPI.WriteConflictInfo?
 
     /// Resolves the restore point that the command line specifies.
     init(_ context: DataCommandContext) throws(ClusterError) {
@@ -26,24 +26,36 @@ struct RestorePoint {
             (self.restoreTime, self.backup) = (backup.momentNs, backup)
         } else if let id = command.optionValue("--before-conflict") {
             let conflict = try ControlClient(cluster: context.cluster)
-                .call(SupervisorAPI.conflict, .init { $0.id = id }).value
+                .callRoute(SupervisorAPI.conflict, .init { $0.id = id }).value
             // The user may restore a different table to the same time.
             self.table = command.positional(at: 0) ?? conflict.table
-            let times = ConflictRestoreTimes(conflict)
-            self.region = try Self.chooseRegion(for: self.table, preferring: times.regions, context: context, restoreTime: times.restoreTime)
+            let times = PreConflictRestoreTimes(conflict)
+            self.region = try Self.chooseRegion(
+                for: self.table,
+                preferring: times.regions,
+                context: context,
+                restoreTime: times.restoreTime
+            )
             (self.restoreTime, self.conflict) = (times.restoreTime(in: self.region), conflict)
         } else {
-            guard let table = command.positional(at: 0), let restoreTime = try context.parsePastTime(option: "--to") else {
+            guard let table = command.positional(at: 0),
+                let restoreTime = try context.parsePastTime(option: "--to")
+            else {
                 throw ClusterError(
                     "--to needs a table",
                     hint: "Usage: atoll backup restore TABLE --to TIME"
                 )
             }
             self.table = table
-            self.region = try Self.chooseRegion(for: table, preferring: command.optionValues("--target-region"), context: context) { _ in
+            self.region = try Self.chooseRegion(
+                for: table,
+                preferring: command.optionValues("--target-region"),
+                context: context
+            ) { _ in
                 restoreTime
             }
-            self.restoreTime = ["now", "latest"].contains(command.optionValue("--to")) ? nil : restoreTime
+            self.restoreTime =
+                ["now", "latest"].contains(command.optionValue("--to")) ? nil : restoreTime
         }
     }
 
@@ -93,7 +105,8 @@ struct RestorePoint {
     }
 
     var text: String {
-        let time = self.restoreTime.map { LocalTimeFormat.localTime($0) } ?? "the latest restorable time"
+        let time =
+            self.restoreTime.map { LocalTimeFormat.localTime($0) } ?? "the latest restorable time"
         return "\(self.table) in \(self.region) as of \(time)"
             + (self.backup.map { " (\($0.name))" } ?? "")
             + (self.conflict.map { ", before both writes of \($0.id)" } ?? "")

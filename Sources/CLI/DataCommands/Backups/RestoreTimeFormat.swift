@@ -41,10 +41,14 @@ public enum RestoreTimeFormat {
             guard let zone = self.parseZoneOffset(clock[start...]) else { return nil }
             (clock, offset) = (clock[..<start], zone)
         }
-        guard let time = clock.isEmpty && (isDated || isNamed) ? 0 : self.parseTimeOfDay(clock) else {
+        guard let time = clock.isEmpty && (isDated || isNamed) ? 0 : self.parseTimeOfDay(clock)
+        else {
             return nil
         }
-        guard var date = isDated ? self.parseDate(written) : self.calendarDate(at: now, offset: offset) else {
+        guard
+            var date = isDated
+                ? self.parseDate(written) : self.calendarDate(at: now, offset: offset)
+        else {
             return nil
         }
         if first == "yesterday" { date.tm_mday -= 1 }

@@ -12,7 +12,8 @@ public struct CSVWriter {
     /// The warning about formulas that were written unescaped, if there were any.
     public var warning: String? {
         guard self.formulas > 0 else { return nil }
-        return "a spreadsheet would evaluate \(DisplayFormat.pluralize(self.formulas, "value")), such as "
+        return
+            "a spreadsheet would evaluate \(DisplayFormat.pluralize(self.formulas, "value")), such as "
             + "\(self.firstFormula); to keep them as text: --escape-formulas"
     }
 
@@ -21,7 +22,8 @@ public struct CSVWriter {
         let quote = UInt8(ascii: "\"")
         let fields = values.map { value -> [UInt8] in
             let text =
-                value == .null ? [] : value.string.map { self.escapeOrCountFormula($0) } ?? value.serialized()
+                value == .null
+                ? [] : value.string.map { self.encodeStringCell($0) } ?? value.serialized()
             // An import may trim spaces outside quotes.
             guard
                 text.contains(where: { $0 == quote || $0 == .comma || $0 < 0x20 })
@@ -35,7 +37,7 @@ public struct CSVWriter {
         ]
     }
 
-    private mutating func escapeOrCountFormula(_ string: String) -> [UInt8] {
+    private mutating func encodeStringCell(_ string: String) -> [UInt8] {
         let text = Array(string.utf8)
         let isFormula = CSVValue.isFormula(text[...])
         if self.escapesFormulas {

@@ -22,7 +22,8 @@ struct ExportCommand {
         self.context = context
         let endings = (context.command.positional(at: 1) ?? "").split(separator: ".").suffix(2)
         let word =
-            context.command.optionValue("--format") ?? ["csv", "ion"].first { endings.contains($0[...]) }
+            context.command.optionValue("--format")
+            ?? ["csv", "ion"].first { endings.contains($0[...]) }
         guard let format = ExportFile.Format(rawValue: word ?? "dynamodb-json") else {
             let known = ExportFile.Format.allCases.map(\.rawValue).joined(separator: ", ")
             throw ClusterError("there is no format \(word ?? "")", hint: "Formats are \(known).")
@@ -32,7 +33,8 @@ struct ExportCommand {
         }
         self.format = format
         let ending = format == .csv || format == .ion ? format.rawValue : "jsonl"
-        self.path = context.command.positional(at: 1) ?? "\(context.command.positionals[0]).\(ending)"
+        self.path =
+            context.command.positional(at: 1) ?? "\(context.command.positionals[0]).\(ending)"
         context.reporter.usesStandardError = self.path == "-"
     }
 
@@ -57,7 +59,12 @@ struct ExportCommand {
             request["S3Bucket"] = .string(BucketStagingArea.bucket)
             request["S3Prefix"] = staging.map { .string($0.folder) }
         }
-        let job = try self.runExportJob(for: table, request: request, hasPITR: hasPITR, isStaged: staging != nil)
+        let job = try self.runExportJob(
+            for: table,
+            request: request,
+            hasPITR: hasPITR,
+            isStaged: staging != nil
+        )
         let manifest = job.result?.stringMember("ExportManifest") ?? ""
         let key = ImportMapping(described: table.json).key.map(\.text)
         var (location, bytes) = (self.path, job.result?["bytes"]?.int ?? 0)
@@ -66,11 +73,16 @@ struct ExportCommand {
             location = json.stringMember("bucket") + "/" + Files.parentDirectory(of: manifest)
         case .folder(let folder):
             try staging?.downloadAll(to: folder)
-            location = folder + Files.parentDirectory(of: manifest).dropFirst(staging?.folder.count ?? 0)
+            location =
+                folder + Files.parentDirectory(of: manifest).dropFirst(staging?.folder.count ?? 0)
         case .file(let file):
-            guard let data = try staging?.concatenateDataFiles() else { preconditionFailure("a file is staged") }
+            guard let data = try staging?.concatenateDataFiles() else {
+                preconditionFailure("a file is staged")
+            }
             try file.writeItems(from: data, format: self.format, key: key) {
-                self.reporter.showProgress("writing \(self.path): \(DisplayFormat.bytes(UInt64(file.bytes)))")
+                self.reporter.showProgress(
+                    "writing \(self.path): \(DisplayFormat.bytes(UInt64(file.bytes)))"
+                )
             }
             bytes = file.bytes
             if let warning = file.warning {
@@ -87,7 +99,9 @@ struct ExportCommand {
             where: self.command.optionValue("--where"),
             select: self.command.optionValue("--select")
         )
-        let end = try self.context.parsePastTime(option: "--at").map { JSONValue.number(RestoreTimeFormat.formatEpochSeconds($0)) }
+        let end = try self.context.parsePastTime(option: "--at").map {
+            JSONValue.number(RestoreTimeFormat.formatEpochSeconds($0))
+        }
         guard let start = try self.context.parsePastTime(option: "--since") else {
             request["ExportTime"] = end
             return request
@@ -111,11 +125,15 @@ struct ExportCommand {
     /// Returns the table, from a region whose PITR window covers any requested past time.
     private func findSourceTable() throws(ClusterError) -> DataCommandContext.Table {
         let name = self.command.positionals[0]
-        guard let time = try self.context.parsePastTime(option: self.command.hasOption("--since") ? "--since" : "--at")
+        guard
+            let time = try self.context.parsePastTime(
+                option: self.command.hasOption("--since") ? "--since" : "--at"
+            )
         else {
             return try self.context.findTable(name)
         }
-        let region = try RestorePoint.chooseRegion(for: name, preferring: [], context: self.context) { _ in time }
+        let region = try RestorePoint.chooseRegion(for: name, preferring: [], context: self.context)
+        { _ in time }
         return try self.context.findTable(name, among: [region])
     }
 
@@ -149,8 +167,21 @@ struct ExportCommand {
         isStaged: Bool
     ) throws(ClusterError) -> BackupList.Job {
         defer {
-            if !hasPITR, (try? PITRWindow.setPITREnabled(false, table: table.name, in: table.region, context: self.context)) == nil {
-                let line = self.context.commandLine("backup", "off", table.name, "--region", table.region)
+            if !hasPITR,
+                (try? PITRWindow.setPITREnabled(
+                    false,
+                    table: table.name,
+                    in: table.region,
+                    context: self.context
+                )) == nil
+            {
+                let line = self.context.commandLine(
+                    "backup",
+                    "off",
+                    table.name,
+                    "--region",
+                    table.region
+                )
                 self.reporter.printError(ClusterError("PITR may still be enabled", hint: line))
             }
         }
@@ -158,9 +189,18 @@ struct ExportCommand {
             self.reporter.printText(
                 "an export requires PITR; enabling it for \(table.name) until the export ends"
             )
-            try PITRWindow.setPITREnabled(true, table: table.name, in: table.region, context: self.context)
+            try PITRWindow.setPITREnabled(
+                true,
+                table: table.name,
+                in: table.region,
+                context: self.context
+            )
         }
-        _ = try PITRWindow.waitForBaseCopy(of: table.name, in: table.region, context: self.context)
+        _ = try PITRWindow.waitForBaseSnapshot(
+            of: table.name,
+            in: table.region,
+            context: self.context
+        )
         try InterruptSignal.throwIfReceived()
         let filter = request["FilterSpecification"]?.members?.compactMap(\.value.string) ?? []
         let response = try self.context.callOperation(
@@ -198,14 +238,23 @@ struct ExportCommand {
             "\(self.reporter.style.bold(location == "-" ? "exported" : location)): "
                 + "\(DisplayFormat.pluralize(items, noun)) of \(json.stringMember("table")) "
                 + "in \(json.stringMember("region")) as of \(BackupsView.formatTime(job.momentNs)), "
-                + "\(DisplayFormat.bytes(UInt64(bytes))), " + self.stopwatch.formatElapsed(itemCount: items)
+                + "\(DisplayFormat.bytes(UInt64(bytes))), "
+                + self.stopwatch.formatElapsed(itemCount: items)
         )
         let isFullExport = self.format == .dynamoDBJSON && !self.command.hasOption("--since")
         if isFullExport, !self.command.hasOption("--select"), Files.exists(location) {
             let (keys, name) = (key.joined(separator: ","), json.stringMember("table") + "-copy")
             self.reporter.printText(
                 "  to import it: "
-                    + self.context.commandLine("table", "import", location, "--key", keys, "--name", name)
+                    + self.context.commandLine(
+                        "table",
+                        "import",
+                        location,
+                        "--key",
+                        keys,
+                        "--name",
+                        name
+                    )
             )
         }
         self.reporter.printResult(

@@ -71,7 +71,10 @@ final class ExportFile {
             let source = JSONSource(exported: data)
             let columns = format == .csv ? try Self.collectColumnNames(of: source, key: key) : []
             if format == .csv {
-                try self.write(self.csv.encodeRecord(columns.map { .string($0) }), progress: progress)
+                try self.write(
+                    self.csv.encodeRecord(columns.map { .string($0) }),
+                    progress: progress
+                )
             }
             try Self.forEachItem(of: source) { cells throws(ClusterError) in
                 let item = JSONValue.object(cells.map { .init($0.name, $0.value.plain) })
@@ -90,7 +93,7 @@ final class ExportFile {
 
     private static func forEachItem(
         of source: JSONSource,
-        _ take: (Row.Cells) throws(ClusterError) -> Void
+        _ take: (SourceRow.Cells) throws(ClusterError) -> Void
     ) throws(ClusterError) {
         try source.forEachRow { row throws(ClusterError) in
             let cells = try row.cells.mapError {
@@ -101,7 +104,8 @@ final class ExportFile {
         }
     }
 
-    private static func collectColumnNames(of source: JSONSource, key: [String]) throws(ClusterError)
+    private static func collectColumnNames(of source: JSONSource, key: [String])
+        throws(ClusterError)
         -> [String]
     {
         var names: Set<String> = []
@@ -130,7 +134,9 @@ final class ExportFile {
         self.buffer.removeAll(keepingCapacity: true)
         self.bytes += bytes.count
         guard Files.write(bytes, to: self.file) else {
-            throw errno == EPIPE ? ClusterError("", hint: "") : ImportInput.fileError(operation: "write", path: self.path)
+            throw errno == EPIPE
+                ? ClusterError("", hint: "")
+                : ImportInput.fileError(operation: "write", path: self.path)
         }
     }
 }

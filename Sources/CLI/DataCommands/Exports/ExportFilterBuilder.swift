@@ -21,8 +21,12 @@ public struct ExportFilterBuilder {
     ) throws(ClusterError) -> JSONValue? {
         guard condition != nil || select != nil else { return nil }
         var (filter, json) = (ExportFilterBuilder(), [:] as JSONValue)
-        if let condition { json["FilterExpression"] = .string(try filter.substitutePlaceholders(in: condition)) }
-        if let select { json["ProjectionExpression"] = .string(try filter.substitutePlaceholders(in: select)) }
+        if let condition {
+            json["FilterExpression"] = .string(try filter.substitutePlaceholders(in: condition))
+        }
+        if let select {
+            json["ProjectionExpression"] = .string(try filter.substitutePlaceholders(in: select))
+        }
         if !filter.names.isEmpty { json["ExpressionAttributeNames"] = .object(filter.names) }
         if !filter.values.isEmpty { json["ExpressionAttributeValues"] = .object(filter.values) }
         return json
@@ -34,7 +38,9 @@ public struct ExportFilterBuilder {
             let isNumber = first.isNumber || first == "-"
             if first == "'" || first == "\"" {
                 let quoted = try Self.readQuoted(&rest)
-                expression += first == "'" ? self.valuePlaceholder(["S": .string(quoted)]) : self.namePlaceholder(quoted)
+                expression +=
+                    first == "'"
+                    ? self.valuePlaceholder(["S": .string(quoted)]) : self.namePlaceholder(quoted)
             } else if isNumber || first.isLetter || first == "_" {
                 let word = rest.prefix {
                     $0.isLetter || $0.isNumber || "_-".contains($0) || isNumber && $0 == "."

@@ -6,8 +6,8 @@ import UserText
 
 /// The data files of a full export on disk, verified against its manifests.
 struct ExportFolder {
-    private static let summaryLimit = InputLimit("an export's summary", mebibytes: 1)
-    private static let manifestLimit = InputLimit("an export's manifest", mebibytes: 32)
+    private static let summaryLimit = FileSizeLimit("an export's summary", mebibytes: 1)
+    private static let manifestLimit = FileSizeLimit("an export's manifest", mebibytes: 32)
 
     private(set) var paths: [String] = []
     private(set) var warnings: [String] = []
@@ -25,7 +25,8 @@ struct ExportFolder {
                 "\(root) is a folder that does not contain exactly one full export",
                 hint: exports.isEmpty
                     ? "Specify a file, or the folder with manifest-summary.json."
-                    : "Choose one: " + exports.map(Escape.shell).joined(separator: ", ")
+                    : "Choose one: "
+                        + exports.map(TextEscaper.quoteForShell).joined(separator: ", ")
             )
         }
         self.folder = exports[0]
@@ -40,7 +41,9 @@ struct ExportFolder {
                 hint: "Import a full export, or the new images of a data file: --from NewImage"
             )
         }
-        let present = Files.entryNames(in: self.folder + "/data").map { self.folder + "/data/" + $0 }
+        let present = Files.entryNames(in: self.folder + "/data").map {
+            self.folder + "/data/" + $0
+        }
         guard Files.exists(self.folder + "/manifest-files.json") else {
             self.paths = present
             self.warnings = ["manifest-files.json is missing, so checksums are not verified"]
@@ -51,7 +54,9 @@ struct ExportFolder {
         try self.checkItemCount(self.readManifest(), against: summary)
         let unlisted = Set(present).subtracting(self.paths).sorted()
         guard !unlisted.isEmpty else { return }
-        let names = JSONLayout.formatNameList(unlisted.map { String($0.split(separator: "/").last ?? "") })
+        let names = JSONLayout.formatNameList(
+            unlisted.map { String($0.split(separator: "/").last ?? "") }
+        )
         self.warnings = ["files that the manifest does not list are not imported: \(names)"]
     }
 
@@ -77,22 +82,36 @@ struct ExportFolder {
     }
 
     /// Verifies one data file, and returns the number of its items.
-    private mutating func verifyAndAddFile(_ listed: String, manifestEntry entry: JSONValue) throws(ClusterError) -> Int {
+    private mutating func verifyAndAddFile(_ listed: String, manifestEntry entry: JSONValue)
+        throws(ClusterError) -> Int
+    {
         // The user may have unpacked the file; its checksum then does not apply.
         let isUnpacked = !Files.exists(listed) && listed.hasSuffix(".gz")
         let path = isUnpacked ? String(listed.dropLast(".gz".count)) : listed
         let expected = entry["itemCount"]?.int
         guard Files.exists(path), Files.size(path) > 0 || isUnpacked || expected == 0 else {
-            throw self.invalidExportError(state: "incomplete", path: listed, problem: "is missing or empty")
+            throw self.invalidExportError(
+                state: "incomplete",
+                path: listed,
+                problem: "is missing or empty"
+            )
         }
         if !isUnpacked, let checksum = entry["md5Checksum"]?.string,
             try Self.checksum(of: path) != checksum
         {
-            throw self.invalidExportError(state: "damaged", path: path, problem: "does not have the manifest's MD5 checksum")
+            throw self.invalidExportError(
+                state: "damaged",
+                path: path,
+                problem: "does not have the manifest's MD5 checksum"
+            )
         }
         let count = try Self.countLines(path)
         if let expected, count != expected {
-            throw self.invalidExportError(state: "damaged", path: path, problem: "has \(count) items; the manifest says \(expected)")
+            throw self.invalidExportError(
+                state: "damaged",
+                path: path,
+                problem: "has \(count) items; the manifest says \(expected)"
+            )
         }
         self.paths.append(path)
         return count
@@ -101,16 +120,20 @@ struct ExportFolder {
     private func checkItemCount(_ total: Int, against summary: JSONValue) throws(ClusterError) {
         guard let expected = summary["itemCount"]?.int, expected != total else { return }
         let problem = "has \(total) items; manifest-summary.json says \(expected)"
-        throw self.invalidExportError(state: total < expected ? "incomplete" : "damaged", path: self.folder, problem: problem)
+        throw self.invalidExportError(
+            state: total < expected ? "incomplete" : "damaged",
+            path: self.folder,
+            problem: problem
+        )
     }
 
     private var hint: String {
-        "Copy it again, or import it unverified: zcat -f \(Escape.shell(self.folder))/data/* | "
+        "Copy it again, or import it unverified: zcat -f \(TextEscaper.quoteForShell(self.folder))/data/* | "
             + "atoll table import - --name NAME"
     }
 
     private func invalidExportError(state: String, path: String, problem: String) -> ClusterError {
-        let name = Escape.terminal(path, max: .max)
+        let name = TextEscaper.escapeForTerminal(path, max: .max)
         return ClusterError("the export is \(state): \(name) \(problem)", hint: self.hint)
     }
 

@@ -25,7 +25,9 @@ public struct ImportInput: Sendable {
         self.name = name == "-" ? "standard input" : name
         self.paths = [name]
         var status = stat()
-        guard name == "-" || stat(name, &status) == 0 else { throw Self.fileError(operation: "read", path: name) }
+        guard name == "-" || stat(name, &status) == 0 else {
+            throw Self.fileError(operation: "read", path: name)
+        }
         if status.st_mode & S_IFMT == S_IFDIR {
             let export = try ExportFolder(under: name)
             (self.paths, self.warnings) = (export.paths, export.warnings)
@@ -37,7 +39,10 @@ public struct ImportInput: Sendable {
             let file = open(name, O_RDONLY | O_CLOEXEC)
             guard file >= 0 else { throw Self.fileError(operation: "read", path: name) }
             defer { close(file) }
-            try Self.rejectZeroFilledInput(try Self.readChunk(from: file, name: name) ?? [], name: name)
+            try Self.rejectZeroFilledInput(
+                try Self.readChunk(from: file, name: name) ?? [],
+                name: name
+            )
         }
     }
 
@@ -87,7 +92,9 @@ public struct ImportInput: Sendable {
         name: String,
         bytesMax: Int
     ) throws(ClusterError) -> Int32 {
-        guard pipe >= 0, let copy = tmpfile().map(fileno) else { throw self.fileError(operation: "read", path: name) }
+        guard pipe >= 0, let copy = tmpfile().map(fileno) else {
+            throw self.fileError(operation: "read", path: name)
+        }
         var total = 0
         while let piece = try self.readChunk(from: pipe, name: name) {
             if total == 0 { try self.rejectZeroFilledInput(piece, name: name) }
@@ -98,7 +105,9 @@ public struct ImportInput: Sendable {
                     hint: "Compress the data, or save it to a file and import that."
                 )
             }
-            guard Files.write(piece, to: copy) else { throw self.fileError(operation: "keep a copy of", path: name) }
+            guard Files.write(piece, to: copy) else {
+                throw self.fileError(operation: "keep a copy of", path: name)
+            }
         }
         return copy
     }

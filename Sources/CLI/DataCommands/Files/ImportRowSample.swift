@@ -35,13 +35,13 @@ struct ImportRowSample {
     }
 
     /// The columns with the types that their values state.
-    var relation: Relation {
+    var relation: SourceRelation {
         let columns = self.names.map { name in
             let types = Set((self.values[name] ?? []).lazy.map { ScalarKeyType($0.type) })
             let type = types.count == 1 ? types.first ?? nil : nil
-            return Relation.Column(name: name, type: ColumnType(type ?? .string))
+            return SourceRelation.Column(name: name, type: ColumnType(type ?? .string))
         }
-        return Relation(name: Relation.rows, columns: columns, key: self.key)
+        return SourceRelation(name: SourceRelation.rows, columns: columns, key: self.key)
     }
 
     /// The guessed key: columns with conventional key names, or else the first that are unique.

@@ -3,7 +3,7 @@ public import DataModel
 import UserText
 
 /// A table of a database, or the rows of a plain file.
-public struct Relation: Equatable, Sendable {
+public struct SourceRelation: Equatable, Sendable {
     public struct Column: Equatable, Sendable {
         public var name: String
         public var type: ColumnType
@@ -46,7 +46,7 @@ public struct RowRejection: Error, Equatable, Sendable {
 }
 
 /// One row of a file; SQL NULLs and empty CSV fields have no cell.
-public struct Row {
+public struct SourceRow {
     public typealias Cells = [(name: String, value: AttributeValue)]
 
     /// The index of the row's relation in its source.
@@ -59,12 +59,12 @@ public struct Row {
 /// The relations and rows of an input file in any format.
 public protocol ImportSource: AnyObject {
     var format: FileFormat { get }
-    var relations: [Relation] { get }
+    var relations: [SourceRelation] { get }
     /// Warnings about content that is skipped or guessed.
     var warnings: [String] { get }
 
     /// Passes each row to `take`, from the first, until it returns false.
-    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError)
+    func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError)
 }
 
 /// The kinds of file that are read, by the names that `--format` takes.
@@ -102,7 +102,7 @@ public enum FileFormat: String, CaseIterable, Sendable {
             throw ClusterError(
                 "\(input.name) is a pg_dump archive, which only PostgreSQL reads",
                 hint:
-                    "pg_restore -f - \(Escape.shell(input.name)) | atoll table import - "
+                    "pg_restore -f - \(TextEscaper.quoteForShell(input.name)) | atoll table import - "
                     + "--name NAME"
             )
         } else if first.hasPrefix("$ION_1_0") {
@@ -131,7 +131,8 @@ public enum FileFormat: String, CaseIterable, Sendable {
     private static let sqlStarts = ["PRAGMA", "BEGIN", "BEGIN;", "CREATE", "DROP", "SET", "INSERT"]
 
     /// Opens a file, reading as much as is needed to determine its schema.
-    public func openSource(_ input: ImportInput, csv: CSVOptions = .init()) throws(ClusterError) -> any ImportSource
+    public func openSource(_ input: ImportInput, csv: CSVOptions = .init()) throws(ClusterError)
+        -> any ImportSource
     {
         switch self {
         case .json, .dynamoDBJSON: try JSONSource(input, format: self)

@@ -32,7 +32,9 @@ struct ImportCommand {
         self.command = command
         self.reporter = reporter
         let isDryRun = command.hasOption("--dry-run") || command.hasOption("--write-mapping")
-        let context = isDryRun && !command.hasOption("--into") ? nil : try DataCommandContext(command, reporter)
+        let context =
+            isDryRun && !command.hasOption("--into")
+            ? nil : try DataCommandContext(command, reporter)
         self.context = context
         self.existing = try command.optionValue("--into").flatMap { name throws(ClusterError) in
             try context?.findTable(name)
@@ -40,7 +42,10 @@ struct ImportCommand {
     }
 
     func run() throws(ClusterError) -> Int32 {
-        var input = try ImportInput(self.command.positionals[0], encoding: try self.command.parseEncoding())
+        var input = try ImportInput(
+            self.command.positionals[0],
+            encoding: try self.command.parseEncoding()
+        )
         input.from = self.command.optionValue("--from")
         let (source, mapping) = try self.openSourceAndMapping(input)
         var json: JSONValue = [
@@ -81,7 +86,9 @@ struct ImportCommand {
             json["refusedByTable"] = .integer(rejected)
             self.printSummary(load, job: job, items: max(0, tally.items - rejected))
         } else {
-            self.reporter.printText("\(DisplayFormat.pluralize(tally.items, "item")) would be imported (dry run)")
+            self.reporter.printText(
+                "\(DisplayFormat.pluralize(tally.items, "item")) would be imported (dry run)"
+            )
         }
         json["items"] = .integer(max(0, tally.items - rejected))
         json["elapsedMs"] = self.stopwatch.milliseconds
@@ -90,21 +97,26 @@ struct ImportCommand {
     }
 
     /// Reads the file's columns, and maps them to attributes.
-    private func openSourceAndMapping(_ input: ImportInput) throws(ClusterError) -> (any ImportSource, ImportMapping) {
+    private func openSourceAndMapping(_ input: ImportInput) throws(ClusterError) -> (
+        any ImportSource, ImportMapping
+    ) {
         var options = try CSVOptions(self.command)
         let source = try self.openSource(input, options: options)
         do { return (source, try self.loadOrProposeMapping(for: source)) } catch {
             // A mapping or a key may name the columns of a CSV file exactly as its header does.
             options.keepsNames = true
             options.trimsSpaces = options.trimsSpaces ?? false
-            guard source.format == .csv, let literal = try? self.openSource(input, options: options),
+            guard source.format == .csv,
+                let literal = try? self.openSource(input, options: options),
                 let mapping = try? self.loadOrProposeMapping(for: literal)
             else { throw error }
             return (literal, mapping)
         }
     }
 
-    private func openSource(_ input: ImportInput, options: CSVOptions) throws(ClusterError) -> any ImportSource {
+    private func openSource(_ input: ImportInput, options: CSVOptions) throws(ClusterError)
+        -> any ImportSource
+    {
         let word = self.command.optionValue("--format")
         guard
             let format = word == nil ? try FileFormat(of: input) : FileFormat(rawValue: word ?? "")
@@ -134,7 +146,8 @@ struct ImportCommand {
                 if case .failure(let rejection) = row.cells {
                     let found = rejection.found.isEmpty ? "" : " (\(rejection.found.prefix(200)))"
                     reason =
-                        "; its first row: " + Escape.terminal(rejection.reason + found, max: .max)
+                        "; its first row: "
+                        + TextEscaper.escapeForTerminal(rejection.reason + found, max: .max)
                 }
                 return false
             }
@@ -146,20 +159,29 @@ struct ImportCommand {
         return source
     }
 
-    private func loadOrProposeMapping(for source: any ImportSource) throws(ClusterError) -> ImportMapping {
+    private func loadOrProposeMapping(for source: any ImportSource) throws(ClusterError)
+        -> ImportMapping
+    {
         let existing = self.existing.map { ImportMapping(described: $0.json) }
         guard let path = self.command.optionValue("--mapping") else {
-            if let existing { return try ImportMappingProposer(source).proposeMapping(into: existing) }
-            let key = (self.command.optionValue("--key") ?? "").split(separator: ",").map(String.init)
+            if let existing {
+                return try ImportMappingProposer(source).proposeMapping(into: existing)
+            }
+            let key = (self.command.optionValue("--key") ?? "").split(separator: ",").map(
+                String.init
+            )
             guard key.count <= 2, Set(key).count == key.count else {
                 throw ClusterError(
                     "--key takes one or two different columns",
                     hint: "For example: artist,title"
                 )
             }
-            return try ImportMappingProposer(source).proposeMapping(table: try self.targetTableName(), key: key)
+            return try ImportMappingProposer(source).proposeMapping(
+                table: try self.targetTableName(),
+                key: key
+            )
         }
-        let bytes = try TextFile.read(path, limit: InputLimit("a mapping", mebibytes: 1)).bytes
+        let bytes = try TextFile.read(path, limit: FileSizeLimit("a mapping", mebibytes: 1)).bytes
         var mapping = try ImportMapping(yaml: bytes, path: path, for: source)
         mapping.table = self.command.optionValue("--name") ?? existing?.table ?? mapping.table
         guard let existing else { return mapping }
@@ -183,7 +205,9 @@ struct ImportCommand {
             )
         }
         let file = self.command.positionals[0].split(separator: "/").last
-        return ImportMappingProposer.sanitizeTableName(String(file?.split(separator: ".").first ?? "imported"))
+        return ImportMappingProposer.sanitizeTableName(
+            String(file?.split(separator: ".").first ?? "imported")
+        )
     }
 
     private func writeMapping(_ mapping: ImportMapping, to path: String) throws(ClusterError) {
@@ -208,29 +232,38 @@ struct ImportCommand {
             ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
         self.reporter.printText(
             "wrote \(path), and imported nothing\n  edit it, then: "
-                + line.map(Escape.shell).joined(separator: " ")
+                + line.map(TextEscaper.quoteForShell).joined(separator: " ")
         )
     }
 
     private func printPlan(input: ImportInput, source: any ImportSource, mapping: ImportMapping) {
-        let start = "\(input.name) is \(source.format.title), \(DisplayFormat.bytes(UInt64(input.bytes)))"
+        let start =
+            "\(input.name) is \(source.format.title), \(DisplayFormat.bytes(UInt64(input.bytes)))"
         var warnings = source.warnings
         if let path = self.command.optionValue("--mapping") {
             self.reporter.printText("\(start); using the mapping in \(path)")
             let left = source.relations.map(\.name).filter { name in
                 !mapping.rules.contains { $0.relation == name }
             }
-            if !left.isEmpty { warnings.append("the mapping omits " + left.joined(separator: ", ")) }
+            if !left.isEmpty {
+                warnings.append("the mapping omits " + left.joined(separator: ", "))
+            }
         } else {
-            self.reporter.printText("\(start); using this mapping (to change it: --write-mapping FILE)")
-            self.reporter.printText(mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined())
+            self.reporter.printText(
+                "\(start); using this mapping (to change it: --write-mapping FILE)"
+            )
+            self.reporter.printText(
+                mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined()
+            )
         }
         self.printWarnings(warnings)
     }
 
     private func printWarnings(_ warnings: [String]) {
         for warning in warnings {
-            self.reporter.printText(self.reporter.style.yellow(Escape.terminal(warning, max: .max)))
+            self.reporter.printText(
+                self.reporter.style.yellow(TextEscaper.escapeForTerminal(warning, max: .max))
+            )
         }
     }
 
@@ -248,9 +281,13 @@ struct ImportCommand {
             seen += 1
             if seen.isMultiple(of: 256) {
                 try InterruptSignal.throwIfReceived()
-                self.reporter.showProgress("reading: \(seen) rows, \(stopwatch.formatElapsed(itemCount: seen))")
+                self.reporter.showProgress(
+                    "reading: \(seen) rows, \(stopwatch.formatElapsed(itemCount: seen))"
+                )
             }
-            guard let item = tally.convertAndCount(row, with: converter), let staging else { return true }
+            guard let item = tally.convertAndCountRow(row, with: converter), let staging else {
+                return true
+            }
             ExportFormat.json.appendItemLine(item, to: &lines)
             if lines.count >= Self.objectBytes {
                 try staging.addObject(lines)
@@ -267,7 +304,8 @@ struct ImportCommand {
         if rejected > 0 {
             let first = job.result?.arrayMember("refusals").first?.stringMember("message") ?? ""
             self.reporter.printText(
-                "the table rejected \(rejected) more, such as: " + Escape.terminal(first, max: .max)
+                "the table rejected \(rejected) more, such as: "
+                    + TextEscaper.escapeForTerminal(first, max: .max)
             )
         }
         self.reporter.printText(

@@ -36,10 +36,13 @@ struct ImportStatistics {
     var items: Int { self.rows - self.rejected - self.repeated }
 
     /// Converts and counts a row; nil if it is rejected.
-    mutating func convertAndCount(_ row: Row, with converter: RowConverter) -> Item? {
+    mutating func convertAndCountRow(_ row: SourceRow, with converter: RowConverter) -> Item? {
         self.rowCounts[row.relation] += 1
         do throws(RowRejection) {
-            let (key, item) = try converter.makeItem(from: row, number: self.rowCounts[row.relation])
+            let (key, item) = try converter.makeItem(
+                from: row,
+                number: self.rowCounts[row.relation]
+            )
             let hash = XXHash64.hash(key.bytes)
             if self.keys.contains(hash) {
                 self.repeated += 1
@@ -55,7 +58,7 @@ struct ImportStatistics {
         }
     }
 
-    private mutating func recordRejection(_ rejection: RowRejection, for row: Row) {
+    private mutating func recordRejection(_ rejection: RowRejection, for row: SourceRow) {
         func indexOfGroup(_ reason: RejectionGroup) -> Int? {
             self.reasons.firstIndex { $0.relation == reason.relation && $0.text == reason.text }
         }
@@ -67,7 +70,7 @@ struct ImportStatistics {
         if index == self.reasons.count { self.reasons.append(reason) }
         self.reasons[index].rows += 1
         guard self.reasons[index].examples.count < Self.examplesMax else { return }
-        let found = Escape.terminal(rejection.found)
+        let found = TextEscaper.escapeForTerminal(rejection.found)
         self.reasons[index].examples.append(
             (row.line.map { "line \($0)" } ?? "row \(self.rowCounts[row.relation])")
                 + (found.isEmpty ? "" : " (\(found))")
@@ -80,14 +83,15 @@ struct ImportStatistics {
         let counts = zip(self.relations, self.rowCounts).filter { $1 > 0 }.map { "\($1) \($0)" }
         var text =
             isOfSeveral
-            ? "  rows: " + Escape.terminal(counts.joined(separator: ", "), max: .max) + "\n" : ""
+            ? "  rows: " + TextEscaper.escapeForTerminal(counts.joined(separator: ", "), max: .max)
+                + "\n" : ""
         guard !self.reasons.isEmpty else { return text }
         var table = ReportTable(indent: 2, headings: ["rows", "reason", "examples"])
         for reason in self.reasons.sorted(by: { $0.rows > $1.rows }) {
             let owner = isOfSeveral ? self.relations[reason.relation] + ": " : ""
             table.addRow([
                 .warningNumber("\(reason.rows)"),
-                .plain(Escape.terminal(owner + reason.text, max: .max)),
+                .plain(TextEscaper.escapeForTerminal(owner + reason.text, max: .max)),
                 .dim(reason.examples.joined(separator: ", ")),
             ])
         }

@@ -15,8 +15,13 @@ final class StagedImport {
     var name: String { self.mapping.table }
 
     /// Rejects a table name that is in use, before a long file is read.
-    init(_ mapping: ImportMapping, into existing: DataCommandContext.Table?, _ context: DataCommandContext) throws(ClusterError) {
-        let region = existing?.region ?? context.command.optionValue("--region") ?? context.regions[0]
+    init(
+        _ mapping: ImportMapping,
+        into existing: DataCommandContext.Table?,
+        _ context: DataCommandContext
+    ) throws(ClusterError) {
+        let region =
+            existing?.region ?? context.command.optionValue("--region") ?? context.regions[0]
         if existing == nil, try context.describeTable(mapping.table, in: region) != nil {
             throw ClusterError(
                 "table \(mapping.table) already exists in \(region)",

@@ -30,7 +30,7 @@ struct ColumnTemplate: Equatable, Sendable {
     }
 
     /// Expands the template; nil if the row lacks a column, which keeps the item out of that index.
-    func expand(with cells: Row.Cells, rowNumber: Int) -> [UInt8]? {
+    func expand(with cells: SourceRow.Cells, rowNumber: Int) -> [UInt8]? {
         var bytes: [UInt8] = []
         for part in self.parts {
             switch part {

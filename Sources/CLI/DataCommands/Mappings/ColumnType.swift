@@ -60,7 +60,8 @@ public enum ColumnType: String, CaseIterable, Sendable {
             return digits.isEmpty ? nil : try .parseNumber(Array(digits))
         case (.number, .bool(let isTrue)): return isTrue ? 1 : 0
         case (.boolean, _):
-            let word = String(utf8: ColumnTemplate.scalarText(of: value)?.prefix(20) ?? []).lowercased()
+            let word = String(utf8: ColumnTemplate.scalarText(of: value)?.prefix(20) ?? [])
+                .lowercased()
             // The last two of each list are MySQL `BIT` values.
             if ["true", "t", "yes", "y", "1", "01", "\u{1}"].contains(word) { return true }
             if ["false", "f", "no", "n", "0", "00", "\0"].contains(word) { return false }
@@ -75,7 +76,8 @@ public enum ColumnType: String, CaseIterable, Sendable {
             }
             let parsed = try AttributeValue(plain: json)
             return self == .json ? parsed : try Self.convertListToSet(parsed)
-        case (.dynamoDBJSON, .string(let text)): return CSVValue.parseConsoleDocument(text[...]) ?? value
+        case (.dynamoDBJSON, .string(let text)):
+            return CSVValue.parseConsoleDocument(text[...]) ?? value
         case (.json, _), (.dynamoDBJSON, _): return value
         case (.set, _): return try Self.convertListToSet(value)
         case (.number, _), (.binary, _):
@@ -84,7 +86,9 @@ public enum ColumnType: String, CaseIterable, Sendable {
     }
 
     /// Converts a list to a set; nil for an empty list, since sets cannot be empty.
-    private static func convertListToSet(_ value: AttributeValue) throws(RowRejection) -> AttributeValue? {
+    private static func convertListToSet(_ value: AttributeValue) throws(RowRejection)
+        -> AttributeValue?
+    {
         guard case .list(let elements) = value else { throw RowRejection("not a list") }
         var (strings, numbers) = (Set<[UInt8]>(), Set<DecimalNumber>())
         for element in elements {

@@ -10,19 +10,25 @@ extension ImportMapping {
     /// The mapping as an editable YAML file.
     public var yaml: String {
         func formatYAMLComment(_ text: String) -> String {
-            text.isEmpty ? "" : "  # " + Escape.terminal(text, max: .max)
+            text.isEmpty ? "" : "  # " + TextEscaper.escapeForTerminal(text, max: .max)
         }
         var lines = ["table: " + Self.formatYAMLScalar(self.table)]
         lines.append("key: " + Self.formatKeySchema(self.key) + formatYAMLComment(self.comment))
         if !self.indexes.isEmpty { lines.append("indexes:") }
-        lines += self.indexes.map { "  \(Self.formatYAMLScalar($0.name)): " + Self.formatKeySchema($0.key) }
+        lines += self.indexes.map {
+            "  \(Self.formatYAMLScalar($0.name)): " + Self.formatKeySchema($0.key)
+        }
         lines.append("from:")
         for rule in self.rules {
             let isEmpty = rule.added.isEmpty && rule.columns.isEmpty
             lines.append(
-                "  \(Self.formatYAMLScalar(rule.relation)):" + (isEmpty ? " {}" : "") + formatYAMLComment(rule.comment)
+                "  \(Self.formatYAMLScalar(rule.relation)):" + (isEmpty ? " {}" : "")
+                    + formatYAMLComment(rule.comment)
             )
-            lines += Self.formatYAMLMapping("add", pairs: rule.added.map { ($0.name, $0.template.text) })
+            lines += Self.formatYAMLMapping(
+                "add",
+                pairs: rule.added.map { ($0.name, $0.template.text) }
+            )
             lines += Self.formatYAMLMapping(
                 "columns",
                 pairs: rule.columns.map {
@@ -59,7 +65,9 @@ extension ImportMapping {
         guard !isPlain || text.isEmpty || text.first == "-" else { return text }
         let escaped = text.unicodeScalars.map { scalar in
             guard scalar != "\"", scalar != "\\" else { return "\\\(scalar)" }
-            guard TerminalText.displayWidth(of: Character(scalar)) == 0 else { return String(scalar) }
+            guard TerminalText.displayWidth(of: Character(scalar)) == 0 else {
+                return String(scalar)
+            }
             let digits = String(scalar.value, radix: 16)
             return "\\U" + String(repeating: "0", count: 8 - digits.count) + digits
         }
@@ -67,12 +75,15 @@ extension ImportMapping {
     }
 
     /// Parses a mapping and validates it against the input file's schema.
-    public init(yaml bytes: [UInt8], path: String, for source: any ImportSource) throws(ClusterError) {
-        var rules = YAMLRules.template
+    public init(yaml bytes: [UInt8], path: String, for source: any ImportSource)
+        throws(ClusterError)
+    {
+        var rules = YAMLParserOptions.template
         (rules.subject, rules.hasFunctions) = ("mapping", false)
         let reader = ImportMappingParser(path: path, source: source)
         let root: YAMLNode?
-        do throws(YAMLError) { root = try YAMLParser.parseDocument(in: bytes, rules: rules) } catch {
+        do throws(YAMLError) { root = try YAMLParser.parseDocument(in: bytes, rules: rules) } catch
+        {
             throw reader.makeError(error.message, line: error.line ?? 1)
         }
         self = try reader.readMapping(root ?? YAMLNode(line: 1, content: .mapping([])))
@@ -85,7 +96,7 @@ private struct ImportMappingParser {
 
     func makeError(_ message: String, line: Int, hint: String = "") -> ClusterError {
         ClusterError(
-            "\(self.path):\(line): \(Escape.terminal(message, max: .max))",
+            "\(self.path):\(line): \(TextEscaper.escapeForTerminal(message, max: .max))",
             hint: hint.isEmpty ? "For a valid mapping to edit, use --write-mapping FILE." : hint
         )
     }
@@ -93,12 +104,14 @@ private struct ImportMappingParser {
     private func unknownNameError(_ what: String, name: String, among known: [String], line: Int)
         -> ClusterError
     {
-        let near = SpellingSuggestion.nearest(to: name, among: known).map { "Did you mean \"\($0)\"?" }
+        let near = SpellingSuggestion.nearest(to: name, among: known).map {
+            "Did you mean \"\($0)\"?"
+        }
         let hint = near ?? "Available: " + known.prefix(30).joined(separator: ", ")
         return self.makeError(
             "there is no \(what) \"\(name)\"",
             line: line,
-            hint: Escape.terminal(hint, max: .max)
+            hint: TextEscaper.escapeForTerminal(hint, max: .max)
         )
     }
 
@@ -115,7 +128,10 @@ private struct ImportMappingParser {
         let allowed = Set(known ?? [])
         for entry in entries {
             guard !entry.key.isEmpty, seen.insert(entry.key).inserted else {
-                throw self.makeError("\"\(entry.key)\" is a duplicate or invalid name", line: entry.line)
+                throw self.makeError(
+                    "\"\(entry.key)\" is a duplicate or invalid name",
+                    line: entry.line
+                )
             }
             if let known, !allowed.contains(entry.key) {
                 throw self.unknownNameError(what, name: entry.key, among: known, line: entry.line)
@@ -163,7 +179,12 @@ private struct ImportMappingParser {
         return try parts.map { part throws(ClusterError) in
             let name = try self.readString(part)
             guard let type = ColumnType(rawValue: name)?.keyType else {
-                throw self.unknownNameError("key type", name: name, among: ["string", "number", "binary"], line: part.line)
+                throw self.unknownNameError(
+                    "key type",
+                    name: name,
+                    among: ["string", "number", "binary"],
+                    line: part.line
+                )
             }
             return KeyAttribute(part.key, type)
         }
@@ -186,7 +207,12 @@ private struct ImportMappingParser {
                 }
                 for name in template.columns where name != ColumnTemplate.rowNumber {
                     guard let known, !known.contains(name) else { continue }
-                    throw self.unknownNameError("column", name: name, among: known, line: added.line)
+                    throw self.unknownNameError(
+                        "column",
+                        name: name,
+                        among: known,
+                        line: added.line
+                    )
                 }
                 rule.added.append((added.key, template))
             }
@@ -201,8 +227,17 @@ private struct ImportMappingParser {
         let isRenamed = words.count == 3 && words[1] == "as"
         let name = isRenamed ? words[0] : text
         guard let type = ColumnType(rawValue: name) else {
-            throw self.unknownNameError("type", name: name, among: ColumnType.allCases.map(\.rawValue), line: entry.line)
+            throw self.unknownNameError(
+                "type",
+                name: name,
+                among: ColumnType.allCases.map(\.rawValue),
+                line: entry.line
+            )
         }
-        return ImportMapping.Column(name: entry.key, type: type, attribute: isRenamed ? words[2] : nil)
+        return ImportMapping.Column(
+            name: entry.key,
+            type: type,
+            attribute: isRenamed ? words[2] : nil
+        )
     }
 }

@@ -84,7 +84,9 @@ extension ImportMapping {
         }
         self.init(table: table["TableName"]?.string ?? "", key: decodeKeySchema(table))
         self.comment = "from the existing table"
-        self.indexes = (table.arrayMember("GlobalSecondaryIndexes") + table.arrayMember("LocalSecondaryIndexes"))
+        self.indexes =
+            (table.arrayMember("GlobalSecondaryIndexes")
+            + table.arrayMember("LocalSecondaryIndexes"))
             .map { ($0["IndexName"]?.string ?? "", decodeKeySchema($0)) }
     }
 }

@@ -13,7 +13,7 @@ public struct ImportMappingProposer {
     /// The width to which integers in sort keys are padded.
     private static let width = 10
 
-    private let relations: [Relation]
+    private let relations: [SourceRelation]
     private let format: FileFormat
 
     public init(_ source: any ImportSource) {
@@ -24,7 +24,9 @@ public struct ImportMappingProposer {
     /// Proposes a mapping of every relation into a new table.
     ///
     /// `key` lists the user's key columns, if any. Throws if the file lacks them.
-    public func proposeMapping(table: String, key: [String] = []) throws(ClusterError) -> ImportMapping {
+    public func proposeMapping(table: String, key: [String] = []) throws(ClusterError)
+        -> ImportMapping
+    {
         guard self.relations.count == 1 else {
             guard key.isEmpty else {
                 throw ClusterError(
@@ -33,7 +35,10 @@ public struct ImportMappingProposer {
                     hint: "Edit the keys in a mapping: --write-mapping FILE"
                 )
             }
-            var mapping = ImportMapping(table: table, key: self.makeKeySchema(partition: "PK", sort: "SK"))
+            var mapping = ImportMapping(
+                table: table,
+                key: self.makeKeySchema(partition: "PK", sort: "SK")
+            )
             self.addSingleTableRules(&mapping, mayAddIndexes: true)
             return mapping
         }
@@ -72,38 +77,48 @@ public struct ImportMappingProposer {
         return mapping
     }
 
-    private func requireColumns(_ names: [String], in relation: Relation, hint: String)
+    private func requireColumns(_ names: [String], in relation: SourceRelation, hint: String)
         throws(ClusterError)
     {
         guard let name = names.first(where: { relation.column(named: $0) == nil }) else { return }
         let known = relation.columns.prefix(30).map(\.name).joined(separator: ", ")
         throw ClusterError(
-            Escape.terminal("the file has no column \(name); its columns are: \(known)", max: .max),
+            TextEscaper.escapeForTerminal(
+                "the file has no column \(name); its columns are: \(known)",
+                max: .max
+            ),
             hint: hint
         )
     }
 
     // MARK: One relation
 
-    private func singleRelationMapping(_ relation: Relation, table: String) -> ImportMapping {
+    private func singleRelationMapping(_ relation: SourceRelation, table: String) -> ImportMapping {
         func makeKeyAttribute(_ name: String) -> KeyAttribute {
             KeyAttribute(name, relation.column(named: name)?.type.keyType ?? .string)
         }
         var mapping = ImportMapping(table: table, key: relation.key.prefix(2).map(makeKeyAttribute))
         var added: [(name: String, template: ColumnTemplate)] = []
         mapping.comment =
-            relation.name == Relation.rows
+            relation.name == SourceRelation.rows
             ? "guessed from the first rows; override with --key COLUMN[,COLUMN]" : "the primary key"
         if relation.key.isEmpty {
             mapping.key = [KeyAttribute(self.unusedName("row"), .number)]
             mapping.comment =
                 "row number, because no key was found; set one with --key COLUMN[,COLUMN]"
             added = [
-                (mapping.key[0].text, ColumnTemplate(parts: [.column(ColumnTemplate.rowNumber, width: 0)]))
+                (
+                    mapping.key[0].text,
+                    ColumnTemplate(parts: [.column(ColumnTemplate.rowNumber, width: 0)])
+                )
             ]
         } else if relation.key.count > 2 {
             mapping.key[1] = KeyAttribute(self.unusedName("SK"), .string)
-            let rest = self.makeKeyTemplate(relation, columns: Array(relation.key.dropFirst()), isSorted: true)
+            let rest = self.makeKeyTemplate(
+                relation,
+                columns: Array(relation.key.dropFirst()),
+                isSorted: true
+            )
             added = [(mapping.key[1].text, ColumnTemplate(parts: Array(rest.parts.dropFirst(2))))]
         }
         for reference in relation.references.prefix(Self.indexesMax)
@@ -117,7 +132,9 @@ public struct ImportMappingProposer {
         return mapping
     }
 
-    private func makeRule(for relation: Relation, keys: ImportMapping.Key = []) -> ImportMapping.Rule {
+    private func makeRule(for relation: SourceRelation, keys: ImportMapping.Key = [])
+        -> ImportMapping.Rule
+    {
         var rule = ImportMapping.Rule(relation: relation.name)
         for column in relation.columns where !self.format.isJSON {
             let key = keys.first { $0.text == column.name }
@@ -135,11 +152,20 @@ public struct ImportMappingProposer {
         for relation in self.relations {
             var references = self.foreignKeys(of: relation)
             var rule = self.makeRule(for: relation)
-            var keys = [self.makeKeyTemplate(relation, columns: relation.key), ColumnTemplate(parts: [.text(relation.name)])]
+            var keys = [
+                self.makeKeyTemplate(relation, columns: relation.key),
+                ColumnTemplate(parts: [.text(relation.name)]),
+            ]
             rule.comment = "one item collection per row"
-            if !referred.contains(relation.name), let parent = self.parentForeignKey(of: relation, among: references) {
+            if !referred.contains(relation.name),
+                let parent = self.parentForeignKey(of: relation, among: references)
+            {
                 let own = relation.key.filter { !parent.columns.contains($0) }
-                keys[0] = self.makeKeyTemplate(relation, columns: parent.columns, as: parent.relation)
+                keys[0] = self.makeKeyTemplate(
+                    relation,
+                    columns: parent.columns,
+                    as: parent.relation
+                )
                 if !own.isEmpty || relation.key.isEmpty {
                     keys[1] = self.makeKeyTemplate(relation, columns: own, isSorted: true)
                 }
@@ -147,11 +173,15 @@ public struct ImportMappingProposer {
                 references.removeAll { $0 == parent }
             }
             rule.added = Array(zip(mapping.key.map(\.text), keys))
-            rule.added.append((self.unusedName("entity"), ColumnTemplate(parts: [.text(relation.name)])))
+            rule.added.append(
+                (self.unusedName("entity"), ColumnTemplate(parts: [.text(relation.name)]))
+            )
             for (position, reference) in references.enumerated() {
                 let name = "GSI\(position + 1)"
                 if mayAddIndexes, position == mapping.indexes.count, position < Self.indexesMax {
-                    mapping.indexes.append((name, self.makeKeySchema(partition: name + "PK", sort: name + "SK")))
+                    mapping.indexes.append(
+                        (name, self.makeKeySchema(partition: name + "PK", sort: name + "SK"))
+                    )
                 }
                 let columns = reference.columns.joined(separator: ", ")
                 guard let index = mapping.indexes.first(where: { $0.name == name }) else {
@@ -161,7 +191,11 @@ public struct ImportMappingProposer {
                 rule.added += zip(
                     index.key.map(\.text),
                     [
-                        self.makeKeyTemplate(relation, columns: reference.columns, as: reference.relation),
+                        self.makeKeyTemplate(
+                            relation,
+                            columns: reference.columns,
+                            as: reference.relation
+                        ),
                         self.makeKeyTemplate(relation, columns: relation.key, isSorted: true),
                     ]
                 ).map { ($0, $1) }
@@ -174,7 +208,7 @@ public struct ImportMappingProposer {
     /// Returns the foreign keys to relations in the file, in the order of the target's primary key.
     ///
     /// `targets` is kept only if a foreign key references other columns.
-    private func foreignKeys(of relation: Relation) -> [Relation.ForeignKey] {
+    private func foreignKeys(of relation: SourceRelation) -> [SourceRelation.ForeignKey] {
         relation.references.compactMap { reference in
             let other =
                 self.relations.first { $0.name == reference.relation }
@@ -197,9 +231,9 @@ public struct ImportMappingProposer {
     ///
     /// It prefers a prefix of the primary key, then a cascading key, then the first.
     private func parentForeignKey(
-        of relation: Relation,
-        among references: [Relation.ForeignKey]
-    ) -> Relation.ForeignKey? {
+        of relation: SourceRelation,
+        among references: [SourceRelation.ForeignKey]
+    ) -> SourceRelation.ForeignKey? {
         let possible = references.filter { reference in
             reference.targets.isEmpty
                 && reference.columns.allSatisfy {
@@ -212,7 +246,7 @@ public struct ImportMappingProposer {
 
     /// Returns a template such as `orders#{id}`, using the row number if there are no columns.
     private func makeKeyTemplate(
-        _ relation: Relation,
+        _ relation: SourceRelation,
         columns: [String],
         as name: String? = nil,
         isSorted: Bool = false
@@ -234,7 +268,9 @@ public struct ImportMappingProposer {
     /// A name like this one that no column has.
     private func unusedName(_ name: String) -> String {
         var name = name
-        while self.relations.contains(where: { $0.column(named: name) != nil }) { name = "_" + name }
+        while self.relations.contains(where: { $0.column(named: name) != nil }) {
+            name = "_" + name
+        }
         return name
     }
 

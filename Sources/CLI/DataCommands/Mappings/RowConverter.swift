@@ -50,7 +50,9 @@ public struct RowConverter {
     /// Returns a row's item and key, or throws the reason that DynamoDB would reject it.
     ///
     /// The row's relation must have a rule. `number` is the row's number within that relation.
-    public func makeItem(from row: Row, number: Int) throws(RowRejection) -> (key: ItemKey, item: Item) {
+    public func makeItem(from row: SourceRow, number: Int) throws(RowRejection) -> (
+        key: ItemKey, item: Item
+    ) {
         guard let rule = self.rules[row.relation] else { preconditionFailure("it is left out") }
         let cells = try row.cells.get()
         func convertAttribute(_ name: [UInt8], _ value: AttributeValue, _ type: ColumnType)
@@ -60,7 +62,9 @@ public struct RowConverter {
                 throw RowRejection("an attribute's name is empty or too long")
             }
             do throws(RowRejection) {
-                return try type.convertValue(type == .number ? self.removingThousandsSeparators(value) : value)
+                return try type.convertValue(
+                    type == .number ? self.removingThousandsSeparators(value) : value
+                )
             } catch {
                 throw RowRejection(
                     "\(String(utf8: name.prefix(60))): \(error.reason)",
@@ -80,7 +84,9 @@ public struct RowConverter {
         var map = AttributeMap(entries.sorted { ByteComparison.isLess($0.name, $1.name) })
         for added in rule.added {
             guard let text = added.template.expand(with: cells, rowNumber: number) else {
-                guard self.schema.isKey(added.name), map[added.name] == nil else { continue }
+                guard self.schema.isKeyAttribute(added.name), map[added.name] == nil else {
+                    continue
+                }
                 throw RowRejection("the key \(added.template.text) lacks a column")
             }
             if let value = try convertAttribute(added.name, .string(text), added.type) {
@@ -91,14 +97,23 @@ public struct RowConverter {
             throw RowRejection("nested deeper than DynamoDB allows")
         }
         let item = Item(map)
-        guard !item.isTooLarge else { throw RowRejection("larger than 400 KB", found: "\(item.size) B") }
+        guard !item.isTooLarge else {
+            throw RowRejection("larger than 400 KB", found: "\(item.size) B")
+        }
         return (try self.validatedKey(of: item), item)
     }
 
     /// Applies `--decimal` to the text of a number.
-    private func removingThousandsSeparators(_ value: AttributeValue) throws(RowRejection) -> AttributeValue {
+    private func removingThousandsSeparators(_ value: AttributeValue) throws(RowRejection)
+        -> AttributeValue
+    {
         guard let decimal = self.decimal, case .string(let text) = value else { return value }
-        guard let plain = CSVValue.removingThousandsSeparators(CSVValue.trimmed(text[...]), decimal: decimal) else {
+        guard
+            let plain = CSVValue.removingThousandsSeparators(
+                CSVValue.trimmed(text[...]),
+                decimal: decimal
+            )
+        else {
             throw RowRejection("not a number", found: String(utf8: text.prefix(60)))
         }
         return .string(Array(plain))
@@ -118,7 +133,8 @@ public struct RowConverter {
             return key
         } catch {
             switch error {
-            case .missing(let attribute): throw RowRejection("\(attribute.text) of \(owner) is missing")
+            case .missing(let attribute):
+                throw RowRejection("\(attribute.text) of \(owner) is missing")
             case .empty(let attribute): throw RowRejection("\(attribute.text) of \(owner) is empty")
             case .typeMismatch(let attribute, let actual):
                 let type = ColumnType(attribute.type).rawValue

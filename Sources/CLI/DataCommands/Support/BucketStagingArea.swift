@@ -30,7 +30,9 @@ final class BucketStagingArea {
     }
 
     /// Creates a bucket if needed, and returns its location: a folder, or `s3://NAME`.
-    static func ensureExists(bucket name: String, context: DataCommandContext) throws(ClusterError) -> String {
+    static func ensureExists(bucket name: String, context: DataCommandContext) throws(ClusterError)
+        -> String
+    {
         let overview = try context.fetchBackupList()
         _ = try self.openBucket(name, settings: overview, context: context)
         return overview.s3 == nil ? overview.buckets + "/" + name : "s3://" + name
@@ -66,7 +68,9 @@ final class BucketStagingArea {
     func addObject(_ bytes: [UInt8]) throws(ClusterError) {
         self.count += 1
         let key = self.items + String(1_000_000 + self.count).dropFirst() + ".json"
-        _ = try Self.mappingBucketErrors { () throws(BucketError) in try self.bucket.write(bytes, to: key) }
+        _ = try Self.mappingBucketErrors { () throws(BucketError) in
+            try self.bucket.write(bytes, to: key)
+        }
     }
 
     /// Copies all that it holds, each object as a file.
@@ -85,7 +89,9 @@ final class BucketStagingArea {
 
     /// Returns the staged export's data files, concatenated.
     func concatenateDataFiles() throws(ClusterError) -> ImportInput {
-        guard let file = tmpfile().map(fileno) else { throw ImportInput.fileError(operation: "write", path: "in /tmp") }
+        guard let file = tmpfile().map(fileno) else {
+            throw ImportInput.fileError(operation: "write", path: "in /tmp")
+        }
         for object in try self.listObjects() where Self.isDataFile(object) {
             try InterruptSignal.throwIfReceived()
             try self.downloadObject(object, to: file, named: "in /tmp")
@@ -100,7 +106,9 @@ final class BucketStagingArea {
     private static func isDataFile(_ object: StoredObject) -> Bool { object.key.hasSuffix(".gz") }
 
     private func listObjects() throws(ClusterError) -> [StoredObject] {
-        try Self.mappingBucketErrors { () throws(BucketError) in try self.bucket.list(prefix: self.folder + "/") }
+        try Self.mappingBucketErrors { () throws(BucketError) in
+            try self.bucket.list(prefix: self.folder + "/")
+        }
     }
 
     private func downloadObject(_ object: StoredObject, to file: Int32, named path: String)
@@ -111,7 +119,9 @@ final class BucketStagingArea {
             let piece = try Self.mappingBucketErrors { () throws(BucketError) in
                 try self.bucket.read(object, from: offset)
             }
-            guard Files.write(piece, to: file) else { throw ImportInput.fileError(operation: "write", path: path) }
+            guard Files.write(piece, to: file) else {
+                throw ImportInput.fileError(operation: "write", path: path)
+            }
             offset += piece.count
         }
     }

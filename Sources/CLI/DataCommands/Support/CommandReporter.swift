@@ -29,7 +29,9 @@ final class CommandReporter {
     }
 
     /// Prints the final result if `--json` is set.
-    func printResult(_ json: JSONValue) { if self.isJSON { self.write(json.prettyPrinted() + "\n") } }
+    func printResult(_ json: JSONValue) {
+        if self.isJSON { self.write(json.prettyPrinted() + "\n") }
+    }
 
     func printError(_ error: ClusterError) {
         self.clearProgress()
@@ -41,13 +43,14 @@ final class CommandReporter {
 
     /// Overwrites one line on a terminal, and otherwise prints a line periodically.
     func showProgress(_ text: @autoclosure () -> String) {
-        guard self.shownAt.elapsed >= (self.isTerminal ? Self.terminalInterval : Self.logInterval) else {
+        guard self.shownAt.elapsed >= (self.isTerminal ? Self.terminalInterval : Self.logInterval)
+        else {
             return
         }
         self.shownAt = Stopwatch()
         self.clearProgress()
         self.isProgressShown = self.isTerminal
-        let line = "  " + Escape.terminal(text(), max: .max)
+        let line = "  " + TextEscaper.escapeForTerminal(text(), max: .max)
         let shown = TerminalText.truncated(line, to: (self.console.style.width ?? 80) - 1)
         self.console.printToStandardError(self.isTerminal ? shown : shown + "\n")
     }
@@ -76,7 +79,9 @@ struct Stopwatch {
 
     var milliseconds: JSONValue { .integer(self.elapsed / 1_000_000) }
 
-    func ratePerSecond(_ count: Int) -> Int { Int(Double(count) * 1e9 / Double(max(1, self.elapsed))) }
+    func ratePerSecond(_ count: Int) -> Int {
+        Int(Double(count) * 1e9 / Double(max(1, self.elapsed)))
+    }
 
     /// Returns `in 1.2 s`, followed by the rate if the count is large enough to be meaningful.
     func formatElapsed(itemCount count: Int = 0) -> String {

@@ -45,7 +45,8 @@ struct DataCommandContext {
 
     /// A command for the same cluster, to be copied.
     func commandLine(_ arguments: String...) -> String {
-        (["atoll"] + arguments).map(Escape.shell).joined(separator: " ") + self.command.clusterOption
+        (["atoll"] + arguments).map(TextEscaper.quoteForShell).joined(separator: " ")
+            + self.command.clusterOption
     }
 
     /// The command that shows a table's items.
@@ -65,7 +66,11 @@ struct DataCommandContext {
         let port = self.cluster.regions.first { $0.name == region }?.port ?? 0
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
             .serialize(body: body.serialized())
-        guard let response = try? BlockingConnection(port: port).sendAndReceive(request, timeoutMilliseconds: milliseconds)
+        guard
+            let response = try? BlockingConnection(port: port).sendAndReceive(
+                request,
+                timeoutMilliseconds: milliseconds
+            )
         else {
             return .failure(.noResponse)
         }
@@ -114,7 +119,10 @@ struct DataCommandContext {
 
     /// Describes a table in the `--region`, or else in the first available region that has it.
     func findTable(_ name: String) throws(ClusterError) -> Table {
-        try self.findTable(name, among: self.command.optionValue("--region").map { [$0] } ?? self.regions)
+        try self.findTable(
+            name,
+            among: self.command.optionValue("--region").map { [$0] } ?? self.regions
+        )
     }
 
     func findTable(_ name: String, among regions: [String]) throws(ClusterError) -> Table {
@@ -134,11 +142,13 @@ struct DataCommandContext {
             while let request = pages.nextRequest,
                 case .success(let page) = self.send("ListTables", request, in: region)
             {
-                pages.add(page)
+                pages.addPage(page)
             }
             names += pages.names
         }
-        let near = SpellingSuggestion.nearest(to: name, among: names).map { "Did you mean \"\($0)\"? " }
+        let near = SpellingSuggestion.nearest(to: name, among: names).map {
+            "Did you mean \"\($0)\"? "
+        }
         throw ClusterError(
             "there is no table \(name)" + (regions.count == 1 ? " in \(regions[0])" : ""),
             hint: (near ?? "") + "\(self.commandLine("status")) lists them."
@@ -148,9 +158,12 @@ struct DataCommandContext {
     // MARK: The supervisor
 
     /// Returns the PITR windows, backups and jobs.
-    func fetchBackupList(table: String? = nil, region: String? = nil) throws(ClusterError) -> BackupList {
+    func fetchBackupList(table: String? = nil, region: String? = nil) throws(ClusterError)
+        -> BackupList
+    {
         try ControlClient(cluster: self.cluster)
-            .call(SupervisorAPI.backups, .init { ($0.table, $0.region) = (table, region) }).value
+            .callRoute(SupervisorAPI.backups, .init { ($0.table, $0.region) = (table, region) })
+            .value
     }
 
     /// Polls until there is a result; nil after Ctrl-C.
@@ -179,13 +192,17 @@ struct DataCommandContext {
             }
             guard job.isInFlight else { return job }
             let items = job.progress?["items"]?.int ?? 0
-            self.reporter.showProgress("\(doing): \(job.progressText), \(stopwatch.formatElapsed(itemCount: items))")
+            self.reporter.showProgress(
+                "\(doing): \(job.progressText), \(stopwatch.formatElapsed(itemCount: items))"
+            )
             return nil
         }
     }
 
     /// Shows a job's progress, and throws unless it succeeds.
-    func awaitJobSuccess(_ arn: String, activity doing: String) throws(ClusterError) -> BackupList.Job {
+    func awaitJobSuccess(_ arn: String, activity doing: String) throws(ClusterError)
+        -> BackupList.Job
+    {
         guard let job = try self.followJob(arn, activity: doing) else {
             throw ClusterError(
                 "interrupted; the cluster continues \(doing)",

@@ -9,22 +9,22 @@ import UserText
 public struct CostCommand {
     public static let all = CommandSpec.parse(
         """
-            cost: estimate the monthly AWS cost of the traffic, and compare capacity modes
-            [RUN]: an experiment or run, such as lose-a-region-3 (default: the running cluster)
-            --since DURATION: period to price, even if idle (default: first to last request)
-            --prices FILE: override prices with an Atoll or AWS offer file; may be repeated
-            \(CommonOptions.clusterAndJSON)
-            $ atoll cost # by table, region and index, and in each mode and class
-            $ atoll cost nightly # for the latest run of an experiment
-            $ atoll cost --since 10m --prices index.json # with current AWS prices
-            """
+        cost: estimate the monthly AWS cost of the traffic, and compare capacity modes
+        [RUN]: an experiment or run, such as lose-a-region-3 (default: the running cluster)
+        --since DURATION: period to price, even if idle (default: first to last request)
+        --prices FILE: override prices with an Atoll or AWS offer file; may be repeated
+        \(CommonOptions.clusterAndJSON)
+        $ atoll cost # by table, region and index, and in each mode and class
+        $ atoll cost nightly # for the latest run of an experiment
+        $ atoll cost --since 10m --prices index.json # with current AWS prices
+        """
     )
 
     let command: ParsedCommand
     let console: Console
 
     /// AWS's file for all regions has a few megabytes.
-    private static let priceLimit = InputLimit("a price file", mebibytes: 64)
+    private static let priceLimit = FileSizeLimit("a price file", mebibytes: 64)
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         try Self(command: command, console: console).run()
@@ -33,7 +33,9 @@ public struct CostCommand {
     private func run() throws -> Int32 {
         let request = try self.makeTrafficRequest()
         let prices = try self.loadPrices()
-        let (name, json) = try self.command.positional(at: 0).map(Self.loadRecordedTraffic) ?? self.fetchTraffic(request)
+        let (name, json) =
+            try self.command.positional(at: 0).map(Self.loadRecordedTraffic)
+            ?? self.fetchTraffic(request)
         guard let observation = UsageObservation(json) else {
             throw ClusterError("the traffic of \(name) cannot be read", hint: "")
         }
@@ -90,22 +92,29 @@ public struct CostCommand {
     ) throws(ClusterError) -> (name: String, json: JSONValue) {
         let cluster: ClusterState
         do throws(ClusterError) {
-            cluster = try ClusterDirectory.runningCluster(named: self.command.optionValue("--cluster"))
+            cluster = try ClusterDirectory.runningCluster(
+                named: self.command.optionValue("--cluster")
+            )
         } catch {
             guard let run = RunDirectory.latest(nil, where: { Files.exists($0.traffic) }) else {
                 throw error
             }
-            let hint = error.hint + "\n  For the latest run: atoll cost " + Escape.shell(run.name)
+            let hint =
+                error.hint + "\n  For the latest run: atoll cost "
+                + TextEscaper.quoteForShell(run.name)
             throw ClusterError(error.message, hint: hint)
         }
-        let reply = try ControlClient(cluster: cluster).call(SupervisorAPI.traffic, request)
+        let reply = try ControlClient(cluster: cluster).callRoute(SupervisorAPI.traffic, request)
         return (cluster.name, reply.json)
     }
 
-    private static func loadRecordedTraffic(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
-    {
+    private static func loadRecordedTraffic(_ word: String) throws(ClusterError) -> (
+        name: String, json: JSONValue
+    ) {
         guard let run = RunDirectory.latest(word, where: { Files.exists($0.traffic) }) else {
-            guard RunDirectory.latest(word) != nil else { throw RunDirectory.notFoundError(for: word) }
+            guard RunDirectory.latest(word) != nil else {
+                throw RunDirectory.notFoundError(for: word)
+            }
             throw ClusterError(
                 "\(word) has no recorded traffic",
                 hint: "Only runs on real processes record traffic; simulated runs do not."

@@ -92,7 +92,7 @@ struct CostView {
         for bill in self.bill.tables {
             for tableClass in StorageClass.allCases {
                 let isSet = bill.lines.allSatisfy { $0.resource.tableClass == tableClass }
-                let cells = CapacityPlan.allCases.map { plan -> TableCell in
+                let cells = CapacityBillingOption.allCases.map { plan -> TableCell in
                     let found = bill.alternatives.first {
                         ($0.plan, $0.tableClass) == (plan, tableClass)
                     }
@@ -116,11 +116,13 @@ struct CostView {
         guard let point = table.breakEvens.last else { return "" }
         let capacity =
             point.plan == .provisionedAsSet ? "its capacity" : "the capacity for its peak"
-        var text = "\(self.tableTitle(for: table)): \(point.isCheaper ? "provisioned" : "on demand")"
+        var text =
+            "\(self.tableTitle(for: table)): \(point.isCheaper ? "provisioned" : "on demand")"
         text += " is cheaper. It uses \(Self.formatPercent(point.utilisation)) of \(capacity), "
         text += "and provisioned breaks even at \(Self.formatPercent(point.threshold))"
         if let rate = point.rate {
-            text += ":\n  at \(rate.reads.displayText) read and \(rate.writes.displayText) write units "
+            text +=
+                ":\n  at \(rate.reads.displayText) read and \(rate.writes.displayText) write units "
             text += "per second, across all replicas and indexes"
         }
         text += ".\n"
@@ -138,7 +140,7 @@ struct CostView {
     // MARK: DAX
 
     /// The existing DAX clusters, plus hypothetical ones that could pay off, or else the closest.
-    private var shownCaches: [CacheBill] {
+    private var shownCaches: [DaxCostComparison] {
         let assumed = self.bill.caches.filter { $0.isAssumed && $0.breakEvenHitRatio != nil }
             .sorted { $0.breakEvenHitRatio ?? 0 < $1.breakEvenHitRatio ?? 0 }
         let paying = assumed.count { $0.breakEvenHitRatio ?? 0 <= 1 }
@@ -146,10 +148,12 @@ struct CostView {
     }
 
     private var caches: String {
-        self.shownCaches.map { $0.isAssumed ? self.potentialDaxSavings($0) : self.actualDaxSavings($0) }.joined()
+        self.shownCaches.map {
+            $0.isAssumed ? self.potentialDaxSavings($0) : self.actualDaxSavings($0)
+        }.joined()
     }
 
-    private func actualDaxSavings(_ cache: CacheBill) -> String {
+    private func actualDaxSavings(_ cache: DaxCostComparison) -> String {
         let cost = "\(cache.cost.text) for \(DisplayFormat.pluralize(cache.nodes, "node"))"
         guard cache.readUnits > 0 else { return "DAX in \(cache.region): \(cost), and no reads.\n" }
         var text = "DAX in \(cache.region)"
@@ -164,7 +168,7 @@ struct CostView {
             + "second; break-even is \(from.displayText).\n"
     }
 
-    private func potentialDaxSavings(_ cache: CacheBill) -> String {
+    private func potentialDaxSavings(_ cache: DaxCostComparison) -> String {
         guard let from = cache.breakEvenRate, let share = cache.breakEvenHitRatio else { return "" }
         let verdict = share <= 1 ? "could save money" : "would not save money"
         let rate = share <= 1 ? ": a hit rate of \(Self.formatPercent(share)) or more" : ""
@@ -189,7 +193,7 @@ struct CostView {
         )
         if !self.shownCaches.isEmpty {
             lines.append(
-                "DAX is priced as \(CacheBill.nodeType), the smallest, at any load; its savings "
+                "DAX is priced as \(DaxCostComparison.nodeType), the smallest, at any load; its savings "
                     + "are priced as on-demand reads."
             )
         }
@@ -207,7 +211,9 @@ struct CostView {
         DisplayFormat.duration(UInt64(min(seconds, 1e9) * 1e9))
     }
 
-    private static func formatPercent(_ share: Double) -> String { (share * 100).displayText + " %" }
+    private static func formatPercent(_ share: Double) -> String {
+        (share * 100).displayText + " %"
+    }
 }
 
 extension CostAmount {
@@ -215,7 +221,9 @@ extension CostAmount {
     fileprivate var text: String {
         guard self.isComplete || self.dollars > 0 else { return "?" }
         let sign = (self.isComplete ? "" : "≥") + (self.isUnchecked ? "~" : "")
-        guard self.dollars >= 0.005 || self.dollars == 0 || !self.isComplete else { return "<$0.01" }
+        guard self.dollars >= 0.005 || self.dollars == 0 || !self.isComplete else {
+            return "<$0.01"
+        }
         return sign + "$" + self.dollars.formatFixedPoint(decimals: 2)
     }
 }

@@ -16,11 +16,11 @@ struct ExpectationParser {
         self.alarms = plan.alarms.map(\.definition.name)
     }
 
-    func parseAll(_ texts: [String]) throws(LineError) -> [Expectation] {
+    func parseAll(_ texts: [String]) throws(ExperimentSyntaxError) -> [Expectation] {
         try texts.map(self.parse)
     }
 
-    func parse(_ text: String) throws(LineError) -> Expectation {
+    func parse(_ text: String) throws(ExperimentSyntaxError) -> Expectation {
         var comparison = try ExpectationSyntax(text, example: "lost = 0")
         var subject = try self.parseMetricSelector(comparison.subject)
         if subject.metric == .converged,
@@ -34,7 +34,7 @@ struct ExpectationParser {
             return Expectation(text, subject, comparison.relation, limit)
         }
         let forms = subject.metric.units.map(Self.exampleLimit).joined(separator: " or ")
-        throw LineError(
+        throw ExperimentSyntaxError(
             message: "\(Self.quoted(comparison.limitText)) has the wrong unit for "
                 + "\(subject.metric.displayName); write \(forms)"
         )
@@ -45,7 +45,9 @@ struct ExpectationParser {
     // MARK: The metric
 
     /// `latency p99 of PutItem in us-east-1`.
-    private func parseMetricSelector(_ words: [String]) throws(LineError) -> MetricSelector {
+    private func parseMetricSelector(_ words: [String]) throws(ExperimentSyntaxError)
+        -> MetricSelector
+    {
         var words = words
         let metric = try self.parseMetric(&words)
         var subject = MetricSelector(metric)
@@ -71,7 +73,7 @@ struct ExpectationParser {
             case "to" where metric == .lag: subject.destination = try self.parseRegion(value)
             case "of" where metric == .latency: subject.kind = try Self.parseRequestKind(value)
             default:
-                throw LineError(
+                throw ExperimentSyntaxError(
                     message: "\(metric.displayName) does not accept \(Self.quoted(word)); write "
                         + Self.usageExample(for: metric)
                 )
@@ -81,7 +83,9 @@ struct ExpectationParser {
         return subject
     }
 
-    private func parseMetric(_ words: inout [String]) throws(LineError) -> ExperimentMetric {
+    private func parseMetric(_ words: inout [String]) throws(ExperimentSyntaxError)
+        -> ExperimentMetric
+    {
         for count in [3, 2, 1] where words.count >= count {
             let name = words.prefix(count).joined(separator: " ")
             let standard = ExperimentMetric.allCases.first { $0.displayName == name }
@@ -118,22 +122,28 @@ struct ExpectationParser {
         return parts[1].count == 1 ? Int(parts[1]).map { whole * 10 + $0 } : nil
     }
 
-    private func parseRegion(_ word: String) throws(LineError) -> String {
+    private func parseRegion(_ word: String) throws(ExperimentSyntaxError) -> String {
         if self.regions.contains(word) { return word }
         throw .unknownName(kind: "region", word, among: self.regions, heading: "regions are")
     }
 
-    private func parseAlarmName(_ word: String) throws(LineError) -> String {
+    private func parseAlarmName(_ word: String) throws(ExperimentSyntaxError) -> String {
         if self.alarms.contains(word) { return word }
         let list =
             self.alarms.isEmpty
             ? "; define alarms under the alarms key of the experiment file"
             : "; alarms are " + self.alarms.joined(separator: ", ")
-        let hint = SpellingSuggestion.didYouMeanSuffix(for: word, among: self.alarms, otherwise: list)
-        throw LineError(message: "unknown alarm \(Self.quoted(word))\(hint)")
+        let hint = SpellingSuggestion.didYouMeanSuffix(
+            for: word,
+            among: self.alarms,
+            otherwise: list
+        )
+        throw ExperimentSyntaxError(message: "unknown alarm \(Self.quoted(word))\(hint)")
     }
 
-    private static func parseRequestKind(_ word: String) throws(LineError) -> RequestKind {
+    private static func parseRequestKind(_ word: String) throws(ExperimentSyntaxError)
+        -> RequestKind
+    {
         if let kind = RequestKind.allCases.first(where: { $0.name == word }) { return kind }
         let names = RequestKind.allCases.map(\.name)
         throw .unknownName(kind: "operation", word, among: names, heading: "operations are")

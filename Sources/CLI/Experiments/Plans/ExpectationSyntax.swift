@@ -14,9 +14,9 @@ struct ExpectationSyntax {
     var limit: [String]
 
     /// Splits a line at its operator; `example` is a valid line for error messages.
-    init(_ text: String, example: String) throws(LineError) {
-        func makeSyntaxError(_ cause: String) -> LineError {
-            LineError(message: "\(ExperimentReader.quoted(text)) \(cause)")
+    init(_ text: String, example: String) throws(ExperimentSyntaxError) {
+        func makeSyntaxError(_ cause: String) -> ExperimentSyntaxError {
+            ExperimentSyntaxError(message: "\(ExperimentReader.quoted(text)) \(cause)")
         }
         guard var start = text.firstIndex(where: Self.signs.contains) else {
             throw makeSyntaxError("has no limit; write \(example)")
@@ -30,7 +30,9 @@ struct ExpectationSyntax {
             )
         }
         guard !rest.contains(where: Self.signs.contains) else {
-            throw makeSyntaxError("has more than one operator; write one expectation for each limit")
+            throw makeSyntaxError(
+                "has more than one operator; write one expectation for each limit"
+            )
         }
         self.subject = text[..<start].split(whereSeparator: \.isWhitespace).map(String.init)
         self.relation = relation

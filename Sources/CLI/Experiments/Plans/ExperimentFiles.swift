@@ -24,7 +24,11 @@ struct ExperimentFiles {
         let candidates = self.folders.map { "\($0)/\(word).yaml" }
         if let path = candidates.first(where: { Files.exists($0) }) { return path }
         let list = "; built-in experiments are " + self.names.joined(separator: ", ")
-        let hint = SpellingSuggestion.didYouMeanSuffix(for: word, among: self.names, otherwise: list)
+        let hint = SpellingSuggestion.didYouMeanSuffix(
+            for: word,
+            among: self.names,
+            otherwise: list
+        )
         let diagnostic = TopologyDiagnostic(
             path: word,
             message: "no such file or built-in experiment\(hint)"
@@ -34,7 +38,7 @@ struct ExperimentFiles {
 
     /// Reads an experiment or an FIS template as UTF-8 with LF line endings.
     static func readFile(at path: String) throws(TopologyError) -> [UInt8] {
-        let limit = InputLimit("an experiment", mebibytes: 1)
+        let limit = FileSizeLimit("an experiment", mebibytes: 1)
         do { return try TextFile(path, limit: limit).bytes } catch { throw TopologyError(error) }
     }
 
@@ -47,7 +51,9 @@ struct ExperimentFiles {
 
     /// All experiments, sorted.
     var names: [String] {
-        let files = self.folders.flatMap { Files.entryNames(in: $0) }.filter { $0.hasSuffix(".yaml") }
+        let files = self.folders.flatMap { Files.entryNames(in: $0) }.filter {
+            $0.hasSuffix(".yaml")
+        }
         return Set(files.map { String($0.dropLast(5)) }).sorted()
     }
 }
@@ -56,7 +62,11 @@ extension ExperimentPlan {
     /// Reads an experiment, and throws all of the file's errors together.
     static func read(_ path: String, time: TimeScale? = nil) throws(TopologyError) -> ExperimentPlan
     {
-        try ExperimentReader.parsePlan(try ExperimentFiles.readFile(at: path), path: path, time: time)
+        try ExperimentReader.parsePlan(
+            try ExperimentFiles.readFile(at: path),
+            path: path,
+            time: time
+        )
     }
 
     /// The experiment without a file: the region that the program uses most goes silent.
@@ -70,7 +80,7 @@ extension ExperimentPlan {
             topologyText: source.bytes
         )
         // Late enough to show the busiest region, and early enough for a small test suite.
-        plan.steps = [self.busiestRegionOutage(seconds: 30)]
+        plan.steps = [self.makeBusiestRegionOutageStep(seconds: 30)]
         plan.steps[0].request = 5
         plan.expectations = self.defaultProgramExpectations
         // A test suite reports its result only when it exits.
@@ -84,14 +94,14 @@ extension ExperimentPlan {
     static func defaultPlanWithProbe() throws(TopologyError) -> ExperimentPlan {
         var plan = try self.defaultPlan()
         (plan.name, plan.title) = ("probed-outage", "The busiest region goes silent for 15 s")
-        plan.steps = [self.busiestRegionOutage(seconds: 15)]
+        plan.steps = [self.makeBusiestRegionOutageStep(seconds: 15)]
         plan.steps[0].at = .seconds(3)
         plan.expectations = self.defaultServiceExpectations
         (plan.waitsForProgram, plan.healsAtLimit) = (false, false)
         return plan
     }
 
-    private static func busiestRegionOutage(seconds: UInt64) -> Step {
+    private static func makeBusiestRegionOutageStep(seconds: UInt64) -> Step {
         var outage = FaultRequest(
             .regionDown(.init { ($0.region, $0.shape) = (self.busiest, "silent") })
         )

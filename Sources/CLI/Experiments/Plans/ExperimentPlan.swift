@@ -6,7 +6,7 @@ import Topology
 /// An experiment: a cluster, its traffic, a schedule of faults, and expectations.
 public struct ExperimentPlan: Sendable {
     /// The source of the cluster's requests.
-    public enum Traffic: Equatable, Sendable {
+    public enum WorkloadSource: Equatable, Sendable {
         /// A shell command from the experiment file.
         case program(String)
         /// The arguments after `--`.
@@ -28,7 +28,7 @@ public struct ExperimentPlan: Sendable {
             /// A routing control of the global endpoint is switched.
             case route(region: String, isOn: Bool)
             /// Lets pending changes through a pause.
-            case deliver(DeliverRequest)
+            case deliver(DeliverChangesRequest)
         }
 
         /// The time after the first request, or after ``request``; with a ``pause``, the earliest.
@@ -64,7 +64,9 @@ public struct ExperimentPlan: Sendable {
             return outage.region
         }
 
-        var table: TableOperationStep? { if case .table(let step) = self.action { step } else { nil } }
+        var table: TableOperationStep? {
+            if case .table(let step) = self.action { step } else { nil }
+        }
 
         var failover: (from: String, to: String)? {
             if case .failOver(let from, let to) = self.action { (from, to) } else { nil }
@@ -91,12 +93,12 @@ public struct ExperimentPlan: Sendable {
     /// Files that describe tables.
     var tables: [String] = []
     /// The consistency mode of the load's table and of ``tables``; nil defaults to eventual.
-    var consistency: Consistency.Choice?
+    var consistency: TableConsistencyMode.OptionValue?
     /// The region that only votes when tables are strong.
     var witness: String?
     /// A shell command that prepares the run and is not measured.
     var setup: String?
-    public var traffic: Traffic?
+    public var traffic: WorkloadSource?
     var probe: ProbeSettings?
     /// The replication delay that the file or the command line put in place of the topology's.
     var chosenReplication: ReplicationDelay?
@@ -109,10 +111,10 @@ public struct ExperimentPlan: Sendable {
     /// Whether programs get dummy AWS credentials instead of the user's.
     var isIsolated = false
     public var steps: [Step] = []
-    var alarms: [PlannedAlarm] = []
+    var alarms: [ReplicationLatencyAlarm] = []
     public var expectations: [Expectation] = []
     /// Additional expectations for each consistency mode.
-    var expectationsByKind: [Consistency: [Expectation]] = [:]
+    var expectationsByKind: [TableConsistencyMode: [Expectation]] = [:]
 
     var time: TimeScale { self.topology.tables.time }
 

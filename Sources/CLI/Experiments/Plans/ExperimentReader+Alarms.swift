@@ -4,7 +4,7 @@ import JSON
 import Topology
 import YAML
 
-/// `readAlarms`: inputs of `PutMetricAlarm`, each with a `Region`.
+/// `alarms`: inputs of `PutMetricAlarm`, each with a `Region`.
 extension ExperimentReader {
     /// The allowed keys; the API ignores unknown ones, but in a file they are typos.
     private static let alarmKeys = [
@@ -15,17 +15,20 @@ extension ExperimentReader {
         "OKActions", "InsufficientDataActions", "ActionConfiguration", "Tags",
     ]
 
-    mutating func readAlarms(_ node: YAMLNode?, regions: [String]) -> [PlannedAlarm] {
+    mutating func readAlarms(_ node: YAMLNode?, regions: [String]) -> [ReplicationLatencyAlarm] {
         guard let node else { return [] }
         guard (1...ExperimentLimits.listMax).contains(node.elements.count) else {
-            self.reportError(line: node.line, "alarms must be a list of up to \(ExperimentLimits.listMax) alarms")
+            self.reportError(
+                line: node.line,
+                "alarms must be a list of up to \(ExperimentLimits.listMax) alarms"
+            )
             return []
         }
-        var alarms: [PlannedAlarm] = []
+        var alarms: [ReplicationLatencyAlarm] = []
         for element in node.elements
         where self.readFields(element, of: "an alarm", known: Self.alarmKeys) != nil {
             do throws(ServiceFailure) {
-                let alarm = PlannedAlarm(
+                let alarm = ReplicationLatencyAlarm(
                     region: element["Region"]?.text ?? regions[0],
                     definition: try AlarmDefinition(json: Self.convertToJSON(element))
                 )
@@ -34,15 +37,18 @@ extension ExperimentReader {
                 }
                 alarms.append(alarm)
             } catch {
-                self.reportError(line: element.line, "invalid PutMetricAlarm input: \(error.message)")
+                self.reportError(
+                    line: element.line,
+                    "invalid PutMetricAlarm input: \(error.message)"
+                )
             }
         }
         return alarms
     }
 
     private static func validationError(
-        of alarm: PlannedAlarm,
-        beside others: [PlannedAlarm],
+        of alarm: ReplicationLatencyAlarm,
+        beside others: [ReplicationLatencyAlarm],
         regions: [String]
     )
         -> String?

@@ -17,9 +17,13 @@ extension ExperimentReader {
     private static func serializeInlineYAML(_ node: YAMLNode) -> String {
         switch node.content {
         case .scalar(let text): text
-        case .sequence(let items): "[" + items.map(self.serializeInlineYAML).joined(separator: ", ") + "]"
+        case .sequence(let items):
+            "[" + items.map(self.serializeInlineYAML).joined(separator: ", ") + "]"
         case .mapping(let entries):
-            "{" + entries.map { "\($0.key): \(self.serializeInlineYAML($0.value))" }.joined(separator: ", ") + "}"
+            "{"
+                + entries.map { "\($0.key): \(self.serializeInlineYAML($0.value))" }.joined(
+                    separator: ", "
+                ) + "}"
         }
     }
 
@@ -35,10 +39,15 @@ extension ExperimentReader {
             return nil
         }
         guard topology.routing != nil else {
-            self.reportError(line: line, "do: \(text): there is no global endpoint; write global-endpoint: on")
+            self.reportError(
+                line: line,
+                "do: \(text): there is no global endpoint; write global-endpoint: on"
+            )
             return nil
         }
-        guard self.checkRegion(words[2], among: topology.regions.map(\.name), line: line) else { return nil }
+        guard self.checkRegion(words[2], among: topology.regions.map(\.name), line: line) else {
+            return nil
+        }
         let action = ExperimentPlan.Step.Action.route(region: words[2], isOn: words[1] == "on")
         return ExperimentPlan.Step(at: at, text: text, action: action)
     }

@@ -39,7 +39,10 @@ extension ExperimentReader {
             chains[chains.count - 1] += self.expandRepetitions(of: step, topology: topology)
         }
         guard chains.joined().count <= ExperimentLimits.stepsMax else {
-            self.reportError(line: node.line, "more than \(ExperimentLimits.stepsMax) steps, counting repetitions")
+            self.reportError(
+                line: node.line,
+                "more than \(ExperimentLimits.stepsMax) steps, counting repetitions"
+            )
             return []
         }
         let scaled = written.sorted().map(time.scaledDuration(ofUserValue:))
@@ -58,19 +61,23 @@ extension ExperimentReader {
                 )
             }
             .flatMap(\.element)
-        self.checkRestores(steps, line: node.line)
+        self.validateRestoreTimes(steps, line: node.line)
         let watches = steps.indices.filter { steps[$0].table?.watched != nil }
         if watches.count > 1 {
             self.reportError(line: node.line, "do: an experiment can have only one watch step")
         }
         if watches.contains(where: { steps.dropFirst($0 + 1).first?.pause != nil }) {
-            self.reportError(line: node.line, "do: a step cannot wait for a watch step; write at: 10s")
+            self.reportError(
+                line: node.line,
+                "do: a step cannot wait for a watch step; write at: 10s"
+            )
         }
         return steps
     }
 
     /// Expands a repeating fault into a chain of steps, so that each has its own times and probes.
-    private func expandRepetitions(of step: ExperimentPlan.Step, topology: Topology) -> [ExperimentPlan
+    private func expandRepetitions(of step: ExperimentPlan.Step, topology: Topology)
+        -> [ExperimentPlan
         .Step]
     {
         guard case .fault(var request?) = step.action,
@@ -93,7 +100,9 @@ extension ExperimentReader {
         let failovers = plan.steps.filter { $0.failover != nil }
             .sorted { plan.expectedTime(of: $0) < plan.expectedTime(of: $1) }
         guard case .load(let load) = plan.traffic else {
-            if !failovers.isEmpty { self.reportError(line: line, "do: " + StepExecutor.noLoadMessage) }
+            if !failovers.isEmpty {
+                self.reportError(line: line, "do: " + StepExecutor.noLoadMessage)
+            }
             return
         }
         var occupied = Set(load.rates.map(\.region))
@@ -109,17 +118,20 @@ extension ExperimentReader {
     }
 
     /// Finds losses of regions that would leave nothing to measure.
-    mutating func checkLostRegions(_ plan: ExperimentPlan, line: Int?) {
+    mutating func validateRegionLossSteps(_ plan: ExperimentPlan, line: Int?) {
         let lost = plan.lostRegions
         if Set(lost).count < lost.count {
-            self.reportError(line: line, "a region can be lost only once; add --for to the earlier outage")
+            self.reportError(
+                line: line,
+                "a region can be lost only once; add --for to the earlier outage"
+            )
         } else if lost.count == plan.topology.regions.count {
             self.reportError(line: line, "no region would survive; add --for to a region-down")
         }
     }
 
     /// Reports restores to a time that is undefined or later than the step.
-    private mutating func checkRestores(_ steps: [ExperimentPlan.Step], line: Int) {
+    private mutating func validateRestoreTimes(_ steps: [ExperimentPlan.Step], line: Int) {
         let corrupts = steps.contains { $0.table?.action == .corrupt }
         for step in steps {
             guard case .restore(_, let restoreTime) = step.table?.action else { continue }
@@ -131,7 +143,10 @@ extension ExperimentReader {
             } else if case .time(let time) = restoreTime, step.pause == nil, step.request == nil,
                 time > step.at
             {
-                self.reportError(line: line, "do: \(step.text): the restore time is later than the step")
+                self.reportError(
+                    line: line,
+                    "do: \(step.text): the restore time is later than the step"
+                )
             }
         }
     }
@@ -143,7 +158,10 @@ extension ExperimentReader {
         topology: Topology
     ) -> ExperimentPlan.Step? {
         guard case .mapping(let entries) = node.content else {
-            self.reportError(line: node.line, "a step must be {at: 10s, fault: …} or {at: 10s, run: …}")
+            self.reportError(
+                line: node.line,
+                "a step must be {at: 10s, fault: …} or {at: 10s, run: …}"
+            )
             return nil
         }
         // In braces a comma ends the text, and what follows reads as a key without a value.
@@ -155,7 +173,9 @@ extension ExperimentReader {
             )
             return nil
         }
-        guard let fields = self.readFields(node, of: "a step", known: Self.stepKeys) else { return nil }
+        guard let fields = self.readFields(node, of: "a step", known: Self.stepKeys) else {
+            return nil
+        }
         // Read unscaled times; the scale is applied once the order of all steps is known.
         let longest = topology.tables.time.unscaledDuration(ExperimentLimits.timeMax)
         let isAtRequest = fields["at"]?.text?.hasPrefix("request") == true
@@ -173,7 +193,10 @@ extension ExperimentReader {
         step?.pause = pause
         step?.request = request
         if request != nil, case .template = step?.action {
-            self.reportError(line: node.line, "an FIS template cannot begin at a request; write at: 10s")
+            self.reportError(
+                line: node.line,
+                "an FIS template cannot begin at a request; write at: 10s"
+            )
         } else if request != nil, step?.fault?.kind == .restart {
             self.reportError(
                 line: node.line,
@@ -219,14 +242,25 @@ extension ExperimentReader {
             return nil
         }
         guard let at else { return nil }
-        if let template { return self.loadFISTemplateStep(template, at: at, line: line, in: topology) }
+        if let template {
+            return self.loadFISTemplateStep(template, at: at, line: line, in: topology)
+        }
         if let run { return ExperimentPlan.Step(at: at, text: run, action: .run) }
         guard let work else {
-            return self.parseFaultStep(fault ?? "", at: at, line: fields["fault"]?.line ?? line, in: topology)
+            return self.parseFaultStep(
+                fault ?? "",
+                at: at,
+                line: fields["fault"]?.line ?? line,
+                in: topology
+            )
         }
-        if work.hasPrefix("fail") { return self.parseFailoverStep(work, at: at, line: line, in: topology) }
-        if work.hasPrefix("route") { return self.parseRouteStep(work, at: at, line: line, in: topology) }
-        do throws(LineError) {
+        if work.hasPrefix("fail") {
+            return self.parseFailoverStep(work, at: at, line: line, in: topology)
+        }
+        if work.hasPrefix("route") {
+            return self.parseRouteStep(work, at: at, line: line, in: topology)
+        }
+        do throws(ExperimentSyntaxError) {
             if work.hasPrefix("deliver") {
                 let request = try DeliverStepParser.parse(work, topology: topology)
                 return ExperimentPlan.Step(at: at, text: work, action: .deliver(request))
@@ -246,7 +280,8 @@ extension ExperimentReader {
         in topology: Topology
     ) -> ExperimentPlan.Step? {
         let arguments = text.split(separator: " ").map(String.init)
-        guard arguments.count == 4, arguments[0] == "fail-over", arguments[2] == "to", arguments[1] != arguments[3]
+        guard arguments.count == 4, arguments[0] == "fail-over", arguments[2] == "to",
+            arguments[1] != arguments[3]
         else {
             self.reportError(line: line, "do: write fail-over REGION to OTHER")
             return nil
@@ -276,7 +311,10 @@ extension ExperimentReader {
             self.reportError(line: line, "fis: \(Self.quoted(name)) is not a readable FIS template")
         } catch {
             for fault in error.diagnostics {
-                self.reportError(line: line, "fis: \(fault.line == nil ? fault.message : fault.description)")
+                self.reportError(
+                    line: line,
+                    "fis: \(fault.line == nil ? fault.message : fault.description)"
+                )
             }
         }
         return nil
@@ -289,7 +327,7 @@ extension ExperimentReader {
         line: Int,
         in topology: Topology
     ) -> ExperimentPlan.Step? {
-        do throws(LineError) {
+        do throws(ExperimentSyntaxError) {
             let (request, schedule) = try FaultStepParser.parse(text, topology: topology)
             return ExperimentPlan.Step(
                 at: at,
@@ -316,8 +354,9 @@ enum FaultStepParser {
     static func parse(
         _ text: String,
         topology: Topology
-    ) throws(LineError) -> (FaultRequest, FaultSchedule) {
-        let arguments = ["fault"] + Quantity.splitWords(of: text, joiningAfter: self.quantityOptions)
+    ) throws(ExperimentSyntaxError) -> (FaultRequest, FaultSchedule) {
+        let arguments =
+            ["fault"] + Quantity.splitWords(of: text, joiningAfter: self.quantityOptions)
         let fault: FaultRequest
         do throws(UsageError) {
             let request = try ArgumentParser(commands: CommandCatalog.all).parse(arguments)
@@ -329,20 +368,20 @@ enum FaultStepParser {
             }
             fault = try self.makeRequest(from: command)
         } catch {
-            throw LineError(message: "\(error.message). \(error.hint)")
+            throw ExperimentSyntaxError(message: "\(error.message). \(error.hint)")
         }
         let schedule: FaultSchedule
         do throws(FaultError) {
             schedule = try self.makeSchedule(for: fault, topology: topology)
         } catch {
-            throw LineError(
+            throw ExperimentSyntaxError(
                 message: error.message + (error.hint.isEmpty ? "" : ". " + error.hint)
             )
         }
         var isLoss = false
         if case .regionDown(let outage) = fault.spec, schedule.isEndless, !schedule.repeats {
             guard !["errors", "slow"].contains(outage.shape ?? "") else {
-                throw LineError(
+                throw ExperimentSyntaxError(
                     message: "a region of this shape keeps replicating, so it is not lost; add "
                         + "--for, or use --shape dead, silent, cut or refuse"
                 )
@@ -352,10 +391,12 @@ enum FaultStepParser {
         guard !schedule.isEndless || isLoss else {
             let limit =
                 schedule.repeats ? "count: \(text) --count 5" : "duration: \(text) --for 30s"
-            throw LineError(message: "the fault would never end; add a \(limit)")
+            throw ExperimentSyntaxError(message: "the fault would never end; add a \(limit)")
         }
         guard schedule.count ?? 0 <= ExperimentLimits.stepsMax else {
-            throw LineError(message: "--count must be at most \(ExperimentLimits.stepsMax) in a step")
+            throw ExperimentSyntaxError(
+                message: "--count must be at most \(ExperimentLimits.stepsMax) in a step"
+            )
         }
         return (fault, schedule)
     }
@@ -367,7 +408,8 @@ enum FaultStepParser {
         return try FaultSchedule(request.timing, of: fault, in: topology)
     }
 
-    private static func makeRequest(from command: ParsedCommand) throws(UsageError) -> FaultRequest {
+    private static func makeRequest(from command: ParsedCommand) throws(UsageError) -> FaultRequest
+    {
         do throws(ClusterError) {
             return try FaultCommand.makeRequest(from: command)
         } catch {

@@ -39,7 +39,10 @@ public struct ExperimentReader: YAMLConfigReader {
             throw TopologyError(diagnostics: [diagnostic])
         }
         reader.checkTitle(root?["title"], in: bytes)
-        let plan = try reader.readPlan(root ?? YAMLNode(line: 1, content: .mapping([])), timeScale: time)
+        let plan = try reader.readPlan(
+            root ?? YAMLNode(line: 1, content: .mapping([])),
+            timeScale: time
+        )
         guard let plan, reader.errors.isEmpty else {
             throw TopologyError(diagnostics: reader.sortedErrors)
         }
@@ -73,7 +76,8 @@ public struct ExperimentReader: YAMLConfigReader {
     // MARK: The plan
 
     /// Reads the plan; nil without a valid cluster, and usable only if there were no errors.
-    private mutating func readPlan(_ root: YAMLNode, timeScale time: TimeScale?) throws(TopologyError)
+    private mutating func readPlan(_ root: YAMLNode, timeScale time: TimeScale?)
+        throws(TopologyError)
         -> ExperimentPlan?
     {
         guard let fields = self.readFields(root, of: "the file", at: "", known: Self.keys) else {
@@ -81,7 +85,9 @@ public struct ExperimentReader: YAMLConfigReader {
         }
         let directory = Files.parentDirectory(of: self.path)
         let name = Self.experimentName(forPath: self.path)
-        guard let (cluster, text) = try self.readTopology(fields, directory: directory) else { return nil }
+        guard let (cluster, text) = try self.readTopology(fields, directory: directory) else {
+            return nil
+        }
         let topology = cluster.withTimeScale(self.readTimeScale(fields["time"])).withTimeScale(time)
         var plan = ExperimentPlan(
             name: name,
@@ -90,16 +96,22 @@ public struct ExperimentReader: YAMLConfigReader {
             topology: topology,
             topologyText: text
         )
-        plan.tables = self.readStringList(fields["tables"], of: "tables", allowed: "a list of files")
-            .map(\.text)
+        plan.tables = self.readStringList(
+            fields["tables"],
+            of: "tables",
+            allowed: "a list of files"
+        )
+        .map(\.text)
         plan.setup = self.readString(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.readTraffic(fields, topology: topology)
         plan.probe = self.readProbe(fields["probe"])
-        if let delay = self.readReplicationDelay(fields["replication"]) { plan.setReplicationDelay(delay) }
+        if let delay = self.readReplicationDelay(fields["replication"]) {
+            plan.setReplicationDelay(delay)
+        }
         self.readConsistency(fields, into: &plan)
         plan.steps = self.readSteps(fields["steps"], topology: topology)
         self.checkFailovers(plan, line: fields["steps"]?.line)
-        self.checkLostRegions(plan, line: fields["steps"]?.line)
+        self.validateRegionLossSteps(plan, line: fields["steps"]?.line)
         self.checkGlobalEndpointUse(plan, fields: fields)
         plan.alarms = self.readAlarms(fields["alarms"], regions: topology.regions.map(\.name))
         self.readExpectations(fields["expect"], into: &plan)
@@ -112,19 +124,23 @@ public struct ExperimentReader: YAMLConfigReader {
             plan.expectations = self.readExpectationList(node, of: plan)
             return
         }
-        let known = Consistency.Choice.allCases.map(\.rawValue)
+        let known = TableConsistencyMode.OptionValue.allCases.map(\.rawValue)
         guard let fields = self.readFields(node, of: "expect", known: known) else { return }
         plan.expectations = self.readExpectationList(fields["both"], of: plan)
-        for kind in Consistency.allCases {
-            plan.expectationsByKind[kind] = self.readExpectationList(fields[kind.rawValue], of: plan)
+        for kind in TableConsistencyMode.allCases {
+            plan.expectationsByKind[kind] = self.readExpectationList(
+                fields[kind.rawValue],
+                of: plan
+            )
         }
     }
 
-    private mutating func readExpectationList(_ node: YAMLNode?, of plan: ExperimentPlan) -> [Expectation]
+    private mutating func readExpectationList(_ node: YAMLNode?, of plan: ExperimentPlan)
+        -> [Expectation]
     {
         let allowed = "a list such as [rto < 20s, lost = 0]"
         return self.readStringList(node, of: "expect", allowed: allowed).compactMap { text, line in
-            do throws(LineError) {
+            do throws(ExperimentSyntaxError) {
                 return try ExpectationParser(plan).parse(text)
             } catch {
                 self.reportError(line: line, error.message)
@@ -147,7 +163,10 @@ public struct ExperimentReader: YAMLConfigReader {
         guard let node else { return [] }
         let nodes = if case .sequence(let items) = node.content { items } else { [node] }
         guard nodes.count <= ExperimentLimits.listMax else {
-            self.reportError(line: node.line, "\(name) has more than \(ExperimentLimits.listMax) lines")
+            self.reportError(
+                line: node.line,
+                "\(name) has more than \(ExperimentLimits.listMax) lines"
+            )
             return []
         }
         return nodes.compactMap { item in
@@ -174,12 +193,15 @@ public struct ExperimentReader: YAMLConfigReader {
             let names = self.readStringList(regions, of: "regions", allowed: "a list of regions")
             // Let the topology reader validate the regions.
             let text =
-                Self.makeTopologyYAML(regions: names.map(\.text)) + self.daxSettingsYAML(fields["dax"])
+                Self.makeTopologyYAML(regions: names.map(\.text))
+                + self.daxSettingsYAML(fields["dax"])
                 + self.globalEndpointYAML(fields["global-endpoint"], regions: names.map(\.text))
             do throws(TopologyError) {
                 return (try Topology(yaml: text, path: self.path, defaultName: "experiment"), text)
             } catch {
-                for diagnostic in error.diagnostics { self.reportError(line: regions.line, diagnostic.message) }
+                for diagnostic in error.diagnostics {
+                    self.reportError(line: regions.line, diagnostic.message)
+                }
                 return nil
             }
         }
@@ -205,7 +227,8 @@ public struct ExperimentReader: YAMLConfigReader {
     /// The key `dax` as a line of a topology.
     private mutating func daxSettingsYAML(_ node: YAMLNode?) -> [UInt8] {
         let count = self.errors.count
-        guard let dax = self.readDaxSettings(node, overriding: nil), self.errors.count == count else { return [] }
+        guard let dax = self.readDaxSettings(node, overriding: nil), self.errors.count == count
+        else { return [] }
         let line =
             "dax: {nodes: \(dax.nodeCount), item-ttl: \(dax.itemLifetime)ns, "
             + "query-ttl: \(dax.pageLifetime)ns, memory: \(dax.bytesMax)B}\n"
@@ -217,7 +240,7 @@ public struct ExperimentReader: YAMLConfigReader {
     private mutating func readTraffic(
         _ fields: YAMLFields,
         topology: Topology
-    ) -> ExperimentPlan.Traffic? {
+    ) -> ExperimentPlan.WorkloadSource? {
         let program = self.readString(fields["program"], of: "program", allowed: "a command")
         if let load = fields["load"] {
             if program != nil { self.reportError(line: load.line, "use program or load, not both") }
@@ -256,8 +279,10 @@ public struct ExperimentReader: YAMLConfigReader {
         load.reads = self.readPercent(fields["reads"], of: "reads") ?? load.reads
         load.reconnects = self.readPercent(fields["reconnects"], of: "reconnects") ?? 0
         load.readsStrongly =
-            self.readEnum(fields["reading"], of: "reading", as: Consistency.self) == .strong
-        load.items = self.readEnum(fields["items"], of: "items", as: LoadPlan.KeyDistribution.self) ?? .own
+            self.readEnum(fields["reading"], of: "reading", as: TableConsistencyMode.self)
+            == .strong
+        load.items =
+            self.readEnum(fields["items"], of: "items", as: LoadPlan.KeyDistribution.self) ?? .own
         load.triggers = self.readRegionList(fields["triggers"], of: "triggers", among: regions)
         self.readSharedItemSettings(fields, into: &load, among: regions)
         if load.rates.isEmpty {
@@ -269,8 +294,12 @@ public struct ExperimentReader: YAMLConfigReader {
     private mutating func readPercent(_ node: YAMLNode?, of key: String) -> Int? {
         let allowed = "a whole percentage such as 50%"
         guard let share = self.readString(node, of: key, allowed: allowed) else { return nil }
-        guard let parts = try? Quantity.parsePartsPerMillion(share), parts.isMultiple(of: 10_000) else {
-            self.reportError(line: node?.line, "\(key) is \(Self.quoted(share)); expected \(allowed)")
+        guard let parts = try? Quantity.parsePartsPerMillion(share), parts.isMultiple(of: 10_000)
+        else {
+            self.reportError(
+                line: node?.line,
+                "\(key) is \(Self.quoted(share)); expected \(allowed)"
+            )
             return nil
         }
         return Int(parts / 10_000)
@@ -301,7 +330,12 @@ public struct ExperimentReader: YAMLConfigReader {
     /// Returns whether a name is a region, and reports an error if not.
     mutating func checkRegion(_ name: String, among regions: [String], line: Int) -> Bool {
         if regions.contains(name) { return true }
-        let error = LineError.unknownName(kind: "region", name, among: regions, heading: "regions are")
+        let error = ExperimentSyntaxError.unknownName(
+            kind: "region",
+            name,
+            among: regions,
+            heading: "regions are"
+        )
         self.reportError(line: line, error.message)
         return false
     }

@@ -22,7 +22,7 @@ public struct FISTemplateFile: Equatable, Sendable {
         (lhs.request, lhs.region, lhs.minute) == (rhs.request, rhs.region, rhs.minute)
     }
 
-    private static let limit = InputLimit("an FIS template", mebibytes: 1)
+    private static let limit = FileSizeLimit("an FIS template", mebibytes: 1)
 
     /// Reads the JSON of the AWS CLI, or a CloudFormation template whose stack is in `home`.
     ///
@@ -41,10 +41,18 @@ public struct FISTemplateFile: Equatable, Sendable {
             request["roleArn"] = .string("arn:aws:iam::\(EmulatedAccount.id):role/atoll")
         }
         do throws(ServiceFailure) {
-            let minute = try FISDurations.parseMinuteLength(request["tags"]?[FISDurations.minuteTag]?.string)
-            return FISTemplateFile(request: request, template: try ExperimentTemplate(request), minute: minute)
+            let minute = try FISDurationParser.parseTimeScaleTag(
+                request["tags"]?[FISDurationParser.minuteTag]?.string
+            )
+            return FISTemplateFile(
+                request: request,
+                template: try ExperimentTemplate(request),
+                minute: minute
+            )
         } catch {
-            throw TopologyError(diagnostics: [TopologyDiagnostic(path: path, message: error.message)])
+            throw TopologyError(diagnostics: [
+                TopologyDiagnostic(path: path, message: error.message)
+            ])
         }
     }
 
@@ -59,7 +67,7 @@ public struct FISTemplateFile: Equatable, Sendable {
 extension ExperimentPlan {
     private static let loadRate = 20
 
-    /// A whole experiment around a template; `chooseRegions` are those of a cluster that runs already.
+    /// A whole experiment around a template; `regions` are those of a cluster that runs already.
     static func fromTemplate(
         _ file: FISTemplateFile,
         at path: String,

@@ -45,7 +45,9 @@ public struct TableOperationStep: Equatable, Sendable {
         }
     }
 
-    var watched: LongTimeoutProbe.TimeoutKind? { if case .watch(let rule) = self.action { rule } else { nil } }
+    var watched: LongTimeoutProbe.TimeoutKind? {
+        if case .watch(let rule) = self.action { rule } else { nil }
+    }
 
     var isUse: Bool { if case .use = self.action { true } else { false } }
 }
@@ -76,7 +78,7 @@ extension TableOperationStep {
     private static func resolveVerbAlias(_ word: String) -> String { self.aliases[word] ?? word }
 
     /// Reads `restore orders as orders-2 to 5s`; without `in` the first region is meant.
-    init(_ text: String, regions: [String]) throws(LineError) {
+    init(_ text: String, regions: [String]) throws(ExperimentSyntaxError) {
         let keywords: Set<String> = text.hasPrefix("restore") ? ["to"] : []
         let words = Quantity.splitWords(of: text, joiningAfter: keywords)
         let verb = Self.resolveVerbAlias(words.first ?? "")
@@ -84,7 +86,7 @@ extension TableOperationStep {
             let verbs = Self.forms.map(\.verb) + Self.aliases.keys.sorted()
             throw .unknownName(kind: "step", verb, among: verbs, heading: "steps are")
         }
-        let usageError = LineError(message: "write \(form.text)")
+        let usageError = ExperimentSyntaxError(message: "write \(form.text)")
         guard words.count.isMultiple(of: 2) else { throw usageError }
         var values: [String: String] = [:]
         for index in stride(from: 2, to: words.count, by: 2) {
@@ -98,14 +100,16 @@ extension TableOperationStep {
             throw .unknownName(kind: "region", self.region, among: regions, heading: "regions are")
         }
         for name in [self.table, self.other ?? self.table] where !Self.isTableName(name) {
-            throw LineError(
+            throw ExperimentSyntaxError(
                 message:
                     "\(ExperimentReader.quoted(name)) is not a valid table name: use 3 to 255 "
                     + "letters, digits and _ - ."
             )
         }
         guard self.other != self.table else {
-            throw LineError(message: "the step names \(ExperimentReader.quoted(self.table)) twice")
+            throw ExperimentSyntaxError(
+                message: "the step names \(ExperimentReader.quoted(self.table)) twice"
+            )
         }
     }
 
@@ -122,10 +126,13 @@ extension TableOperationStep {
         case "use": return .use(and: values["and"])
         case "copy": return values["to"].map { .copy(to: $0) }
         case "compare": return values["with"].map { .compare(with: $0) }
-        case "watch": return values["for"].flatMap(LongTimeoutProbe.TimeoutKind.init).map { .watch($0) }
+        case "watch":
+            return values["for"].flatMap(LongTimeoutProbe.TimeoutKind.init).map { .watch($0) }
         default:
             guard let name = values["as"] else { return nil }
-            return self.parseRestoreTime(to: values["to"], before: values["before"]).map { .restore(as: name, to: $0) }
+            return self.parseRestoreTime(to: values["to"], before: values["before"]).map {
+                .restore(as: name, to: $0)
+            }
         }
     }
 
@@ -134,7 +141,8 @@ extension TableOperationStep {
             guard let before else { return .latest }
             return self.resolveVerbAlias(before) == "corrupt" ? .beforeCorruption : nil
         }
-        guard before == nil, let time = try? Quantity.parseDuration(to), time <= ExperimentLimits.timeMax
+        guard before == nil, let time = try? Quantity.parseDuration(to),
+            time <= ExperimentLimits.timeMax
         else { return nil }
         return .time(time)
     }

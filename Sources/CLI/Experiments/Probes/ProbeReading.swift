@@ -7,14 +7,16 @@ extension ExperimentReader {
         "url", "command", "method", "body", "headers", "status", "rate", "timeout", "wait",
     ]
 
-    /// Reads the key `readProbe`: a URL, a command, or a mapping with one of them and settings.
+    /// Reads the key `probe`: a URL, a command, or a mapping with one of them and settings.
     mutating func readProbe(_ node: YAMLNode?) -> ProbeSettings? {
         guard let node else { return nil }
         var line = node.line
-        do throws(LineError) {
+        do throws(ExperimentSyntaxError) {
             guard case .mapping = node.content else {
                 let allowed = "a URL, a command or a mapping"
-                guard let text = self.readString(node, of: "probe", allowed: allowed) else { return nil }
+                guard let text = self.readString(node, of: "probe", allowed: allowed) else {
+                    return nil
+                }
                 return ProbeSettings(try ProbeSettings.parseTarget(text))
             }
             guard let fields = self.readFields(node, of: "probe", known: Self.probeKeys) else {
@@ -23,7 +25,9 @@ extension ExperimentReader {
             line = fields["url"]?.line ?? line
             guard var probe = try self.readProbeTarget(fields) else { return nil }
             for (setting, text, settingLine) in self.readProbeSettings(fields) {
-                do { try probe.set(setting, to: text) } catch { self.reportError(line: settingLine, error.message) }
+                do { try probe.set(setting, to: text) } catch {
+                    self.reportError(line: settingLine, error.message)
+                }
             }
             try probe.validate()
             return probe
@@ -33,9 +37,11 @@ extension ExperimentReader {
         }
     }
 
-    private mutating func readProbeTarget(_ fields: YAMLFields) throws(LineError) -> ProbeSettings? {
+    private mutating func readProbeTarget(_ fields: YAMLFields) throws(ExperimentSyntaxError)
+        -> ProbeSettings?
+    {
         guard (fields["url"] == nil) != (fields["command"] == nil) else {
-            throw LineError(message: "probe needs exactly one of url and command")
+            throw ExperimentSyntaxError(message: "probe needs exactly one of url and command")
         }
         if let url = self.readString(fields["url"], of: "url", allowed: "a URL") {
             return ProbeSettings(.url(try ProbeURL(url)))
@@ -53,7 +59,9 @@ extension ExperimentReader {
             var nodes = [node]
             if setting == .status, case .sequence(let items) = node.content { nodes = items }
             let allowed = setting == .body ? "a string; put JSON in single quotes" : "a value"
-            let texts = nodes.compactMap { self.readString($0, of: setting.rawValue, allowed: allowed) }
+            let texts = nodes.compactMap {
+                self.readString($0, of: setting.rawValue, allowed: allowed)
+            }
             guard texts.count == nodes.count else { continue }
             settings.append((setting, texts.joined(separator: ","), node.line))
         }
@@ -73,9 +81,11 @@ extension ExperimentReader {
 
 extension ProbeSettings {
     /// Returns the file's probe with the command line's options applied; nil if there is none.
-    static func applyingOptions(of command: ParsedCommand, to file: ProbeSettings?) throws(UsageError) -> ProbeSettings? {
+    static func applyingOptions(of command: ParsedCommand, to file: ProbeSettings?)
+        throws(UsageError) -> ProbeSettings?
+    {
         let hint = "For example: --probe http://localhost:8080/orders --probe-method POST"
-        do throws(LineError) {
+        do throws(ExperimentSyntaxError) {
             var result = file
             if let text = command.optionValue("--probe") {
                 let target = try self.parseTarget(text)
@@ -85,10 +95,12 @@ extension ProbeSettings {
             }
             guard var probe = result else {
                 guard let option = self.options.first(where: command.hasOption) else { return nil }
-                throw LineError(message: "\(option) needs --probe")
+                throw ExperimentSyntaxError(message: "\(option) needs --probe")
             }
             for setting in Setting.allCases {
-                for text in command.optionValues(setting.option) { try probe.set(setting, to: text) }
+                for text in command.optionValues(setting.option) {
+                    try probe.set(setting, to: text)
+                }
             }
             try probe.validate()
             return probe

@@ -44,9 +44,11 @@ struct ProbeSettings: Sendable {
     init(_ target: Target) { self.target = target }
 
     /// Reads a URL or a command.
-    static func parseTarget(_ text: String) throws(LineError) -> Target {
+    static func parseTarget(_ text: String) throws(ExperimentSyntaxError) -> Target {
         let word = text.prefix { !$0.isWhitespace }
-        guard !word.isEmpty else { throw LineError(message: "the probe needs a URL or a command") }
+        guard !word.isEmpty else {
+            throw ExperimentSyntaxError(message: "the probe needs a URL or a command")
+        }
         let lacksScheme = ["localhost:", "localhost/", "127.", ":"].contains { word.hasPrefix($0) }
         guard word.contains("://") || lacksScheme else { return .command(text) }
         return .url(try ProbeURL(text))
@@ -71,10 +73,11 @@ struct ProbeSettings: Sendable {
 
     // MARK: Settings
 
-    mutating func set(_ setting: Setting, to text: String) throws(LineError) {
-        func invalidSettingError(_ expected: String) -> LineError {
-            LineError(
-                message: "the probe's \(setting.rawValue) is \(ExperimentReader.quoted(text)); expected "
+    mutating func set(_ setting: Setting, to text: String) throws(ExperimentSyntaxError) {
+        func invalidSettingError(_ expected: String) -> ExperimentSyntaxError {
+            ExperimentSyntaxError(
+                message:
+                    "the probe's \(setting.rawValue) is \(ExperimentReader.quoted(text)); expected "
                     + expected
             )
         }
@@ -88,7 +91,9 @@ struct ProbeSettings: Sendable {
         case .body: self.body = text
         case .header: try self.addHeader(text)
         case .status:
-            guard let ranges = Self.parseStatusRanges(text) else { throw invalidSettingError("200, 2xx or 200,404") }
+            guard let ranges = Self.parseStatusRanges(text) else {
+                throw invalidSettingError("200, 2xx or 200,404")
+            }
             self.statuses = ranges
         case .rate:
             let number = text.filter { !$0.isWhitespace }
@@ -98,8 +103,11 @@ struct ProbeSettings: Sendable {
             self.rate = rate
         case .timeout, .wait:
             let max: Nanoseconds = setting == .timeout ? .seconds(60) : .seconds(3_600)
-            guard let span = try? Quantity.parseDuration(text), (1_000_000...max).contains(span) else {
-                throw invalidSettingError("a duration from 1ms to \(Quantity.format(nanoseconds: max))")
+            guard let span = try? Quantity.parseDuration(text), (1_000_000...max).contains(span)
+            else {
+                throw invalidSettingError(
+                    "a duration from 1ms to \(Quantity.format(nanoseconds: max))"
+                )
             }
             if setting == .timeout { self.timeout = span } else { self.wait = span }
         }
@@ -110,21 +118,27 @@ struct ProbeSettings: Sendable {
     }
 
     /// Reads `Name: value`, which replaces an earlier header of that name.
-    private mutating func addHeader(_ text: String) throws(LineError) {
+    private mutating func addHeader(_ text: String) throws(ExperimentSyntaxError) {
         let name = String(text.prefix { $0 != ":" })
         let value = String(text.dropFirst(name.count + 1).drop { $0 == " " })
         guard name != text, Self.isHTTPToken(name), value.utf8.allSatisfy(HTTPSyntax.isFieldContent)
         else {
-            throw LineError(
+            throw ExperimentSyntaxError(
                 message: "the probe's header \(ExperimentReader.quoted(text)) is invalid; write "
                     + "Name: value, on one line"
             )
         }
         guard !["content-length", "transfer-encoding", "connection"].contains(name.lowercased())
-        else { throw LineError(message: "the probe sets \(name) itself; remove that header") }
+        else {
+            throw ExperimentSyntaxError(
+                message: "the probe sets \(name) itself; remove that header"
+            )
+        }
         self.headers.removeAll { $0.name.lowercased() == name.lowercased() }
         guard self.headers.count < Self.headersMax else {
-            throw LineError(message: "the probe has more than \(Self.headersMax) headers")
+            throw ExperimentSyntaxError(
+                message: "the probe has more than \(Self.headersMax) headers"
+            )
         }
         self.headers.append((name, value))
     }
@@ -142,12 +156,12 @@ struct ProbeSettings: Sendable {
     }
 
     /// Rejects settings that are valid alone, but not together.
-    func validate() throws(LineError) {
+    func validate() throws(ExperimentSyntaxError) {
         var limit = Self.connectionsMax
         if case .command = self.target {
             guard self.method == nil, self.body == nil, self.headers.isEmpty, self.statuses.isEmpty
             else {
-                throw LineError(
+                throw ExperimentSyntaxError(
                     message: "method, body, headers and status need a URL, but the probe is a "
                         + "command"
                 )
@@ -156,7 +170,7 @@ struct ProbeSettings: Sendable {
         }
         let inFlight = UInt64(self.callsPerSecond) * self.timeout / .seconds(1)
         guard inFlight > limit else { return }
-        throw LineError(
+        throw ExperimentSyntaxError(
             message: "the probe could have \(inFlight) calls in flight, but the limit is \(limit); "
                 + "lower its rate or its timeout"
         )
@@ -201,16 +215,20 @@ struct ProbeURL: Sendable {
     /// The path with its query.
     let path: String
 
-    init(_ text: String) throws(LineError) {
-        func invalidSettingError(_ problem: String) -> LineError {
-            LineError(message: "the probe's URL \(ExperimentReader.quoted(text)) \(problem)")
+    init(_ text: String) throws(ExperimentSyntaxError) {
+        func invalidSettingError(_ problem: String) -> ExperimentSyntaxError {
+            ExperimentSyntaxError(
+                message: "the probe's URL \(ExperimentReader.quoted(text)) \(problem)"
+            )
         }
         let alternative = "for anything else, give a command such as \"curl -fs URL\""
         guard text.lowercased().hasPrefix("http://") else {
             throw invalidSettingError("must start with http://; \(alternative)")
         }
         guard text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-            throw invalidSettingError("contains a space or a character outside ASCII; percent-encode it")
+            throw invalidSettingError(
+                "contains a space or a character outside ASCII; percent-encode it"
+            )
         }
         let rest = text.dropFirst("http://".count).prefix { $0 != "#" }
         let host = rest.prefix { $0 != "/" && $0 != "?" }

@@ -40,7 +40,7 @@ import Topology
     var calls: [ProbeCall] { self.slots.prefix { $0 != nil }.compactMap { $0 } }
 
     /// Makes one call that is not recorded, and returns its failure.
-    func tryOnce() async -> Failure? {
+    func sendUnrecordedCall() async -> Failure? {
         await withCheckedContinuation { continuation in
             self.callService { continuation.resume(returning: $0) }
         }
@@ -89,7 +89,11 @@ import Topology
         self.number += 1
         switch self.plan.target {
         case .url(let url): self.sendHTTPRequest(to: url, completion: done)
-        case .command(let line): self.runCommand(ProbeSettings.expandPlaceholder(in: line, callNumber: self.number), completion: done)
+        case .command(let line):
+            self.runCommand(
+                ProbeSettings.expandPlaceholder(in: line, callNumber: self.number),
+                completion: done
+            )
         }
     }
 

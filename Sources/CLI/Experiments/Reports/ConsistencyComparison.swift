@@ -6,7 +6,7 @@ public import JSON
 /// It includes both full reports under `kinds`, and takes the worse verdict.
 public struct ConsistencyComparison {
     public let name: String
-    /// In the order of ``Consistency``.
+    /// In the order of ``TableConsistencyMode``.
     let reports: [JSONValue]
     /// The command line that repeats the runs.
     let line: String
@@ -43,7 +43,8 @@ public struct ConsistencyComparison {
         var json: JSONValue = [
             "name": .string(self.name), "verdict": failed?["verdict"] ?? "held",
             "reason": .string(
-                failed.map { "\(Self.consistencyMode(of: $0)): \($0["reason"]?.string ?? "")" } ?? passed
+                failed.map { "\(Self.consistencyMode(of: $0)): \($0["reason"]?.string ?? "")" }
+                    ?? passed
             ),
             "repeat": [.string(self.line)], "expectations": .array(lines),
             "comparison": .array(self.rows), "kinds": .array(self.reports),

@@ -21,7 +21,7 @@ struct ConsistencyModeSummary {
     var json: JSONValue {
         let isStrong = self.report.plan.isStrong
         return [
-            "kind": .string((isStrong ? Consistency.strong : .eventual).rawValue),
+            "kind": .string((isStrong ? TableConsistencyMode.strong : .eventual).rawValue),
             "witness": isStrong ? self.report.plan.witness.map { .string($0) } ?? .null : .null,
             "rows": .array(self.guaranteeRows + self.costRows),
             "example": self.example,
@@ -29,7 +29,9 @@ struct ConsistencyModeSummary {
         ]
     }
 
-    private var regionsWithClients: [RegionRank] { Set(self.measures.attempts.map(\.region)).sorted() }
+    private var regionsWithClients: [RegionRank] {
+        Set(self.measures.attempts.map(\.region)).sorted()
+    }
 
     private func regionName(_ region: RegionRank) -> String {
         self.measures.names.displayName(region: region)
@@ -51,7 +53,11 @@ struct ConsistencyModeSummary {
             case let count?: ("no: " + DisplayFormat.pluralize(Int(count), "item"), .bad)
             }
         return [
-            self.makeRow(label: "linearizable across regions", text: linearizable.0, tone: linearizable.1),
+            self.makeRow(
+                label: "linearizable across regions",
+                text: linearizable.0,
+                tone: linearizable.1
+            ),
             self.makeAnomalyRow(
                 "strong reads that missed a write",
                 metric: .staleStrongReads,
@@ -59,18 +65,33 @@ struct ConsistencyModeSummary {
             ),
             self.makeAnomalyRow("acknowledged writes lost", metric: .lost),
             self.makeAnomalyRow("conflicts that no client was told of", metric: .conflicts),
-            self.makeAnomalyRow("writes refused for a conflict", metric: .rejectedWrites, tone: .plain),
+            self.makeAnomalyRow(
+                "writes refused for a conflict",
+                metric: .rejectedWrites,
+                tone: .plain
+            ),
         ]
     }
 
-    private func makeAnomalyRow(_ label: String, metric: ExperimentMetric, of total: Int? = nil, tone: Severity = .bad)
+    private func makeAnomalyRow(
+        _ label: String,
+        metric: ExperimentMetric,
+        of total: Int? = nil,
+        tone: Severity = .bad
+    )
         -> JSONValue
     {
         let reading = self.measures.measureMetric(MetricSelector(metric))
         let text = RunMetricFormat.format(reading, unit: .count)
-        guard let count = reading.value else { return self.makeRow(label: label, text: text, tone: .unknown) }
+        guard let count = reading.value else {
+            return self.makeRow(label: label, text: text, tone: .unknown)
+        }
         let none: Severity = reading == .known(0) ? .good : .unknown
-        return self.makeRow(label: label, text: text + (total.map { " of \($0)" } ?? ""), tone: count > 0 ? tone : none)
+        return self.makeRow(
+            label: label,
+            text: text + (total.map { " of \($0)" } ?? ""),
+            tone: count > 0 ? tone : none
+        )
     }
 
     private var costRows: [JSONValue] {
@@ -91,12 +112,19 @@ struct ConsistencyModeSummary {
                 let reading = self.measures.measureMetric(subject)
                 let tone: Severity = reading.value.map { $0 == 0 ? .good : .bad } ?? .unknown
                 let label = "without service in \(self.regionName(region))"
-                return self.makeRow(label: label, text: RunMetricFormat.format(reading, unit: .time), tone: tone)
+                return self.makeRow(
+                    label: label,
+                    text: RunMetricFormat.format(reading, unit: .time),
+                    tone: tone
+                )
             }
     }
 
     private func medianLatency(ofReads isRead: Bool, in region: RegionRank) -> String {
-        RunMetricFormat.format(self.measures.baselineLatency(ofReads: isRead, in: region), unit: .time)
+        RunMetricFormat.format(
+            self.measures.baselineLatency(ofReads: isRead, in: region),
+            unit: .time
+        )
     }
 
     // MARK: Chart data
@@ -109,7 +137,9 @@ struct ConsistencyModeSummary {
             "write": .string(self.medianLatency(ofReads: false, in: region)),
             "read": .string(self.medianLatency(ofReads: true, in: region)),
             "oldReads": .array(
-                stride(from: 0, to: times.count, by: every).map { self.report.encodeRelativeTime(times[$0]) }
+                stride(from: 0, to: times.count, by: every).map {
+                    self.report.encodeRelativeTime(times[$0])
+                }
             ),
         ]
     }
@@ -117,13 +147,16 @@ struct ConsistencyModeSummary {
     /// The stale read with the longest gap after its write, preferably from a time without faults.
     private var example: JSONValue {
         let across = self.staleReads.filter { $0.writer != $0.reader }
-        let calm = across.filter { self.measures.isFaultFree(HistoryInterval($0.write.from, $0.read.until)) }
+        let calm = across.filter {
+            self.measures.isFaultFree(HistoryInterval($0.write.from, $0.read.until))
+        }
         guard let old = (calm.isEmpty ? across : calm).max(by: { $0.gap < $1.gap }) else {
             return .null
         }
         return [
             "key": .string(old.key), "at": self.report.encodeRelativeTime(old.write.until),
-            "writer": .string(self.regionName(old.writer)), "reader": .string(self.regionName(old.reader)),
+            "writer": .string(self.regionName(old.writer)),
+            "reader": .string(self.regionName(old.reader)),
             "write": .string(DisplayFormat.duration(old.write.length)),
             "read": .string(DisplayFormat.duration(old.read.length)),
             "gap": .string(DisplayFormat.duration(old.gap)), "isCalm": .bool(!calm.isEmpty),

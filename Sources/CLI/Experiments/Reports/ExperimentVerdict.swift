@@ -32,40 +32,63 @@ struct ExperimentVerdict: Sendable {
     init(_ plan: ExperimentPlan, _ events: RunEvents, _ measures: RunMeasurements) {
         self.lines = plan.expectations.map { Self.evaluate($0, against: measures) }
         let time = plan.time
-        if time != .real, case .known(let span) = measures.measureMetric(MetricSelector(.tookEffect)) {
+        if time != .real,
+            case .known(let span) = measures.measureMetric(MetricSelector(.tookEffect))
+        {
             for index in self.lines.indices
             where self.lines[index].metric == ExperimentMetric.tookEffect.rawValue {
-                self.lines[index].reason = "\(DisplayFormat.duration(span / time.factor)) at \(time.text)"
+                self.lines[index].reason =
+                    "\(DisplayFormat.duration(span / time.factor)) at \(time.text)"
             }
         }
         if let end = events.programEnd, end != .stopped, end != .status(0) {
             let ended = events.programEndedAt
             self.lines.append(
-                Self.makeFailedExpectation(of: "the program", expected: "succeeds", measured: end.text, limit: "exit 0", at: ended)
+                Self.makeFailedExpectation(
+                    of: "the program",
+                    expected: "succeeds",
+                    measured: end.text,
+                    limit: "exit 0",
+                    at: ended
+                )
             )
         }
         self.lines += events.steps.compactMap { step in
             step.finding.map {
-                Self.makeFailedExpectation(of: "the template", expected: "completes", measured: $0, limit: "completed", at: step.endedAt)
+                Self.makeFailedExpectation(
+                    of: "the template",
+                    expected: "completes",
+                    measured: $0,
+                    limit: "completed",
+                    at: step.endedAt
+                )
             }
         }
-        self.inconclusiveReason = Self.findInconclusiveReason(plan: plan, events: events, measurements: measures)
+        self.inconclusiveReason = Self.findInconclusiveReason(
+            plan: plan,
+            events: events,
+            measurements: measures
+        )
         self.invalidReason =
             events.isClusterGone
             ? "the cluster stopped during the run"
-            : FaultTimingCheck(outages: measures.outages).describeFirstLateFault(among: events.steps)
+            : FaultTimingCheck(outages: measures.outages).describeFirstLateFault(
+                among: events.steps
+            )
     }
 
     /// The overall result; in a valid run, a failure overrides missing evidence.
     var result: ExpectationResult {
         if let invalidity = self.invalidReason { return .inconclusive(invalidity) }
         if self.lines.contains(where: { $0.result == .failed }) { return .failed }
-        if let doubt = self.inconclusiveReason { return .inconclusive(doubt) }
+        if let reason = self.inconclusiveReason { return .inconclusive(reason) }
         if self.lines.isEmpty {
             return .inconclusive("no expectations were set; the metrics are below")
         }
         for line in self.lines {
-            if case .inconclusive(let why) = line.result { return .inconclusive("\(line.text): \(why)") }
+            if case .inconclusive(let why) = line.result {
+                return .inconclusive("\(line.text): \(why)")
+            }
         }
         return .passed
     }
@@ -78,13 +101,18 @@ struct ExperimentVerdict: Sendable {
                 ? "the expectation was met" : "all \(self.lines.count) expectations met"
         case .inconclusive(let why): return why
         case .failed:
-            return ExpectationFailureText.summarizeFailures(self.lines.compactMap(\.failure), of: self.lines.count)
+            return ExpectationFailureText.summarizeFailures(
+                self.lines.compactMap(\.failure),
+                of: self.lines.count
+            )
         }
     }
 
     // MARK: Lines
 
-    private static func evaluate(_ expectation: Expectation, against measures: RunMeasurements) -> EvaluatedExpectation {
+    private static func evaluate(_ expectation: Expectation, against measures: RunMeasurements)
+        -> EvaluatedExpectation
+    {
         let subject = expectation.subject
         let reading = measures.measureMetric(subject)
         let result = expectation.evaluate(reading)
@@ -115,16 +143,20 @@ struct ExperimentVerdict: Sendable {
             measured: measured,
             limit: limit,
             limitValue: RunMetricFormat.jsonNumber(expectation.limit, unit: subject.unit),
-            value: reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) } ?? .null,
+            value: reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) }
+                ?? .null,
             result: result,
-            breachedAt: result == .failed ? measures.firstBreach(of: expectation) : nil,
+            breachedAt: result == .failed ? measures.firstViolationTime(of: expectation) : nil,
             reason: reason,
             failure: result == .failed ? failure : nil
         )
     }
 
     /// Whether a regional downtime limit would pass for a program that fails over.
-    private static func wouldPassWithFailover(_ expectation: Expectation, measurements measures: RunMeasurements) -> Bool {
+    private static func wouldPassWithFailover(
+        _ expectation: Expectation,
+        measurements measures: RunMeasurements
+    ) -> Bool {
         guard expectation.subject == MetricSelector(.unavailable),
             [.below, .atMost].contains(expectation.relation)
         else { return false }

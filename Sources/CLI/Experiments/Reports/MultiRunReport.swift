@@ -24,7 +24,9 @@ public struct MultiRunReport {
     /// The index of the run with the worst verdict.
     var worst: Int? {
         self.reports.indices.min {
-            (Self.verdictSortOrder(of: self.reports[$0]), $0) < (Self.verdictSortOrder(of: self.reports[$1]), $1)
+            (Self.verdictSortOrder(of: self.reports[$0]), $0) < (
+                Self.verdictSortOrder(of: self.reports[$1]), $1
+            )
         }
     }
 
@@ -67,7 +69,9 @@ public struct MultiRunReport {
         return .array(
             rows.map { row in
                 let alike = self.reports.flatMap { report in
-                    report.arrayMember(list).filter { other in names.allSatisfy { other[$0] == row[$0] } }
+                    report.arrayMember(list).filter { other in
+                        names.allSatisfy { other[$0] == row[$0] }
+                    }
                 }
                 return self.aggregateRows(alike)
             }

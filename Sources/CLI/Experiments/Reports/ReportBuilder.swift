@@ -7,7 +7,7 @@ import JSON
 import Primitives
 
 /// The metadata that identifies a run in its report.
-struct RunIdentity: Sendable {
+struct RunMetadata: Sendable {
     var atoll: String
     var name: String
     var title: String
@@ -28,7 +28,7 @@ struct RunIdentity: Sendable {
 ///
 /// Times are seconds from the program's first request.
 struct ReportBuilder {
-    let identity: RunIdentity
+    let identity: RunMetadata
     let plan: ExperimentPlan
     let events: RunEvents
     let measures: RunMeasurements
@@ -53,7 +53,7 @@ struct ReportBuilder {
             previous: self.previous,
             hasConsistency: hasKind
         )
-        let story = RunImpactSummary(self)
+        let impact = RunImpactSummary(self)
         let report: JSONValue = [
             "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
             "title": .string(self.identity.title), "name": .string(self.identity.name),
@@ -68,16 +68,19 @@ struct ReportBuilder {
             "regions": .array(self.measures.names.regions.map { .string($0) }),
             "traffic": self.traffic, "end": self.encodeRelativeTime(self.measures.span.until),
             "steps": .array(self.events.steps.map(self.encodeStep)),
-            "healedAt": self.measures.outages.isEmpty ? .null : self.encodeRelativeTime(self.measures.healedAt),
+            "healedAt": self.measures.outages.isEmpty
+                ? .null : self.encodeRelativeTime(self.measures.healedAt),
             "convergedAt": self.convergedAt,
             "expectations": .array(self.verdict.lines.map(self.encodeExpectation)),
             "figures": .array(metrics.rows),
             "consistency": hasKind ? ConsistencyModeSummary(self).json : .null,
-            "timeline": self.timeline, "windows": self.windows, "writes": self.encodeAffectedWrites(story.phases),
+            "timeline": self.timeline, "windows": self.windows,
+            "writes": self.encodeAffectedWrites(impact.phases),
             "runs": .null, "previousRun": self.previousRun,
             "originNs": .integer(self.origin), "faults": self.faults,
         ]
-        return report.addingMembers(LostWriteCauseView.encodeCauses(self.measures.lossCauses())).addingMembers(story.json)
+        return report.addingMembers(LostWriteCauseView.encodeCauses(self.measures.lossCauses()))
+            .addingMembers(impact.json)
     }
 
     private var traffic: JSONValue {
@@ -105,13 +108,17 @@ struct ReportBuilder {
         let outage = self.measures.outages.last { $0.name == result.fault }
         let isFault = result.step.isFault
         let endDelay = FaultTimingCheck(outages: self.measures.outages).endDelay(of: result)
-        let seconds = { (span: UInt64?) in span.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null }
+        let seconds = { (span: UInt64?) in
+            span.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null
+        }
         return [
             "startDelay": seconds(result.startDelay), "endDelay": seconds(endDelay),
             "atRequest": result.step.barrier.map { .integer($0.request) } ?? .null,
             "at": RunMetricFormat.jsonSeconds(Int64(result.step.at)),
             "from": self.encodeRelativeTime(outage?.from ?? result.begunAt),
-            "until": self.encodeRelativeTime(isFault && result.fault != nil ? outage?.until : result.endedAt),
+            "until": self.encodeRelativeTime(
+                isFault && result.fault != nil ? outage?.until : result.endedAt
+            ),
             "kind": .string(result.step.kindName), "text": .string(result.step.text),
             "title": .string(outage?.text ?? result.step.text),
             "problem": result.problem.map { .string($0) } ?? .null, "proof": result.proof,
@@ -156,7 +163,8 @@ struct ReportBuilder {
         let timeline = self.measures.makeTimeline()
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
         return [
-            "start": self.encodeRelativeTime(timeline.start), "step": RunMetricFormat.jsonSeconds(Int64(timeline.step)),
+            "start": self.encodeRelativeTime(timeline.start),
+            "step": RunMetricFormat.jsonSeconds(Int64(timeline.step)),
             "traffic": .array(timeline.traffic.map(Self.encodeTrafficSeries)),
             "behind": .array(
                 timeline.backlogs.map { route in
@@ -172,9 +180,13 @@ struct ReportBuilder {
         ]
     }
 
-    private static func encodeTrafficSeries(_ traffic: ExperimentTimeline.TrafficSeries) -> JSONValue {
+    private static func encodeTrafficSeries(_ traffic: ExperimentTimeline.TrafficSeries)
+        -> JSONValue
+    {
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
-        let latencies = traffic.latency99.map { $0.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null }
+        let latencies = traffic.latency99.map {
+            $0.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null
+        }
         return [
             "region": .string(traffic.region), "succeeded": numbers(traffic.served),
             "failed": numbers(traffic.failed), "unanswered": numbers(traffic.noResponse),
@@ -183,7 +195,9 @@ struct ReportBuilder {
     }
 
     private static func encodeCacheSeries(_ cache: ExperimentTimeline.CacheSeries) -> JSONValue {
-        let spans = cache.staleness.map { $0.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null }
+        let spans = cache.staleness.map {
+            $0.map { RunMetricFormat.jsonSeconds(Int64($0)) } ?? .null
+        }
         return [
             "region": .string(cache.region), "hits": .array(cache.hits.map { .integer($0) }),
             "stale": .array(cache.stale.map { .integer($0) }), "staleness": .array(spans),
@@ -205,12 +219,16 @@ struct ReportBuilder {
 
     private func encodeAffectedWrites(_ phases: [ExperimentPhase]) -> JSONValue {
         let outcomes = self.measures.lostAndLateWrites(detailedMax: Self.listedMax)
-        let count = { (word: String) in JSONValue.integer(outcomes.count { $0.outcome.word == word }) }
+        let count = { (word: String) in
+            JSONValue.integer(outcomes.count { $0.outcome.word == word })
+        }
         return [
             "late": count("late"), "overwritten": count("overwritten"),
             "vanished": count("vanished"), "abandoned": count("abandoned"),
             "isCut": .bool(outcomes.count > Self.listedMax),
-            "listed": .array(outcomes.prefix(Self.listedMax).map { self.encodeAffectedWrite($0, phases: phases) }),
+            "listed": .array(
+                outcomes.prefix(Self.listedMax).map { self.encodeAffectedWrite($0, phases: phases) }
+            ),
         ]
     }
 
@@ -219,7 +237,9 @@ struct ReportBuilder {
         write.hasPrefix("operation-") ? "write \(write.dropFirst("operation-".count))" : write
     }
 
-    private func encodeAffectedWrite(_ outcome: LostOrLateWrite, phases: [ExperimentPhase]) -> JSONValue {
+    private func encodeAffectedWrite(_ outcome: LostOrLateWrite, phases: [ExperimentPhase])
+        -> JSONValue
+    {
         let detail: String
         switch outcome.outcome {
         case .late(let region, let time):
@@ -227,7 +247,8 @@ struct ReportBuilder {
                 time.map { "reached \(region) after \(DisplayFormat.duration($0))" }
                 ?? "had not reached \(region) at the end"
         case .overwritten(let write, let region):
-            let winner = write.map { "concurrent \(Self.displayName(ofWrite: $0))" } ?? "a concurrent write"
+            let winner =
+                write.map { "concurrent \(Self.displayName(ofWrite: $0))" } ?? "a concurrent write"
             detail = "by \(winner) in \(region)"
         case .vanished where self.measures.observation.lostRegions.contains(outcome.region):
             detail = "not replicated before \(outcome.region) was lost"
@@ -241,7 +262,8 @@ struct ReportBuilder {
         return [
             "table": .string(outcome.table), "key": .string(outcome.key),
             "write": .string(Self.displayName(ofWrite: outcome.write)),
-            "region": .string(outcome.region), "at": self.encodeRelativeTime(outcome.acknowledgedAt),
+            "region": .string(outcome.region),
+            "at": self.encodeRelativeTime(outcome.acknowledgedAt),
             "fate": .string(outcome.outcome.word), "detail": .string(detail),
             "value": outcome.value.map { .string($0) } ?? .null,
             "winningValue": outcome.winningValue.map { .string($0) } ?? .null,

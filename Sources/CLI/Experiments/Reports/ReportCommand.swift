@@ -17,7 +17,8 @@ struct ReportCommand {
         try self.rejectInapplicableOptions()
         do throws(ClusterError) {
             let (report, directory) =
-                self.command.hasOption("--since") ? try self.measureRunningCluster() : try self.loadSavedReport()
+                self.command.hasOption("--since")
+                ? try self.measureRunningCluster() : try self.loadSavedReport()
             try ReportFiles.write(report, to: directory)
             if self.command.hasOption("--json") {
                 self.console.print(report)
@@ -41,7 +42,9 @@ struct ReportCommand {
                 hint: "Omit one of them. To select a cluster, use --cluster NAME."
             )
         }
-        guard let option = ["--expect", "--cluster"].first(where: self.command.hasOption) else { return }
+        guard let option = ["--expect", "--cluster"].first(where: self.command.hasOption) else {
+            return
+        }
         throw UsageError(
             "\(option) needs --since: a finished run cannot be measured again",
             hint: "For a running cluster: atoll report --since 10m. For a new run: atoll run "
@@ -73,7 +76,10 @@ struct ReportCommand {
         let name = self.command.optionValue("--cluster")
         let (cluster, replication, now) = try MainLoop.run { loop throws(ClusterError) in
             let cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
-            let status = try? await cluster.call(SupervisorAPI.status, timeoutMilliseconds: 10_000)
+            let status = try? await cluster.callControlAPI(
+                SupervisorAPI.status,
+                timeoutMilliseconds: 10_000
+            )
             return (cluster, status?.replication, loop.now)
         }
         let measures = try RealClusterRun.measureHistory(
@@ -86,12 +92,14 @@ struct ReportCommand {
         var events = Self.makeRunEvents(from: measures)
         events.replication = ReplicationLagModel(reported: replication)
         let directory = try RunDirectory.createNext(plan.name)
-        let identity = RunIdentity(
+        let identity = RunMetadata(
             atoll: self.version,
             name: plan.name,
             title: plan.title,
             host: "real",
-            startedAt: RunIdentity.isoTime(LocalTimeFormat.now - (now - min(now, measures.span.from))),
+            startedAt: RunMetadata.isoTime(
+                LocalTimeFormat.now - (now - min(now, measures.span.from))
+            ),
             repeatCommands: []
         )
         let report = ReportBuilder(
@@ -112,7 +120,10 @@ struct ReportCommand {
         let directory = ClusterDirectory(path: cluster.directory)
         let topology: Topology
         do throws(TopologyError) {
-            topology = try Topology.load(nameOrPath: directory.topologyFile, defaultName: cluster.name)
+            topology = try Topology.load(
+                nameOrPath: directory.topologyFile,
+                defaultName: cluster.name
+            )
         } catch {
             throw ClusterError(error.description, hint: "")
         }
@@ -124,7 +135,7 @@ struct ReportCommand {
             topologyText: []
         )
         let reader = ExpectationParser(regions: cluster.regions.map(\.name))
-        do throws(LineError) {
+        do throws(ExperimentSyntaxError) {
             plan.expectations = try reader.parseAll(self.command.optionValues("--expect"))
         } catch {
             throw ClusterError(error.message, hint: "For example: --expect 'lost = 0'")

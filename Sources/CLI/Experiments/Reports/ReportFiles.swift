@@ -29,7 +29,8 @@ public enum ReportFiles {
     public static func renderHTML(_ json: JSONValue) -> [UInt8] {
         let parts = self.template.split(separator: "REPORT_JSON", maxSplits: 1)
         guard parts.count == 2 else { preconditionFailure("the template has a place for the data") }
-        return Array(parts[0].utf8) + DashboardAssets.escapeForScriptTag(json.serialized()) + parts[1].utf8
+        return Array(parts[0].utf8) + DashboardAssets.escapeForScriptTag(json.serialized())
+            + parts[1].utf8
     }
 
     /// Returns the exit code for a report's verdict.
@@ -44,7 +45,10 @@ public enum ReportFiles {
     /// Returns GitHub Actions annotations; empty outside GitHub Actions.
     static func gitHubAnnotations(_ json: JSONValue) -> String {
         guard getenv("GITHUB_ACTIONS") != nil else { return "" }
-        let title = Escape.gitHubAnnotation(json["title"]?.string ?? "", isProperty: true)
+        let title = TextEscaper.escapeForGitHubActions(
+            json["title"]?.string ?? "",
+            isProperty: true
+        )
         return json.arrayMember("expectations").compactMap { line -> String? in
             let kind: String
             switch line["result"]?.string {
@@ -53,7 +57,7 @@ public enum ReportFiles {
             default: kind = "warning"
             }
             let text = JUnitReport.failureMessage(for: line)
-            return "::\(kind) title=\(title)::\(Escape.gitHubAnnotation(text))\n"
+            return "::\(kind) title=\(title)::\(TextEscaper.escapeForGitHubActions(text))\n"
         }.joined()
     }
 }
@@ -71,13 +75,14 @@ public enum JUnitReport {
         if isInconclusive {
             cases.append(
                 self.renderTestCaseStartTag("the experiment is conclusive", of: name)
-                    + self.renderElement("error", message: json["reason"]?.string ?? "") + "    </testcase>\n"
+                    + self.renderElement("error", message: json["reason"]?.string ?? "")
+                    + "    </testcase>\n"
             )
         }
         return """
             <?xml version="1.0" encoding="UTF-8"?>
             <testsuites>
-              <testsuite name="\(Escape.xml(json["title"]?.string ?? name))" \
+              <testsuite name="\(TextEscaper.escapeForXML(json["title"]?.string ?? name))" \
             tests="\(cases.count)" failures="\(failures)" errors="\(isInconclusive ? 1 : 0)" \
             time="\(json["end"]?.numberText ?? "0")">
             \(self.renderProperties(json))\(cases.joined())  </testsuite>
@@ -88,7 +93,9 @@ public enum JUnitReport {
 
     private static func renderProperties(_ json: JSONValue) -> String {
         guard let model = json["replication"], let text = model["text"]?.string else { return "" }
-        let value = Escape.xml(text + (model["warning"]?.string.map { ". " + $0 } ?? ""))
+        let value = TextEscaper.escapeForXML(
+            text + (model["warning"]?.string.map { ". " + $0 } ?? "")
+        )
         return "    <properties><property name=\"replication\" value=\"\(value)\"/></properties>\n"
     }
 
@@ -103,7 +110,7 @@ public enum JUnitReport {
     }
 
     private static func renderTestCaseStartTag(_ name: String, of suite: String) -> String {
-        "    <testcase classname=\"\(Escape.xml(suite))\" name=\"\(Escape.xml(name))\">\n"
+        "    <testcase classname=\"\(TextEscaper.escapeForXML(suite))\" name=\"\(TextEscaper.escapeForXML(name))\">\n"
     }
 
     private static func renderTestCase(_ line: JSONValue, of suite: String) -> String {
@@ -111,13 +118,15 @@ public enum JUnitReport {
         switch line["result"]?.string {
         case "held": return start + "    </testcase>\n"
         case "broken":
-            return start + self.renderElement("failure", message: self.failureMessage(for: line)) + "    </testcase>\n"
+            return start + self.renderElement("failure", message: self.failureMessage(for: line))
+                + "    </testcase>\n"
         default:
-            return start + self.renderElement("skipped", message: self.failureMessage(for: line)) + "    </testcase>\n"
+            return start + self.renderElement("skipped", message: self.failureMessage(for: line))
+                + "    </testcase>\n"
         }
     }
 
     private static func renderElement(_ name: String, message: String) -> String {
-        "      <\(name) message=\"\(Escape.xml(message))\"/>\n"
+        "      <\(name) message=\"\(TextEscaper.escapeForXML(message))\"/>\n"
     }
 }

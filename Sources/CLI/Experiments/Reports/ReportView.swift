@@ -10,11 +10,13 @@ struct ReportView {
     let style: TextStyle
 
     var text: String {
-        let story = RunImpactView(json: self.json, style: self.style)
+        let impact = RunImpactView(json: self.json, style: self.style)
         let parts = [
-            ConsistencyComparison.renderTable(of: self.json, style: self.style), self.headline, self.expectations,
-            self.failover, self.otherMetrics, self.faultTimes, story.text, story.losses, self.causes,
-            story.replication, self.buildWarning,
+            ConsistencyComparison.renderTable(of: self.json, style: self.style), self.headline,
+            self.expectations,
+            self.failover, self.otherMetrics, self.faultTimes, impact.text, impact.losses,
+            self.causes,
+            impact.replication, self.buildWarning,
         ]
         return parts.joined()
     }
@@ -38,7 +40,8 @@ struct ReportView {
 
     private var headline: String {
         let reason = self.json["reason"]?.string ?? ""
-        return VerdictLabel(json: self.json["verdict"]?.string).styledText(self.style) + ": \(reason)\n"
+        return VerdictLabel(json: self.json["verdict"]?.string).styledText(self.style)
+            + ": \(reason)\n"
     }
 
     private var expectations: String {
@@ -54,7 +57,8 @@ struct ReportView {
             shrinking: [.drop(last)]
         )
         for line in lines {
-            let breachTime = line["breachedAt"]?.numberText.map { "\(Self.truncatedToTenths($0)) s" } ?? ""
+            let breachTime =
+                line["breachedAt"]?.numberText.map { "\(Self.truncatedToTenths($0)) s" } ?? ""
             table.addRow([
                 VerdictLabel(json: line["result"]?.string).cell, .plain(line["text"]?.string ?? ""),
                 .number(line["measured"]?.string ?? ""),
@@ -81,7 +85,9 @@ struct ReportView {
 
     private static let main =
         ["rpo", "rto", "unavailable", "degraded", "lost", "lag", "converged", "conflicts"]
-        + ExperimentMetric.allCases.filter { $0.isTableMetric || $0.isCacheMetric || $0.isConsistencyMetric }.map(
+        + ExperimentMetric.allCases.filter {
+            $0.isTableMetric || $0.isCacheMetric || $0.isConsistencyMetric
+        }.map(
             \.rawValue
         )
 
@@ -96,7 +102,8 @@ struct ReportView {
         guard !rest.isEmpty else { return "" }
         let texts = rest.map { metric in
             let name = metric["name"]?.string ?? ""
-            return "\(ExperimentMetric(rawValue: name)?.displayName ?? name) \(metric["text"]?.string ?? "")"
+            return
+                "\(ExperimentMetric(rawValue: name)?.displayName ?? name) \(metric["text"]?.string ?? "")"
         }
         return self.style.dim("  also measured: " + texts.joined(separator: ", ")) + "\n"
     }
@@ -114,7 +121,8 @@ struct ReportView {
             $0?.numberText.flatMap(Double.init)
         }
         let worst = DisplayFormat.duration(UInt64((delays.max() ?? 0) * 1e9))
-        let text = "  faults active: \(NameList.format(spans, max: 8)); at most \(worst) late"
+        let text =
+            "  faults active: \(NameListFormatter.format(spans, max: 8)); at most \(worst) late"
         return self.style.dim(text) + "\n"
     }
 

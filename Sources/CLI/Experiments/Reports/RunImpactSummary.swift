@@ -51,7 +51,8 @@ struct RunImpactSummary {
         guard let first = outages.first else { return nil }
         if regional.count == 1 {
             let others = DisplayFormat.pluralize(outages.count - 1, "other fault")
-            return self.describeRegionOutage(regional[0]) + (outages.count > 1 ? " among \(others)" : "")
+            return self.describeRegionOutage(regional[0])
+                + (outages.count > 1 ? " among \(others)" : "")
         }
         let length = DisplayFormat.duration(self.measures.faultSpan.length)
         guard outages.count > 1 else {
@@ -62,7 +63,7 @@ struct RunImpactSummary {
         let regions = self.measures.names.regions.filter { region in
             outages.contains { $0.text.contains(region) }
         }
-        let target = regions.isEmpty ? "the cluster" : NameList.format(regions, max: 3)
+        let target = regions.isEmpty ? "the cluster" : NameListFormatter.format(regions, max: 3)
         return "\(outages.count) faults hit \(target) within \(length)"
     }
 
@@ -73,7 +74,8 @@ struct RunImpactSummary {
         if outage.until == nil, self.measures.observation.lostRegions.contains(region) {
             return "\(region) was lost for good"
         }
-        let length = HistoryInterval(outage.from, outage.until ?? self.measures.watchedSpan.until).length
+        let length = HistoryInterval(outage.from, outage.until ?? self.measures.watchedSpan.until)
+            .length
         let shape = words.first { ["silent", "cut", "refuse", "errors", "slow"].contains($0) }
         let state = shape == "slow" ? "slow" : "down" + (shape.map { " (\($0))" } ?? "")
         return "\(region) was \(state) for \(outage.until == nil ? "at least " : "")"
@@ -103,7 +105,8 @@ struct RunImpactSummary {
         guard let count = reading.value, count > 0 else {
             return "an unknown number of lost writes"
         }
-        return (reading.caveat == nil ? "" : "at least ") + DisplayFormat.pluralize(Int(count), "lost write")
+        return (reading.caveat == nil ? "" : "at least ")
+            + DisplayFormat.pluralize(Int(count), "lost write")
     }
 
     /// Relates the one count of lost writes to the number of conflicts; nil if both are zero.
@@ -148,8 +151,10 @@ struct RunImpactSummary {
             : rto.caveat == nil || phase.name == .before
                 ? .known(phase.downtime) : .atLeast(phase.downtime, "")
         return [
-            "name": .string(phase.name.rawValue), "from": self.report.encodeRelativeTime(phase.span.from),
-            "until": self.report.encodeRelativeTime(phase.span.until), "requests": .integer(phase.requests),
+            "name": .string(phase.name.rawValue),
+            "from": self.report.encodeRelativeTime(phase.span.from),
+            "until": self.report.encodeRelativeTime(phase.span.until),
+            "requests": .integer(phase.requests),
             "failed": .integer(phase.failed), "downtime": cell(downtime, .time),
             "p50": cell(phase.medianLatency, .time), "p99": cell(phase.latency99, .time),
             "lost": cell(phase.lost, .count), "conflicts": cell(phase.conflicts, .count),

@@ -25,7 +25,9 @@ struct RunImpactView {
         }.joined()
     }
 
-    private func indentedLine(_ text: String) -> String { "  " + Escape.terminal(text, max: 400) + "\n" }
+    private func indentedLine(_ text: String) -> String {
+        "  " + TextEscaper.escapeForTerminal(text, max: 400) + "\n"
+    }
 
     private var phases: String {
         let metrics = ["downtime", "p50", "p99", "lost", "conflicts"]
@@ -51,14 +53,17 @@ struct RunImpactView {
         let failures = probe.arrayMember("failures").map {
             "\($0["count"]?.numberText ?? "") × \($0["cause"]?.string ?? "")"
         }
-        let result = failures.isEmpty ? "no failures" : NameList.format(failures, max: 3)
-        return self.indentedLine("probe \(Escape.terminal(target, max: 80)): \(result)")
+        let result = failures.isEmpty ? "no failures" : NameListFormatter.format(failures, max: 3)
+        return self.indentedLine(
+            "probe \(TextEscaper.escapeForTerminal(target, max: 80)): \(result)"
+        )
     }
 
     /// The count of lost writes, and the values of the first few.
     var losses: String {
         guard let summary = self.json["lossSummary"]?.string else { return "" }
-        let known = self.json["writes"]?.arrayMember("listed").filter { $0["value"]?.string != nil } ?? []
+        let known =
+            self.json["writes"]?.arrayMember("listed").filter { $0["value"]?.string != nil } ?? []
         var table = ReportTable(
             indent: 4,
             headings: ["key", "phase", "lost value", "winning value"],
@@ -68,7 +73,7 @@ struct RunImpactView {
             let none = write["fate"] == "overwritten" ? "unknown" : "none"
             table.addRow(
                 ["key", "phase", "value", "winningValue"].map {
-                    .plain(Escape.terminal(write[$0]?.string ?? none, max: 60))
+                    .plain(TextEscaper.escapeForTerminal(write[$0]?.string ?? none, max: 60))
                 }
             )
         }

@@ -25,7 +25,8 @@ enum RunMetricFormat {
         switch reading {
         case .known(let value): self.format(value, unit: unit)
         case .atLeast(let value, _), .never(let value, _): "≥ " + self.format(value, unit: unit)
-        case .between(let low, let high, _): self.format(low, unit: unit) + " to " + self.format(high, unit: unit)
+        case .between(let low, let high, _):
+            self.format(low, unit: unit) + " to " + self.format(high, unit: unit)
         case .unknown: "unknown"
         }
     }

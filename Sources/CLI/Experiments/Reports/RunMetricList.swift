@@ -22,7 +22,8 @@ struct RunMetricList {
 
     private var entries: [Entry] {
         var entries: [Entry] = []
-        for metric in ExperimentMetric.allCases where !([.latency, .alarm] + Self.last).contains(metric) {
+        for metric in ExperimentMetric.allCases
+        where !([.latency, .alarm] + Self.last).contains(metric) {
             if metric.isConsistencyMetric, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = metric.isTableMetric || metric.isCacheMetric
@@ -54,12 +55,15 @@ struct RunMetricList {
 
     private static func entries(of metric: ExperimentMetric) -> [Entry] {
         metric.units.map { unit in
-            let scope = metric == .lag ? "p99" : metric.units.count > 1 ? self.scopeLabel(for: unit) : nil
+            let scope =
+                metric == .lag ? "p99" : metric.units.count > 1 ? self.scopeLabel(for: unit) : nil
             return Entry(subject: MetricSelector(metric, unit: unit), scope: scope)
         }
     }
 
-    private static func scopeLabel(for unit: ExperimentMetric.Unit) -> String { unit == .time ? "by time" : "writes" }
+    private static func scopeLabel(for unit: ExperimentMetric.Unit) -> String {
+        unit == .time ? "by time" : "writes"
+    }
 
     private static func describeProbeMetric(_ metric: ExperimentMetric) -> String {
         switch metric {
@@ -81,10 +85,13 @@ struct RunMetricList {
             $0["name"] == name && $0["scope"] == scope
         }
         let isProbe = self.measures.isFromProbe(subject)
-        let definition = isProbe ? Self.describeProbeMetric(subject.metric) : subject.metric.definition
+        let definition =
+            isProbe ? Self.describeProbeMetric(subject.metric) : subject.metric.definition
         return [
-            "name": name, "scope": scope, "text": .string(RunMetricFormat.format(reading, unit: subject.unit)),
-            "value": reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) } ?? .null,
+            "name": name, "scope": scope,
+            "text": .string(RunMetricFormat.format(reading, unit: subject.unit)),
+            "value": reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) }
+                ?? .null,
             "unit": .string(RunMetricFormat.unitName(subject.unit)),
             "why": reading.caveat.map { .string($0) } ?? .null,
             "definition": .string(definition), "previous": former?["text"] ?? .null,

@@ -47,11 +47,14 @@ extension ExperimentRun {
     /// Waits for the last writes to replicate, since a write in flight cannot be judged lost.
     func awaitLastWrites() async {
         guard self.events.difference == nil, !self.cluster.isGone else { return }
-        guard self.steps.lostRegions.isEmpty else { return await self.awaitSurvivingRegionsInSync() }
+        guard self.steps.lostRegions.isEmpty else {
+            return await self.awaitSurvivingRegionsInSync()
+        }
         // A request can execute after its client exits, and a comparison waits only for earlier
         // writes. A shared cluster may never become idle.
         let deadline = self.loop.now + 5_000_000_000
-        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.hasRequestsInFlight() {
+        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.hasRequestsInFlight()
+        {
             await self.loop.sleep(milliseconds: 20)
         }
         // The metrics report any writes that have still not arrived.
@@ -64,12 +67,15 @@ extension ExperimentRun {
         repeat {
             // The nodes' parts of the record lag behind the gateway's.
             await self.loop.sleep(milliseconds: 1_000)
-        } while await self.verdict.measureHistory(self.makeProgressSnapshot().events, \.unreplicatedCount) != 0
+        } while await self.verdict.measureHistory(
+            self.makeProgressSnapshot().events,
+            \.unreplicatedCount
+        ) != 0
             && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
     }
 
     /// Stops the run's own cluster, or undoes the lasting faults on one that others use.
-    func releaseCluster() async {
+    func stopOrRestoreCluster() async {
         guard !self.cluster.isOwn else { return await self.cluster.stop() }
         await self.steps.restoreLostRegions()
     }

@@ -194,19 +194,26 @@ import UserText
         if self.plan.runsPrograms, let source = self.environment.realCredentialSource {
             self.progress.console.warnOfRealCredentials(from: source)
         }
-        try self.runbook.switchClients(to: [])
+        try self.runbook.switchClientTables(to: [])
         let maker = TableCreator(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
             let names = [load.table] + load.idleTables
             let regions = self.cluster.state.regions.map(\.name)
-            try await maker.createTables(names.map { self.plan.applyingConsistency(to: load.tableCreationPlan($0, in: regions)) })
+            try await maker.createTables(
+                names.map {
+                    self.plan.applyingConsistency(to: load.tableCreationPlan($0, in: regions))
+                }
+            )
             for region in try await self.functions.regionsWithoutTrigger(among: load.triggers) {
                 try await self.runSetupCommand(WorkloadStreamTriggers.addTriggerCommand(in: region))
             }
         }
         for file in self.plan.tables {
             let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
-            for line in try await maker.createTables(from: path, transform: self.plan.applyingConsistency) {
+            for line in try await maker.createTables(
+                from: path,
+                transform: self.plan.applyingConsistency
+            ) {
                 self.progress.log(line)
             }
         }
@@ -229,7 +236,9 @@ import UserText
         }
     }
 
-    private func startShell(_ line: String, isClient: Bool = false) throws(ClusterError) -> ManagedProgram {
+    private func startShell(_ line: String, isClient: Bool = false) throws(ClusterError)
+        -> ManagedProgram
+    {
         try ManagedProgram(
             [line],
             isLine: true,
@@ -311,12 +320,14 @@ import UserText
         let directory = plan.directory ?? self.plan.directory
         let probe = ServiceProbe(plan, environment: lines, directory: directory, on: self.loop)
         self.probe = probe
-        self.progress.log("probe: \(Escape.terminal(plan.text)), \(plan.callsPerSecond)/s")
+        self.progress.log(
+            "probe: \(TextEscaper.escapeForTerminal(plan.text)), \(plan.callsPerSecond)/s"
+        )
         let begun = self.loop.now
         var reportedAt = begun
         while !self.isInterrupted {
             let start = self.loop.now
-            guard let failure = await probe.tryOnce() else {
+            guard let failure = await probe.sendUnrecordedCall() else {
                 self.events.firstRequest = start
                 probe.start()
                 return true
@@ -387,7 +398,10 @@ import UserText
         }
         for (time, index) in heads.sorted(by: <) {
             guard await self.wait(until: time) else { break }
-            self.steps.substituteBusiestRegion(inStep: index, with: self.live.busiest ?? self.cluster.state.regions[0].name)
+            self.steps.substituteBusiestRegion(
+                inStep: index,
+                with: self.live.busiest ?? self.cluster.state.regions[0].name
+            )
             self.startConcurrently {
                 let end = await self.beginStep(index, due: origin + steps[index].at)
                 await self.runDependentSteps(after: index, end: end)
@@ -403,7 +417,8 @@ import UserText
         // deadline.
         while !self.isInterrupted {
             let isInTime = self.loop.now < self.deadline
-            guard await self.steps.hasActiveFaults(including: { $0.remainingMs != nil && isInTime }) else {
+            guard await self.steps.hasActiveFaults(including: { $0.remainingMs != nil && isInTime })
+            else {
                 return
             }
             await self.sleepAndPollTraffic()
@@ -419,7 +434,8 @@ import UserText
             !self.plan.waitsForProgram && self.events.firstRequest != nil
                 && self.loop.now > self.barriers.countedAt + Self.idleMax
         }
-        while !self.barriers.hasReached(request: request), self.barriers.failure == nil, !self.isInterrupted,
+        while !self.barriers.hasReached(request: request), self.barriers.failure == nil,
+            !self.isInterrupted,
             self.program?.end == nil, !isIdle
         {
             await self.loop.sleep(milliseconds: GatewayRequestBarriers.pollMilliseconds)
@@ -434,7 +450,10 @@ import UserText
         for index in heads {
             let step = self.plan.steps[index]
             if let barrier = step.barrier { self.barriers.updateBarrier(barrier) }
-            self.steps.substituteBusiestRegion(inStep: index, with: self.barriers.status.busiest ?? "")
+            self.steps.substituteBusiestRegion(
+                inStep: index,
+                with: self.barriers.status.busiest ?? ""
+            )
             self.plannedEnd = max(self.plannedEnd, self.loop.now - self.origin + step.duration)
             let end = await self.beginStep(index, due: self.loop.now)
             self.startConcurrently { await self.runDependentSteps(after: index, end: end) }
@@ -450,7 +469,10 @@ import UserText
         let count = DisplayFormat.pluralize(Int(status.requests), "item request")
         let reason = "request \(request) was never reached: clients sent only \(count)"
         for index in heads {
-            self.steps.substituteBusiestRegion(inStep: index, with: status.busiest ?? "(the busiest region)")
+            self.steps.substituteBusiestRegion(
+                inStep: index,
+                with: status.busiest ?? "(the busiest region)"
+            )
             guard !self.isInterrupted else { continue }
             self.steps.skipStep(index, because: self.barriers.failure ?? reason)
             await self.runDependentSteps(after: index, end: self.loop.now)
@@ -471,7 +493,11 @@ import UserText
                     return
                 }
             }
-            if hasFailed { self.steps.skipStep(index) } else { end = await self.beginStep(index, due: due) }
+            if hasFailed {
+                self.steps.skipStep(index)
+            } else {
+                end = await self.beginStep(index, due: due)
+            }
         }
     }
 
@@ -516,7 +542,11 @@ import UserText
             self.progress.logStep(self.steps.results[index].step, at: self.loop.now - self.origin)
         }
         let now = self.loop.now
-        if due > now { self.loop.startTimer(afterNanoseconds: due - now, announce) } else { announce() }
+        if due > now {
+            self.loop.startTimer(afterNanoseconds: due - now, announce)
+        } else {
+            announce()
+        }
         await self.steps.executeStep(index, due: due, origin: self.origin) {
             (line) throws(ClusterError) in
             try self.startShell(line)
@@ -544,7 +574,7 @@ import UserText
         }
         self.live.poll()
         self.progress.logTraffic(at: self.loop.now - min(self.loop.now, self.origin)) {
-            self.live.takeCounts(at: self.loop.now)
+            self.live.readAndResetCounts(at: self.loop.now)
         }
     }
 }

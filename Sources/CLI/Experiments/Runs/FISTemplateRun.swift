@@ -30,7 +30,12 @@ import TemporaryClusters
     /// The time that a new alarm with a one-minute period needs to reach a state.
     private static let alarmTimeout: Nanoseconds = .seconds(90)
 
-    init(_ file: FISTemplateFile, _ cluster: TestClusterHandle, _ progress: RunProgress, on loop: EventLoop) {
+    init(
+        _ file: FISTemplateFile,
+        _ cluster: TestClusterHandle,
+        _ progress: RunProgress,
+        on loop: EventLoop
+    ) {
         self.file = file
         self.cluster = cluster
         self.progress = progress
@@ -42,7 +47,7 @@ import TemporaryClusters
     func stop() { self.isStopRequested = true }
 
     /// Runs the template, calling `onFault` once per fault with its action's name.
-    func run(onFault: (String, ActionFault) -> Void) async throws(ClusterError) -> Outcome {
+    func run(onFault: (String, FISActionFault) -> Void) async throws(ClusterError) -> Outcome {
         guard self.cluster.state.regions.contains(where: { $0.name == self.region }) else {
             throw ClusterError("the cluster has no region \(self.region)", hint: "")
         }
@@ -61,12 +66,13 @@ import TemporaryClusters
         let minute = JSONValue.string("\(self.file.minute / 1_000_000)ms")
         let order: JSONValue = [
             "clientToken": token, "experimentTemplateId": .string(template),
-            "tags": .object([.init(FISDurations.minuteTag, minute)]),
+            "tags": .object([.init(FISDurationParser.minuteTag, minute)]),
         ]
         let id: String
         do throws(ClusterError) {
             id =
-                try await self.callFIS("POST", "/experiments", order)["experiment"]?["id"]?.string ?? ""
+                try await self.callFIS("POST", "/experiments", order)["experiment"]?["id"]?.string
+                ?? ""
         } catch {
             _ = try? await self.callFIS("DELETE", "/experimentTemplates/\(template)")
             throw error
@@ -84,7 +90,13 @@ import TemporaryClusters
         _ path: String,
         _ body: JSONValue? = nil
     ) async throws(ClusterError) -> JSONValue {
-        try await self.cluster.callService("fis", in: self.region, method: method, path: path, body: body)
+        try await self.cluster.callService(
+            "fis",
+            in: self.region,
+            method: method,
+            path: path,
+            body: body
+        )
     }
 
     // MARK: Preparing a new cluster
@@ -96,11 +108,12 @@ import TemporaryClusters
         var tables: [(name: String, arn: JSONValue, tags: [JSONValue])] = []
         var pages = ListTablesPaginator()
         while let request = pages.nextRequest {
-            pages.add(try await client.callOperation("ListTables", request, in: self.region))
+            pages.addPage(try await client.callOperation("ListTables", request, in: self.region))
         }
         for name in pages.names {
             let table = try await client.describeTable(name, in: self.region)
-            guard table?.arrayMember("Replicas").isEmpty == false, let arn = table?["TableArn"] else {
+            guard table?.arrayMember("Replicas").isEmpty == false, let arn = table?["TableArn"]
+            else {
                 continue
             }
             let page = try await client.callOperation(
@@ -136,7 +149,8 @@ import TemporaryClusters
             kept.append(["source": "aws:cloudwatch:alarm", "value": .string(arn)])
             guard state == "INSUFFICIENT_DATA" else { continue }
             self.progress.log("waiting until this alarm has data: \(arn)")
-            while self.loop.now < deadline, !self.isStopRequested, try await self.fetchAlarmState(of: arn) == state
+            while self.loop.now < deadline, !self.isStopRequested,
+                try await self.fetchAlarmState(of: arn) == state
             {
                 await self.loop.sleep(milliseconds: 200)
             }
@@ -154,7 +168,9 @@ import TemporaryClusters
             in: region,
             method: "POST",
             path: "/",
-            body: ["AlarmNames": [.string(name)], "AlarmTypes": ["MetricAlarm", "CompositeAlarm"]],
+            body: [
+                "AlarmNames": [.string(name)], "AlarmTypes": ["MetricAlarm", "CompositeAlarm"],
+            ],
             target: "GraniteServiceVersion20100801.DescribeAlarms"
         )
         let alarms = response.arrayMember("MetricAlarms") + response.arrayMember("CompositeAlarms")
@@ -165,21 +181,24 @@ import TemporaryClusters
 
     private func pollExperiment(
         _ id: String,
-        onFault: (String, ActionFault) -> Void
+        onFault: (String, FISActionFault) -> Void
     ) async throws(ClusterError) -> Outcome {
         var hasStopped = false
         var faults: Set<String> = []
         while true {
-            let experiment = try await self.callFIS("GET", "/experiments/\(id)")["experiment"] ?? .null
+            let experiment =
+                try await self.callFIS("GET", "/experiments/\(id)")["experiment"] ?? .null
             for action in experiment["actions"]?.members ?? [] {
-                let fault = try? action.value["atollFault"]?.decoded(as: ActionFault.self)
+                let fault = try? action.value["atollFault"]?.decoded(as: FISActionFault.self)
                 if let fault, faults.insert(action.name).inserted {
                     self.faultCount += 1
                     onFault(action.name, fault)
                 }
                 self.logIfFinished(action)
             }
-            if Self.parseStatus(of: experiment).isFinal { return self.outcome(of: experiment, hasStopped: hasStopped) }
+            if Self.parseStatus(of: experiment).isFinal {
+                return self.outcome(of: experiment, hasStopped: hasStopped)
+            }
             if self.isStopRequested, !hasStopped {
                 // The request is rejected if the experiment has already ended.
                 hasStopped = (try? await self.callFIS("DELETE", "/experiments/\(id)")) != nil
@@ -194,7 +213,8 @@ import TemporaryClusters
 
     private func logIfFinished(_ action: JSONValue.Member) {
         let status = Self.parseStatus(of: action.value)
-        guard status.isFinal, self.finalStatuses.updateValue(status, forKey: action.name) == nil else {
+        guard status.isFinal, self.finalStatuses.updateValue(status, forKey: action.name) == nil
+        else {
             return
         }
         let reason = status == .skipped ? action.value["state"]?["reason"]?.string : nil
@@ -214,7 +234,8 @@ import TemporaryClusters
         if status == .stopped, hasStopped {
             let isComplete = self.faultCount > 0 && !self.finalStatuses.values.contains(.cancelled)
             return Outcome(
-                problem: isComplete ? nil : "the template was stopped before all actions had started"
+                problem: isComplete
+                    ? nil : "the template was stopped before all actions had started"
             )
         }
         guard status == .completed else { return Outcome(problem: reason) }

@@ -13,10 +13,10 @@ import TemporaryClusters
     private let cluster: TestClusterHandle
     private let loop: EventLoop
     private let owner: String
-    private var wanted: [GatewayAPI.Barrier] = []
+    private var wanted: [GatewayAPI.RequestBarrier] = []
     /// The barriers that the gateway had when it reported ``status``.
-    private var confirmed: [GatewayAPI.Barrier] = []
-    private(set) var status = GatewayAPI.BarrierStatus()
+    private var confirmed: [GatewayAPI.RequestBarrier] = []
+    private(set) var status = GatewayAPI.RequestBarrierStatus()
     /// When the count last grew.
     private(set) var countedAt: Nanoseconds
     /// Why requests are not counted any longer.
@@ -32,7 +32,7 @@ import TemporaryClusters
     }
 
     /// Starts counting; it must return before the first request is sent.
-    func start(_ barriers: [GatewayAPI.Barrier]) async throws(ClusterError) {
+    func start(_ barriers: [GatewayAPI.RequestBarrier]) async throws(ClusterError) {
         guard !barriers.isEmpty else { return }
         (self.wanted, self.countedAt) = (barriers, self.loop.now)
         do throws(ClusterError) {
@@ -58,10 +58,10 @@ import TemporaryClusters
     }
 
     private func sendToGateway(resettingCount: Bool) async throws(ClusterError) {
-        let request = GatewayAPI.Barriers {
+        let request = GatewayAPI.RequestBarrierSet {
             ($0.owner, $0.starts, $0.barriers) = (self.owner, resettingCount, self.wanted)
         }
-        let status = try await self.cluster.call(
+        let status = try await self.cluster.callControlAPI(
             GatewayAPI.setBarriers,
             request,
             port: self.cluster.state.gatewayPort,
@@ -78,7 +78,7 @@ import TemporaryClusters
     }
 
     /// Replaces the barrier at the same request.
-    func updateBarrier(_ barrier: GatewayAPI.Barrier) {
+    func updateBarrier(_ barrier: GatewayAPI.RequestBarrier) {
         self.wanted = self.wanted.map { $0.request == barrier.request ? barrier : $0 }
     }
 
@@ -95,7 +95,7 @@ extension ExperimentPlan.Step {
     /// The barrier of a step that begins at a request.
     ///
     /// Commands and table steps send requests themselves, so later requests must pass them.
-    var barrier: GatewayAPI.Barrier? {
+    var barrier: GatewayAPI.RequestBarrier? {
         guard let request = self.request, self.pause == nil else { return nil }
         return .init {
             ($0.request, $0.holdsLater) = (request, self.action != .run && self.table == nil)

@@ -47,7 +47,7 @@ struct LiveTrafficMonitor {
         var line = [CChar](repeating: 0, count: Self.headerBytesMax)
         guard fgets(&line, Int32(line.count), file) != nil else { return }
         let header = line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
-        try? self.reader.feed(header) { _, _ in }
+        try? self.reader.parseChunk(header) { _, _ in }
         let rest = Files.readTail(self.path, limit: HistoryReader.lineBytesMax)
         let partial = rest.lastIndex(of: UInt8(ascii: "\n")).map { rest.count - $0 - 1 } ?? 0
         self.position = max(header.count, Files.size(self.path) - partial)
@@ -67,7 +67,7 @@ struct LiveTrafficMonitor {
             guard !chunk.isEmpty else { return }
             self.position += chunk.count
             var events: [HistoryEvent] = []
-            try? self.reader.feed(chunk) { event, _ in events.append(event) }
+            try? self.reader.parseChunk(chunk) { event, _ in events.append(event) }
             for event in events { self.recordEvent(event) }
         }
     }
@@ -76,8 +76,13 @@ struct LiveTrafficMonitor {
         let isServed = self.classifier.classify(event, names: self.reader.names)?.isServed == true
         switch event {
         case .invoke(let invocation):
-            self.recordRequestStart(id: invocation.id, region: invocation.region, at: invocation.time)
-        case .pageRequest(let request): self.recordRequestStart(id: request.id, region: request.region, at: request.time)
+            self.recordRequestStart(
+                id: invocation.id,
+                region: invocation.region,
+                at: invocation.time
+            )
+        case .pageRequest(let request):
+            self.recordRequestStart(id: request.id, region: request.region, at: request.time)
         case .ok(let completion): self.recordRequestEnd(completion.id)
         case .page(let page): self.recordRequestEnd(page.id)
         case .abandoned(let departure):
@@ -115,7 +120,7 @@ struct LiveTrafficMonitor {
     }
 
     /// Returns and resets the counts of the regions that have received requests.
-    mutating func takeCounts(at now: HistoryTime) -> [RegionCounts] {
+    mutating func readAndResetCounts(at now: HistoryTime) -> [RegionCounts] {
         var snapshot = self.counts
         for (region, time) in self.open.values where time + 1_000_000_000 < now {
             snapshot[Int(region)].waiting += 1

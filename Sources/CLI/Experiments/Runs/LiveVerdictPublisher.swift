@@ -103,7 +103,12 @@ import UserText
         while self.isBusy { await self.loop.sleep(milliseconds: 10) }
         self.lines = verdict.lines.map { line in
             let result = line.result.word == "undecided" ? "open" : line.result.word
-            return self.makeExpectationStatus(line.text, limit: line.limit, measured: line.measured, result: result)
+            return self.makeExpectationStatus(
+                line.text,
+                limit: line.limit,
+                measured: line.measured,
+                result: result
+            )
         }
         await self.publish(self.takeSnapshot(), state: verdict.result.word)
     }
@@ -120,10 +125,16 @@ import UserText
         events.attempts = self.attempts()
         let (records, now) = (self.cluster.records, self.loop.now)
         events.observation.until = events.observation.until ?? now - Self.recordingDelay
-        return await BackgroundWork.run(on: self.loop) { [events] in
+        return await BackgroundThreadRunner.run(on: self.loop) { [events] in
             let since = events.firstRequest ?? 0
             return try? read(
-                RealClusterRun.measureHistory(files: records, events: events, since: since, now: now, isLive: true)
+                RealClusterRun.measureHistory(
+                    files: records,
+                    events: events,
+                    since: since,
+                    now: now,
+                    isLive: true
+                )
             )
         }
     }
@@ -144,13 +155,17 @@ import UserText
     }
 
     /// Describes an expectation, which counts as failed early only if it can no longer pass.
-    private func makeExpectationStatus(_ expectation: Expectation, reading: MetricReading?) -> ExpectationStatus {
+    private func makeExpectationStatus(_ expectation: Expectation, reading: MetricReading?)
+        -> ExpectationStatus
+    {
         let unit = expectation.subject.unit
         let hasFailed = reading.map { expectation.isPermanentlyViolated(by: $0) } ?? false
         return self.makeExpectationStatus(
             expectation.text,
             limit: RunMetricFormat.format(expectation.limit, unit: unit),
-            measured: reading.flatMap { $0.value == nil ? nil : RunMetricFormat.format($0, unit: unit) },
+            measured: reading.flatMap {
+                $0.value == nil ? nil : RunMetricFormat.format($0, unit: unit)
+            },
             result: hasFailed ? "broken" : "open"
         )
     }
@@ -173,7 +188,9 @@ import UserText
             ($0.title, $0.state, $0.faultAtNs) = (self.plan.title, state, snapshot.faultAt)
             ($0.isServed, $0.unserved) = (snapshot.unserved?.isEmpty, snapshot.unserved ?? [])
             $0.waiting = snapshot.waiting.map { UInt64(clamping: $0) }
-            ($0.expectations, $0.again) = (self.lines, "atoll replay " + Escape.shell(self.run))
+            ($0.expectations, $0.again) = (
+                self.lines, "atoll replay " + TextEscaper.quoteForShell(self.run)
+            )
         }
         // The run continues even if publishing fails.
         let response = await self.cluster.publishProgress(progress)

@@ -77,7 +77,8 @@ extension LoadPlan {
         let now = self.loop.now
         for client in self.clients { client.start(at: now) }
         // Each turn makes the requests that are due since the last one.
-        self.timer = self.loop.startTimer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000) {
+        self.timer = self.loop.startTimer(afterNanoseconds: 1_000_000, everyNanoseconds: 1_000_000)
+        {
             for client in self.clients { client.sendDueRequests() }
         }
     }
@@ -202,7 +203,11 @@ private final class LoadClient {
         var (open, worst) = (tables.count, ClientAttempt.Outcome.served)
         for table in tables {
             let body = body.addingMembers(["TableName": .string(table)])
-            self.sendOperation(isRead ? "GetItem" : "PutItem", body: body, until: start + ClientAttempt.timeout) {
+            self.sendOperation(
+                isRead ? "GetItem" : "PutItem",
+                body: body,
+                until: start + ClientAttempt.timeout
+            ) {
                 reply in
                 let response: ClientAttempt.Outcome =
                     reply.map { $0.status == 200 || $0.isConflict ? .served : .failed } ?? .none

@@ -36,7 +36,9 @@ public import Topology
 
         func recordExit(_ end: ExitReason) {
             // Most programs do not handle SIGTERM, and a shell reports that as status 128 + 15.
-            let isDefaultTermination = [.signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(end)
+            let isDefaultTermination = [.signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(
+                end
+            )
             self.end = self.end ?? (self.wasSignalled && isDefaultTermination ? .stopped : end)
         }
     }
@@ -51,7 +53,12 @@ public import Topology
         on loop: EventLoop
     ) throws(ClusterError) {
         let path = environment["PATH"] ?? ""
-        let arguments = isLine ? ["/bin/sh", "-c", Self.shellScript(for: arguments[0], searchPath: path, directory: directory)] : arguments
+        let arguments =
+            isLine
+            ? [
+                "/bin/sh", "-c",
+                Self.shellScript(for: arguments[0], searchPath: path, directory: directory),
+            ] : arguments
         guard Files.isProgram(arguments[0], searchPath: path, directory: directory) else {
             throw ClusterError(
                 "cannot start \(arguments[0]): there is no such program",
@@ -82,14 +89,18 @@ public import Topology
             kill -KILL -\(self.process.pid)
             """
         self.watchdog = try? loop.spawn(ChildProcess.Command("/bin/sh", ["-c", script])) { _, _ in }
-        self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) { self.checkProcessGroup() }
+        self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) {
+            self.checkProcessGroup()
+        }
     }
 
     /// Wraps a command line so that its exit status survives a signal.
     ///
     /// A signalled shell would exit at once, so it either execs a single program or traps the
     /// signal and waits.
-    private static func shellScript(for line: String, searchPath path: String, directory: String) -> String {
+    private static func shellScript(for line: String, searchPath path: String, directory: String)
+        -> String
+    {
         let first = String(line.prefix { !$0.isWhitespace })
         let isSingle = !line.contains { ";&|\n".contains($0) } && !first.contains("=")
         return isSingle && Files.isProgram(first, searchPath: path, directory: directory)

@@ -30,7 +30,9 @@ struct RealClusterRun {
 
         /// Writes the files, replacing those of an earlier repetition.
         func write(to directory: RunDirectory) {
-            for (bytes, path) in [(self.timeline, directory.timeline), (self.traffic, directory.traffic)] {
+            for (bytes, path) in [
+                (self.timeline, directory.timeline), (self.traffic, directory.traffic),
+            ] {
                 try? Files.remove(path)
                 if let bytes { try? Files.write(bytes, to: path) }
             }
@@ -40,7 +42,7 @@ struct RealClusterRun {
     /// Runs the experiment and returns its report and artifacts, then deletes its history and data.
     func runAndReport(
         in directory: RunDirectory,
-        identity: RunIdentity
+        identity: RunMetadata
     ) throws(ClusterError) -> (report: JSONValue, kept: Artifacts, isInterrupted: Bool) {
         defer {
             try? Files.remove(directory.record)
@@ -101,10 +103,10 @@ struct RealClusterRun {
                 let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
                 // The verdict does not depend on the timeline.
                 outcome.artifacts.timeline = await cluster.fetchTimeline(lastSeconds: seconds)
-                await run.releaseCluster()
+                await run.stopOrRestoreCluster()
                 return .success(outcome)
             } catch {
-                await run.releaseCluster()
+                await run.stopOrRestoreCluster()
                 throw error
             }
         } catch {
@@ -116,7 +118,7 @@ struct RealClusterRun {
     @MainLoop private func checkSettings(of cluster: TestClusterHandle) async throws(ClusterError)
         -> ReplicationLagModel
     {
-        let status = try await cluster.call(SupervisorAPI.status)
+        let status = try await cluster.callControlAPI(SupervisorAPI.status)
         let model = ReplicationLagModel(reported: status.replication)
         if let delay = self.plan.chosenReplication, delay != model.delay {
             let name = ReplicationLagModel(delay).name
@@ -144,9 +146,14 @@ struct RealClusterRun {
         on loop: EventLoop
     ) async throws(ClusterError) -> Outcome {
         let (plan, now) = (self.plan, loop.now)
-        return try await BackgroundWork.run(on: loop) {
+        return try await BackgroundThreadRunner.run(on: loop) {
             Result { () throws(ClusterError) in
-                let found = try Self.measureHistory(files: records, events: events, since: since, now: now)
+                let found = try Self.measureHistory(
+                    files: records,
+                    events: events,
+                    since: since,
+                    now: now
+                )
                 let measures = plan.addingAlarmResults(to: found)
                 let verdict = ExperimentVerdict(plan, events, measures)
                 return Outcome(events: events, measures: measures, verdict: verdict)

@@ -23,7 +23,9 @@ struct RunCommand {
         version: String
     ) throws(UsageError) -> Int32 {
         var plan: ExperimentPlan
-        let (minute, regions) = (try self.parseFISMinuteLength(command), self.runningClusterRegions(command))
+        let (minute, regions) = (
+            try self.parseFISMinuteLength(command), self.runningClusterRegions(command)
+        )
         let time = try command.parseTimeScale()
         do throws(TopologyError) {
             plan = try self.loadPlan(command, regions: regions, timeScale: time)
@@ -31,7 +33,9 @@ struct RunCommand {
             throw UsageError(experiment: error)
         }
         let region = command.optionValue("--region")
-        if !plan.configureFISTemplates(region: region, minute: minute), region != nil || minute != nil {
+        if !plan.configureFISTemplates(region: region, minute: minute),
+            region != nil || minute != nil
+        {
             throw UsageError(
                 "--minute and --region apply to FIS templates, but this experiment has none",
                 hint: "For example: atoll run template.json --minute 2s"
@@ -54,7 +58,10 @@ struct RunCommand {
         ).run()
     }
 
-    private static func applyReplicationOption(_ command: ParsedCommand, to plan: inout ExperimentPlan)
+    private static func applyReplicationOption(
+        _ command: ParsedCommand,
+        to plan: inout ExperimentPlan
+    )
         throws(UsageError)
     {
         guard let text = command.optionValue("--replication") else { return }
@@ -79,18 +86,22 @@ struct RunCommand {
                 hint: "Start the service in place of the load: -- python3 service.py"
             )
         }
-        guard let option = ["--simulate", "--seeds", "--both"].first(where: command.hasOption) else {
+        guard let option = ["--simulate", "--seeds", "--both"].first(where: command.hasOption)
+        else {
             return
         }
         throw UsageError("a probe cannot be simulated", hint: "Omit \(option).")
     }
 
     /// Applies `--consistency`, and specializes the plan for one mode unless it uses both.
-    private static func applyConsistencyOption(_ command: ParsedCommand, to plan: inout ExperimentPlan)
+    private static func applyConsistencyOption(
+        _ command: ParsedCommand,
+        to plan: inout ExperimentPlan
+    )
         throws(UsageError)
     {
         if let word = command.optionValue("--consistency") {
-            guard let choice = Consistency.Choice(rawValue: word) else {
+            guard let choice = TableConsistencyMode.OptionValue(rawValue: word) else {
                 throw UsageError(
                     "--consistency \(word) is not eventual, strong or both",
                     hint: "For example: --consistency both"
@@ -120,7 +131,7 @@ struct RunCommand {
         for plan: ExperimentPlan
     ) throws(UsageError) -> [Expectation] {
         let reader = ExpectationParser(plan)
-        do throws(LineError) {
+        do throws(ExperimentSyntaxError) {
             return try reader.parseAll(command.optionValues("--expect"))
         } catch {
             throw UsageError(error.message, hint: "For example: --expect 'rto < 5s'")
@@ -142,7 +153,9 @@ struct RunCommand {
                 file.region = command.optionValue("--region")
                 let hasProgram = !command.program.isEmpty || command.hasOption("--probe")
                 plan = try .fromTemplate(file, at: path, regions: regions, hasProgram: hasProgram)
-                if command.hasOption("--probe") { plan.expectations = ExperimentPlan.defaultServiceExpectations }
+                if command.hasOption("--probe") {
+                    plan.expectations = ExperimentPlan.defaultServiceExpectations
+                }
             } else {
                 plan = try .read(path, time: time)
             }
@@ -169,7 +182,8 @@ struct RunCommand {
             }
             let report =
                 self.plan.consistency == .both
-                ? try self.compareConsistencyModes(seeds: seeds, count: count) : try self.runAndReport(seeds: seeds, count: count, in: directory)
+                ? try self.compareConsistencyModes(seeds: seeds, count: count)
+                : try self.runAndReport(seeds: seeds, count: count, in: directory)
             try ReportFiles.write(report, to: directory)
             self.printReport(report, in: directory)
             return ReportFiles.exitCode(report)
@@ -181,7 +195,9 @@ struct RunCommand {
 
     // MARK: Options
 
-    private static func parseFISMinuteLength(_ command: ParsedCommand) throws(UsageError) -> Nanoseconds? {
+    private static func parseFISMinuteLength(_ command: ParsedCommand) throws(UsageError)
+        -> Nanoseconds?
+    {
         guard let text = command.optionValue("--minute") else { return nil }
         guard let span = try? Quantity.parseDuration(text),
             (Nanoseconds.milliseconds(1)...Nanoseconds.seconds(60)).contains(span)
@@ -196,11 +212,15 @@ struct RunCommand {
 
     /// Returns the regions of `--cluster`; nil if it is not running, which the run reports later.
     private static func runningClusterRegions(_ command: ParsedCommand) -> [String]? {
-        command.optionValue("--cluster").flatMap { try? ClusterDirectory.runningCluster(named: $0) }?
-            .regions.map(\.name)
+        command.optionValue("--cluster").flatMap {
+            try? ClusterDirectory.runningCluster(named: $0)
+        }?
+        .regions.map(\.name)
     }
 
-    private var isSimulated: Bool { self.command.hasOption("--simulate") || self.command.hasOption("--seeds") }
+    private var isSimulated: Bool {
+        self.command.hasOption("--simulate") || self.command.hasOption("--seeds")
+    }
 
     /// Rejects options that would be ignored, so that the verdict does not appear to reflect them.
     private func rejectInapplicableOptions() throws(UsageError) {
@@ -262,19 +282,20 @@ struct RunCommand {
         if let choice = self.plan.consistency { arguments += ["--consistency", choice.rawValue] }
         arguments += ["--wait", "--immediate", "--isolate"].filter(self.command.hasOption)
         if !self.command.program.isEmpty { arguments += ["--"] + self.command.program }
-        return arguments.map(Escape.shell).joined(separator: " ")
+        return arguments.map(TextEscaper.quoteForShell).joined(separator: " ")
     }
 
-    private func makeRunIdentity(seed: UInt64? = nil) -> RunIdentity {
-        RunIdentity(
+    private func makeRunIdentity(seed: UInt64? = nil) -> RunMetadata {
+        RunMetadata(
             atoll: self.version,
             name: self.plan.name,
             title: self.plan.title,
             host: seed == nil ? "real" : "simulation",
             seed: seed.map { "\($0)" },
-            startedAt: RunIdentity.isoTime(LocalTimeFormat.now),
+            startedAt: RunMetadata.isoTime(LocalTimeFormat.now),
             repeatCommands: [
-                self.commandLine(isReal: seed == nil) + (seed.map { " --simulate --seeds \($0)" } ?? "")
+                self.commandLine(isReal: seed == nil)
+                    + (seed.map { " --simulate --seeds \($0)" } ?? "")
             ]
         )
     }
@@ -286,16 +307,18 @@ struct RunCommand {
     {
         let reports =
             self.isSimulated
-            ? try self.simulate(seeds: seeds, in: directory) : try self.runRepeatedly(count: count, in: directory)
+            ? try self.simulate(seeds: seeds, in: directory)
+            : try self.runRepeatedly(count: count, in: directory)
         return MultiRunReport(reports: reports).json
     }
 
     /// Runs each consistency mode separately, so that each can be replayed and priced.
-    private func compareConsistencyModes(seeds: ClosedRange<UInt64>, count: Int) throws(ClusterError)
+    private func compareConsistencyModes(seeds: ClosedRange<UInt64>, count: Int)
+        throws(ClusterError)
         -> JSONValue
     {
         var reports: [JSONValue] = []
-        for kind in Consistency.allCases {
+        for kind in TableConsistencyMode.allCases {
             self.progress.log("on \(kind.rawValue) tables")
             var one = self
             one.plan = self.plan.with(consistency: kind)
@@ -324,7 +347,10 @@ struct RunCommand {
         var reports: [JSONValue] = []
         for number in 1...count {
             if count > 1 { self.progress.log("run \(number) of \(count)") }
-            let (report, kept, isInterrupted) = try run.runAndReport(in: directory, identity: self.makeRunIdentity())
+            let (report, kept, isInterrupted) = try run.runAndReport(
+                in: directory,
+                identity: self.makeRunIdentity()
+            )
             reports.append(report)
             // Keep the timeline and traffic of the run that the report shows.
             if MultiRunReport(reports: reports).worst == number - 1 { kept.write(to: directory) }
@@ -355,7 +381,7 @@ struct RunCommand {
         try? SavedScenario(scenario: scenario).write(to: path)
         self.progress.log(
             "smallest scenario with the same failure: "
-                + "atoll sim --replay \(Escape.shell(path)) --draw"
+                + "atoll sim --replay \(TextEscaper.quoteForShell(path)) --draw"
         )
         return reports
     }
@@ -368,7 +394,7 @@ struct RunCommand {
         guard simulated["isInterrupted"] != true else { return ExitCode.inconclusive }
         let real = try self.runRepeatedly(count: 1, in: directory)[0]
         try ReportFiles.write(real, to: directory)
-        let comparison = SimulatedVersusReal(simulated: simulated, real: real)
+        let comparison = SimulatedRealComparison(simulated: simulated, real: real)
         if self.command.hasOption("--json") {
             self.console.print(comparison.json)
         } else {

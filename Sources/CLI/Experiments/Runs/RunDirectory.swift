@@ -84,7 +84,9 @@ public struct RunDirectory: Sendable {
 
     /// The names of the runs that have a report.
     public static var names: [String] {
-        let files = Files.entryNames(in: self.root).filter { Files.exists("\(root)/\($0)/report.json") }
+        let files = Files.entryNames(in: self.root).filter {
+            Files.exists("\(root)/\($0)/report.json")
+        }
         let names = files.compactMap { file in
             file.lastIndex(of: "-").map { String(file[..<$0]) }
         }
@@ -133,7 +135,7 @@ public struct RunDirectory: Sendable {
 
     /// Reads one of a run's JSON files.
     public static func readJSON(at path: String) throws(ClusterError) -> JSONValue {
-        try TextFile.readJSON(path, limit: InputLimit("a file of a run", mebibytes: 1_024))
+        try TextFile.readJSON(path, limit: FileSizeLimit("a file of a run", mebibytes: 1_024))
     }
 
     /// The report, or nil if it is missing or damaged.

@@ -21,7 +21,11 @@ import Topology
         // A running cluster's topology overrides the experiment's.
         let file = ClusterDirectory(path: state.directory).topologyFile
         let topology = (try? Topology.load(nameOrPath: file, defaultName: "atoll")) ?? plan.topology
-        let access = ClusterClientAccess(topology.security, directory: state.directory, read: readFileBytes)
+        let access = ClusterClientCredentials(
+            topology.security,
+            directory: state.directory,
+            read: readFileBytes
+        )
         let address = access.endpointURL(port: state.gatewayPort)
         let own = ClientEnvironment.current
         let region = plan.topology.region(plan.topology.defaultRegion).name
@@ -41,7 +45,9 @@ import Topology
                 "PATH": "\(own["PATH"] ?? ""):\(folder)",
             ])
         let port = plan.isRouted ? state.globalPort ?? state.gatewayPort : state.gatewayPort
-        self.program = shared.settingVariables(["AWS_ENDPOINT_URL_DYNAMODB": access.endpointURL(port: port)])
+        self.program = shared.settingVariables([
+            "AWS_ENDPOINT_URL_DYNAMODB": access.endpointURL(port: port)
+        ])
         self.commands = shared.settingVariables([
             "AWS_ENDPOINT_URL_KMS": own["AWS_ENDPOINT_URL_KMS"] ?? address
         ])

@@ -26,13 +26,15 @@ struct StepResult: Sendable {
     var finding: String?
 
     /// Records the hits of a fault that selects requests; without any, it has tested nothing.
-    mutating func record(hits: UInt64?, reasonIfNone reason: String?) {
-        if let hits, hits > 0 { return self.outcome = "hit " + DisplayFormat.pluralize(Int(hits), "request") }
+    mutating func recordFaultHits(_ hits: UInt64?, reasonIfNone reason: String?) {
+        if let hits, hits > 0 {
+            return self.outcome = "hit " + DisplayFormat.pluralize(Int(hits), "request")
+        }
         let problem = hits == nil ? "its hits are unknown" : "it hit no request"
         self.problem = problem + (reason.map { " (\($0))" } ?? "")
     }
 
-    mutating func record(delivered count: Int) {
+    mutating func recordDeliveredChanges(count: Int) {
         guard count > 0 else { return self.problem = "it delivered no change" }
         self.outcome = "delivered " + DisplayFormat.pluralize(count, "change")
     }
@@ -56,7 +58,7 @@ struct RunEvents: Sendable {
     var isClusterGone = false
     /// The reason that triggers may still have undelivered changes, if any.
     var undelivered: String?
-    var findings = TableStepResults()
+    var findings = TableOperationResults()
     /// Whether the user pressed Ctrl-C.
     var isInterrupted = false
     /// The generated load's requests, with their intended start times.
@@ -64,7 +66,7 @@ struct RunEvents: Sendable {
     var caches = CacheAccessLog()
     /// The global endpoint's routing changes; nil without one.
     var routes: [RouteChange]?
-    var observation = RunObservation()
+    var observation = RunEndAndProbeResults()
     /// The number of the probe's failed calls, by cause.
     var probeFailures: [String: Int] = [:]
     /// Why the probe never succeeded, so that no fault was injected.

@@ -30,12 +30,18 @@ import Primitives
 
     func logStep(_ step: ExperimentPlan.Step, at time: Nanoseconds) {
         let request = step.barrier.map { "request \($0.request): " } ?? ""
-        self.log(Self.formatElapsedTime(time) + request + self.style.bold("\(step.kindName) \(step.text)"))
+        self.log(
+            Self.formatElapsedTime(time) + request
+                + self.style.bold("\(step.kindName) \(step.text)")
+        )
     }
 
     /// Prints the outcome of a table step.
     func logOutcome(_ text: String, took span: Nanoseconds, at time: Nanoseconds) {
-        self.log(Self.formatElapsedTime(time) + "   \(text) " + self.style.dim("(\(DisplayFormat.duration(span)))"))
+        self.log(
+            Self.formatElapsedTime(time) + "   \(text) "
+                + self.style.dim("(\(DisplayFormat.duration(span)))")
+        )
     }
 
     /// Prints each region's request rate and failures, every few seconds.

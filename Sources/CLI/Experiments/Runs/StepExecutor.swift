@@ -86,8 +86,9 @@ import TemporaryClusters
             case .fault(nil): preconditionFailure("a planned fault has a request")
             case .fault(let request?): try await self.injectFault(request, step: index, due: due)
             case .deliver(let request):
-                let count = try await self.cluster.call(SupervisorAPI.deliver, request).count
-                self.results[index].record(delivered: count)
+                let count = try await self.cluster.callControlAPI(SupervisorAPI.deliver, request)
+                    .count
+                self.results[index].recordDeliveredChanges(count: count)
             case .run:
                 let program = try start(step.text)
                 self.programs.append(program)
@@ -105,8 +106,8 @@ import TemporaryClusters
                 guard let load = self.load else { throw ClusterError(Self.noLoadMessage, hint: "") }
                 try load.failOver(from: from, to: to)
             case .route(let region, let isOn):
-                let request = RouteSwitch { ($0.region, $0.on) = (region, isOn) }
-                try await self.cluster.call(SupervisorAPI.switchRoute, request)
+                let request = RegionRoutingToggle { ($0.region, $0.on) = (region, isOn) }
+                try await self.cluster.callControlAPI(SupervisorAPI.switchRoute, request)
             case .table(let work):
                 let start = self.loop.now
                 let outcome = try await self.runbook.execute(work, origin: origin)
@@ -138,7 +139,7 @@ import TemporaryClusters
         // counts that wait as latency.
         let isTimed = step.barrier == nil || self.load != nil
         if isTimed { self.results[index].dueAt = due }
-        let fault = try await self.cluster.call(SupervisorAPI.injectFault, request)
+        let fault = try await self.cluster.callControlAPI(SupervisorAPI.injectFault, request)
         if isTimed { self.results[index].startDelay = fault.startDelayMs.map { .milliseconds($0) } }
         self.results[index].fault = fault.id
         self.results[index].proof = JSONValue(encoding: fault.measurements)
@@ -152,7 +153,9 @@ import TemporaryClusters
     /// Brings the lost regions back, for the other users of a cluster that outlives the run.
     func restoreLostRegions() async { await self.healFaults(self.losses.map(\.id)) }
 
-    private func isRegionLoss(_ fault: FaultStatus) -> Bool { self.losses.contains { $0.id == fault.id } }
+    private func isRegionLoss(_ fault: FaultStatus) -> Bool {
+        self.losses.contains { $0.id == fault.id }
+    }
 
     /// Returns when every process has confirmed a step's fault, or its injection has ended.
     ///
@@ -163,7 +166,7 @@ import TemporaryClusters
         let title = request.spec.leader == nil ? try? Fault(request.spec, self.targets).title : nil
         while self.results[index].endedAt == nil {
             await self.loop.sleep(milliseconds: GatewayRequestBarriers.pollMilliseconds)
-            let list = try? await self.cluster.call(
+            let list = try? await self.cluster.callControlAPI(
                 SupervisorAPI.faults,
                 timeoutMilliseconds: 5_000
             )
@@ -181,10 +184,13 @@ import TemporaryClusters
         guard let id = self.results[index].fault else { return }
         // Healing a fault that has already ended fails.
         let report = try? await self.cluster
-            .call(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
+            .callControlAPI(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
         if self.results[index].step.selectsRequests {
             let hits = report?.healed.first?.requests
-            self.results[index].record(hits: hits?.hitCount, reasonIfNone: hits?.unknown ?? hits?.skipReason)
+            self.results[index].recordFaultHits(
+                hits?.hitCount,
+                reasonIfNone: hits?.unknown ?? hits?.skipReason
+            )
         }
         guard let reason, report != nil else { return }
         self.results[index].outcome = [self.results[index].outcome, "healed early: \(reason)"]
@@ -192,7 +198,7 @@ import TemporaryClusters
     }
 
     /// Records the fault of a template's action as a step.
-    private func recordFISFault(_ fault: ActionFault, of action: String, origin: Nanoseconds) {
+    private func recordFISFault(_ fault: FISActionFault, of action: String, origin: Nanoseconds) {
         let (id, now) = (fault.id, self.loop.now)
         let text = "\(fault.title) (\(action))"
         let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault(nil))
@@ -210,10 +216,14 @@ import TemporaryClusters
     /// On the run's own cluster, `counts` also selects faults that commands or users injected.
     func hasActiveFaults(including counts: (FaultStatus) -> Bool) async -> Bool {
         do throws(ClusterError) {
-            let list = try await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
+            let list = try await self.cluster.callControlAPI(
+                SupervisorAPI.faults,
+                timeoutMilliseconds: 5_000
+            )
             self.silentCount = 0
             return list.faults.contains {
-                self.faults.contains($0.id) || self.cluster.isOwn && !self.isRegionLoss($0) && counts($0)
+                self.faults.contains($0.id)
+                    || self.cluster.isOwn && !self.isRegionLoss($0) && counts($0)
             }
         } catch {
             self.silentCount += 1
@@ -227,11 +237,17 @@ import TemporaryClusters
     ///
     /// A program that is still running may need the faults that it injected.
     func healRemainingFaults(isProgramRunning isInUse: Bool) async {
-        guard self.clusterFailure == nil, await self.hasActiveFaults(including: { _ in !isInUse }) else { return }
+        guard self.clusterFailure == nil, await self.hasActiveFaults(including: { _ in !isInUse })
+        else { return }
         guard self.cluster.isOwn else { return await self.healFaults(self.faults) }
         guard !self.losses.isEmpty else { return await self.healFaults([nil]) }
-        let list = try? await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
-        await self.healFaults(list?.faults.filter { !self.isRegionLoss($0) }.map(\.id) ?? self.faults)
+        let list = try? await self.cluster.callControlAPI(
+            SupervisorAPI.faults,
+            timeoutMilliseconds: 5_000
+        )
+        await self.healFaults(
+            list?.faults.filter { !self.isRegionLoss($0) }.map(\.id) ?? self.faults
+        )
     }
 
     /// The ID nil stands for every fault.
@@ -239,7 +255,11 @@ import TemporaryClusters
         for id in ids {
             // Healing a fault that has already ended fails.
             _ = try? await self.cluster
-                .call(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
+                .callControlAPI(
+                    SupervisorAPI.heal,
+                    .init { $0.id = id },
+                    timeoutMilliseconds: 180_000
+                )
         }
     }
 

@@ -48,22 +48,32 @@ extension TestClusterHandle {
 
     /// Waits until every region's health check state reflects the current tables.
     func awaitHealthChecks() async throws(ClusterError) {
-        var route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        var route = try await self.callControlAPI(
+            SupervisorAPI.routing,
+            timeoutMilliseconds: 10_000
+        )
         for _ in 0...route.threshold {
             await self.loop.sleep(milliseconds: route.intervalMs + route.timeoutMs)
-            route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+            route = try await self.callControlAPI(
+                SupervisorAPI.routing,
+                timeoutMilliseconds: 10_000
+            )
             if route.regions.allSatisfy({ $0.streak == 0 }) { return }
         }
     }
 
     /// Compares the regions once replication has caught up, or after a minute.
-    func compareRegions() async throws(ClusterError) -> SupervisorAPI.Diff.Outcome {
-        try await self.call(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
+    func compareRegions() async throws(ClusterError) -> SupervisorAPI.RegionDiffReport.Outcome {
+        try await self.callControlAPI(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
     }
 
     /// Returns the global endpoint's recent routing changes.
     func routeChanges() async -> [RouteChange] {
-        guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
+        guard
+            let status = try? await self.callControlAPI(
+                SupervisorAPI.routing,
+                timeoutMilliseconds: 10_000
+            )
         else {
             return [RouteChange(.logTruncated, at: .max)]
         }

@@ -20,7 +20,7 @@ import TemporaryClusters
     /// Returns the regions that lack the trigger, which an earlier run may have created.
     func regionsWithoutTrigger(among regions: [String]) async throws(ClusterError) -> [String] {
         guard !regions.isEmpty else { return [] }
-        let known = try await self.cluster.call(SupervisorAPI.triggers).triggers.filter {
+        let known = try await self.cluster.callControlAPI(SupervisorAPI.triggers).triggers.filter {
             $0.table == LoadGenerator.table && $0.command == Self.function && !$0.ended
         }.map(\.region)
         return regions.filter { !known.contains($0) }
@@ -35,7 +35,7 @@ import TemporaryClusters
         let deadline = self.loop.now + Self.timeout
         while true {
             let report = try? await self.cluster
-                .call(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
+                .callControlAPI(SupervisorAPI.triggers, timeoutMilliseconds: 5_000)
             guard let report else { return "trigger progress is unavailable" }
             let waiting = report.triggers.filter {
                 $0.enabled && (!$0.known || $0.behind || $0.waiting ?? 0 > 0)

@@ -39,7 +39,9 @@ struct AutoScalingSimulator {
     private var outcome = ScalingModelResult()
 
     /// Runs a plan, and throws if auto scaling rejects one of its requests.
-    static func simulate(_ plan: ScalingModelPlan, path: String) throws(TopologyError) -> ScalingModelResult {
+    static func simulate(_ plan: ScalingModelPlan, path: String) throws(TopologyError)
+        -> ScalingModelResult
+    {
         var run = AutoScalingSimulator(plan)
         run.reportTableState(at: 0)
         for (operation, input, line) in plan.requests {
@@ -61,8 +63,16 @@ struct AutoScalingSimulator {
             run.advanceControlPlane(at: second)
             minute += run.serveDemand(demand, at: second)
             guard second % 60 == 59 else { continue }
-            run.cloudWatch.recordSamples(StatisticSet(Double(minute)), of: Self.consumed, at: Self.wallTime(atSecond: second))
-            run.cloudWatch.recordSamples(StatisticSet(Double(run.units)), of: Self.provisioned, at: Self.wallTime(atSecond: second))
+            run.cloudWatch.recordSamples(
+                StatisticSet(Double(minute)),
+                of: Self.consumed,
+                at: Self.wallTime(atSecond: second)
+            )
+            run.cloudWatch.recordSamples(
+                StatisticSet(Double(run.units)),
+                of: Self.provisioned,
+                at: Self.wallTime(atSecond: second)
+            )
             minute = 0
         }
         return run.outcome
@@ -95,11 +105,11 @@ struct AutoScalingSimulator {
     private mutating func advanceControlPlane(at second: Int) {
         let now = Self.wallTime(atSecond: second)
         _ = self.cloudWatch.advance(to: now, lag: self.plan.alarmLag)
-        self.scaling.advance(to: now, &self.cloudWatch)
+        self.scaling.runDueScaling(at: now, &self.cloudWatch)
         defer { self.outcome.activities += self.scaling.drainEndedActivities() }
         guard !self.scaling.busyTables.isEmpty else { return }
         self.reportTableState(at: second)
-        if let update = self.scaling.nextUpdate(of: Self.key.table) {
+        if let update = self.scaling.nextCapacityUpdate(of: Self.key.table) {
             let throughput = { (writes: Int) in
                 ProvisionedThroughput(readUnits: 1, writeUnits: UInt64(writes))
             }
@@ -120,14 +130,25 @@ struct AutoScalingSimulator {
         if let updating = self.updating, updating.until <= second {
             self.updating = nil
             self.units = updating.units
-            self.bucket.setLimit(.provisioned(UInt64(self.units)), now: Self.instant(atSecond: second))
+            self.bucket.setLimit(
+                .provisioned(UInt64(self.units)),
+                now: Self.instant(atSecond: second)
+            )
             self.reportTableState(at: second)
         }
     }
 
     private mutating func reportTableState(at second: Int) {
-        let throughput = ObservedTableCapacity.Throughput(reads: 1, writes: self.updating?.units ?? self.units)
+        let throughput = ObservedTableCapacity.Throughput(
+            reads: 1,
+            writes: self.updating?.units ?? self.units
+        )
         let observation = ObservedTableCapacity([throughput], isActive: self.updating == nil)
-        self.scaling.observeTable(Self.key.table, as: observation, &self.cloudWatch, at: Self.wallTime(atSecond: second))
+        self.scaling.recordTableCapacity(
+            Self.key.table,
+            as: observation,
+            &self.cloudWatch,
+            at: Self.wallTime(atSecond: second)
+        )
     }
 }

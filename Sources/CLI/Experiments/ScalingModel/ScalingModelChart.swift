@@ -33,7 +33,10 @@ struct ScalingModelChart {
             let label = row % 5 == 0 ? DisplayFormat.groupThousands(top * row / Self.rows) : ""
             let cells = columns.map { column in
                 let isThrottled = column.served < column.demand
-                let served = min(height(column.served), height(column.demand) - (isThrottled ? 1 : 0))
+                let served = min(
+                    height(column.served),
+                    height(column.demand) - (isThrottled ? 1 : 0)
+                )
                 if row <= served { return "█" }
                 if row <= height(column.demand) { return self.style.red("x") }
                 return row == height(column.provisioned) ? self.style.yellow("─") : " "

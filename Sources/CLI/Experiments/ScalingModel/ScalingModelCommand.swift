@@ -13,7 +13,9 @@ enum ScalingModelCommand {
         let outcome: ScalingModelResult
         do throws(TopologyError) {
             let bytes = try ExperimentFiles.readFile(at: path)
-            guard let read = try ScalingModelPlanReader.parsePlan(bytes, path: path) else { return nil }
+            guard let read = try ScalingModelPlanReader.parsePlan(bytes, path: path) else {
+                return nil
+            }
             plan = read
             outcome = try AutoScalingSimulator.simulate(plan, path: path)
         } catch {
@@ -32,7 +34,8 @@ enum ScalingModelCommand {
     }
 
     /// Applies the supported options and rejects the others.
-    private static func applyOptions(_ command: ParsedCommand, to plan: inout ScalingModelPlan) throws(UsageError)
+    private static func applyOptions(_ command: ParsedCommand, to plan: inout ScalingModelPlan)
+        throws(UsageError)
     {
         let others =
             [
@@ -45,12 +48,15 @@ enum ScalingModelCommand {
             throw UsageError(
                 "\(plan.name) is a deterministic model in virtual time and does not "
                     + "accept \(other)",
-                hint: "Run it alone: atoll run \(Escape.shell(command.positional(at: 0) ?? ""))"
+                hint:
+                    "Run it alone: atoll run \(TextEscaper.quoteForShell(command.positional(at: 0) ?? ""))"
             )
         }
         let texts = command.optionValues("--expect")
-        do throws(LineError) {
-            if !texts.isEmpty { plan.expectations = try texts.map(ScalingModelPlanReader.parseExpectation) }
+        do throws(ExperimentSyntaxError) {
+            if !texts.isEmpty {
+                plan.expectations = try texts.map(ScalingModelPlanReader.parseExpectation)
+            }
         } catch {
             throw UsageError(error.message, hint: "For example: --expect 'refused < 1%'")
         }

@@ -64,7 +64,8 @@ enum ScalingModelMetric: String, CaseIterable, Sendable {
 
     func formatValue(_ value: UInt64) -> String {
         if self.isTime { return ScalingReportFormat.formatDuration(Int(value)) }
-        return self == .rejected ? ScalingReportFormat.formatPercent(value) : DisplayFormat.groupThousands(Int(value))
+        return self == .rejected
+            ? ScalingReportFormat.formatPercent(value) : DisplayFormat.groupThousands(Int(value))
     }
 }
 

@@ -17,7 +17,8 @@ struct ScalingModelPlanReader: YAMLConfigReader {
     private static let unitsMax = 1_000_000
 
     /// Parses a plan; nil if the file lacks the key `scaling` and so is another kind of experiment.
-    static func parsePlan(_ bytes: [UInt8], path: String) throws(TopologyError) -> ScalingModelPlan? {
+    static func parsePlan(_ bytes: [UInt8], path: String) throws(TopologyError) -> ScalingModelPlan?
+    {
         guard let root = try? YAMLParser.parseDocument(in: bytes), root["scaling"] != nil else {
             return nil
         }
@@ -49,15 +50,22 @@ struct ScalingModelPlanReader: YAMLConfigReader {
             }
         }
         for node in self.readList(fields["load"], of: "load") {
-            if let level = self.readLoadStep(node, after: plan.load.last) { plan.load.append(level) }
+            if let level = self.readLoadStep(node, after: plan.load.last) {
+                plan.load.append(level)
+            }
         }
         if fields["load"] == nil {
             self.reportError(line: root.line, "load is missing; write load: [{at: 0h, units: 100}]")
         }
         for node in self.readList(fields["expect"], of: "expect") {
-            guard let text = self.readString(node, of: "expect", allowed: "a limit such as refused < 1%")
+            guard
+                let text = self.readString(
+                    node,
+                    of: "expect",
+                    allowed: "a limit such as refused < 1%"
+                )
             else { continue }
-            do throws(LineError) {
+            do throws(ExperimentSyntaxError) {
                 plan.expectations.append(try Self.parseExpectation(text))
             } catch {
                 self.reportError(line: node.line, error.message)
@@ -75,10 +83,16 @@ struct ScalingModelPlanReader: YAMLConfigReader {
         return items
     }
 
-    private mutating func readSeconds(_ node: YAMLNode?, of name: String, max: Int = Self.secondsMax)
+    private mutating func readSeconds(
+        _ node: YAMLNode?,
+        of name: String,
+        max: Int = Self.secondsMax
+    )
         -> Int?
     {
-        self.readDuration(node, of: name, max: .seconds(UInt64(max))).map { Int($0 / 1_000_000_000) }
+        self.readDuration(node, of: name, max: .seconds(UInt64(max))).map {
+            Int($0 / 1_000_000_000)
+        }
     }
 
     private mutating func readCapacityBounds(_ fields: YAMLFields) -> JSONValue {
@@ -98,7 +112,8 @@ struct ScalingModelPlanReader: YAMLConfigReader {
         guard let fields = self.readFields(node, of: "scaling", known: known) else { return }
         let bounds = self.readCapacityBounds(fields)
         plan.units =
-            self.readInteger(fields["start"], of: "start", in: 1...40_000) ?? bounds["MinCapacity"]?.int
+            self.readInteger(fields["start"], of: "start", in: 1...40_000) ?? bounds["MinCapacity"]?
+            .int
             ?? 1
         plan.requests.append(("RegisterScalableTarget", bounds, node.line))
         let share = self.readQuantity(
@@ -128,7 +143,8 @@ struct ScalingModelPlanReader: YAMLConfigReader {
     }
 
     private mutating func readScheduledAction(_ node: YAMLNode, number: Int) -> JSONValue? {
-        guard let fields = self.readFields(node, of: "an action", known: ["when", "min", "max"]) else {
+        guard let fields = self.readFields(node, of: "an action", known: ["when", "min", "max"])
+        else {
             return nil
         }
         var input: JSONValue = [
@@ -143,8 +159,11 @@ struct ScalingModelPlanReader: YAMLConfigReader {
         return input
     }
 
-    private mutating func readLoadStep(_ node: YAMLNode, after last: ScalingModelPlan.LoadStep?) -> ScalingModelPlan.LoadStep? {
-        guard let fields = self.readFields(node, of: "a load", known: ["at", "units", "over"]) else {
+    private mutating func readLoadStep(_ node: YAMLNode, after last: ScalingModelPlan.LoadStep?)
+        -> ScalingModelPlan.LoadStep?
+    {
+        guard let fields = self.readFields(node, of: "a load", known: ["at", "units", "over"])
+        else {
             return nil
         }
         guard fields["at"] != nil, fields["units"] != nil else {
@@ -166,23 +185,30 @@ struct ScalingModelPlanReader: YAMLConfigReader {
     }
 
     /// `refused < 1%`, `reaction <= 4m`, `failed = 0`.
-    static func parseExpectation(_ text: String) throws(LineError) -> ScalingModelExpectation {
+    static func parseExpectation(_ text: String) throws(ExperimentSyntaxError)
+        -> ScalingModelExpectation
+    {
         let comparison = try ExpectationSyntax(text, example: "refused < 1%")
         let name = comparison.subject.joined(separator: " ")
         guard let metric = ScalingModelMetric(rawValue: name) else {
             let names = ScalingModelMetric.allCases.map(\.rawValue).joined(separator: ", ")
-            throw LineError(message: "unknown metric \(Self.quoted(name)); metrics are \(names)")
+            throw ExperimentSyntaxError(
+                message: "unknown metric \(Self.quoted(name)); metrics are \(names)"
+            )
         }
         let (limit, form): (UInt64?, String) =
             if metric.isTime {
-                (comparison.parseLimit(in: .time).map { $0 / 1_000_000_000 }, "a duration such as 5m")
+                (
+                    comparison.parseLimit(in: .time).map { $0 / 1_000_000_000 },
+                    "a duration such as 5m"
+                )
             } else if metric == .rejected {
                 (comparison.parseLimit(in: .share), "a percentage such as 1%")
             } else {
                 (comparison.parseLimit(in: .count), "a number")
             }
         guard let limit else {
-            throw LineError(
+            throw ExperimentSyntaxError(
                 message:
                     "invalid limit \(Self.quoted(comparison.limitText)) for \(name); write \(form)"
             )

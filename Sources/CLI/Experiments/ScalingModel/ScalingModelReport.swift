@@ -21,10 +21,15 @@ struct ScalingModelReport {
     }
 
     private func meetsExpectation(_ expectation: ScalingModelExpectation) -> Bool {
-        expectation.relation.isSatisfied(self.metrics[expectation.metric] ?? 0, limit: expectation.limit)
+        expectation.relation.isSatisfied(
+            self.metrics[expectation.metric] ?? 0,
+            limit: expectation.limit
+        )
     }
 
-    private func formatMeasuredValue(of metric: ScalingModelMetric) -> String { metric.formatValue(self.metrics[metric] ?? 0) }
+    private func formatMeasuredValue(of metric: ScalingModelMetric) -> String {
+        metric.formatValue(self.metrics[metric] ?? 0)
+    }
 
     var json: JSONValue {
         let failures = self.plan.expectations.filter { !self.meetsExpectation($0) }.map {
@@ -39,7 +44,9 @@ struct ScalingModelReport {
         let reason =
             count == 0
             ? "no expectations were set"
-            : failures.isEmpty ? "all expectations met" : ExpectationFailureText.summarizeFailures(failures, of: count)
+            : failures.isEmpty
+                ? "all expectations met"
+                : ExpectationFailureText.summarizeFailures(failures, of: count)
         let expectations = self.plan.expectations.map { expectation -> JSONValue in
             [
                 "text": .string(expectation.text),
@@ -52,12 +59,14 @@ struct ScalingModelReport {
             "verdict": failures.isEmpty ? "held" : "broken", "reason": .string(reason),
             "expectations": .array(expectations), "totals": self.totals,
             "shortages": .array(self.shortages.map(Self.encodeShortage)),
-            "activities": .array(self.outcome.activities.map(Self.encodeActivity)), "minutes": self.minutes,
+            "activities": .array(self.outcome.activities.map(Self.encodeActivity)),
+            "minutes": self.minutes,
         ]
     }
 
     private var totals: JSONValue {
-        let metric = { (metric: ScalingModelMetric) in JSONValue.integer(self.metrics[metric] ?? 0) }
+        let metric = { (metric: ScalingModelMetric) in JSONValue.integer(self.metrics[metric] ?? 0)
+        }
         return [
             "seconds": .integer(self.plan.seconds),
             "askedUnits": .integer(self.outcome.totalUnits(\.demand)),
@@ -83,7 +92,8 @@ struct ScalingModelReport {
         )
     }
 
-    private static func encodeShortage(_ shortage: ScalingModelResult.CapacityShortage) -> JSONValue {
+    private static func encodeShortage(_ shortage: ScalingModelResult.CapacityShortage) -> JSONValue
+    {
         [
             "from": .integer(shortage.seconds.lowerBound),
             "until": .integer(shortage.seconds.upperBound),
@@ -96,7 +106,8 @@ struct ScalingModelReport {
     private static func encodeActivity(_ activity: ScalingActivity) -> JSONValue {
         [
             "at": .integer(ScalingModelResult.secondsSinceStart(activity.startedAt)),
-            "until": activity.endedAt.map { .integer(ScalingModelResult.secondsSinceStart($0)) } ?? .null,
+            "until": activity.endedAt.map { .integer(ScalingModelResult.secondsSinceStart($0)) }
+                ?? .null,
             "from": activity.change.map { .integer($0.from) } ?? .null,
             "to": activity.change.map { .integer($0.to) } ?? .null,
             "status": .string(activity.status.rawValue), "cause": .string(activity.cause),
@@ -115,8 +126,12 @@ struct ScalingModelReport {
                 + "alarms lag \(ScalingReportFormat.formatDuration(self.plan.alarmLag))."
         )
         text += "\n\n  \(ScalingModelChart.renderLegend(style))\n"
-        text += ScalingModelChart(outcome: self.outcome, seconds: 0..<self.plan.seconds, style: style).text
-        if let worst = self.shortages.max(by: { $0.throttledUnits < $1.throttledUnits }), worst.throttledUnits > 0 {
+        text +=
+            ScalingModelChart(outcome: self.outcome, seconds: 0..<self.plan.seconds, style: style)
+            .text
+        if let worst = self.shortages.max(by: { $0.throttledUnits < $1.throttledUnits }),
+            worst.throttledUnits > 0
+        {
             let minutes = (worst.seconds.count / 60 + 12) / 6 * 6
             let start = max(worst.seconds.lowerBound / 60 - 2, 0) * 60
             let seconds = start..<min(start + minutes * 60, self.plan.seconds)
@@ -124,7 +139,8 @@ struct ScalingModelReport {
                 "\n  Worst period:\n"
                 + ScalingModelChart(outcome: self.outcome, seconds: seconds, style: style).text
         }
-        return text + self.renderShortages(style) + self.renderScalingActivities(style) + "\n" + self.bill
+        return text + self.renderShortages(style) + self.renderScalingActivities(style) + "\n"
+            + self.bill
             + "\n"
             + ReportView(json: self.json, style: style).text
     }
@@ -141,11 +157,14 @@ struct ScalingModelReport {
         for shortage in self.shortages.prefix(Self.linesMax) {
             let start = shortage.seconds.lowerBound
             let after = { (time: Int?) in
-                TableCell.number(time.map { ScalingReportFormat.formatDuration($0 - start) } ?? "never")
+                TableCell.number(
+                    time.map { ScalingReportFormat.formatDuration($0 - start) } ?? "never"
+                )
             }
             let end = shortage.seconds.upperBound
             table.addRow([
-                .plain(ScalingReportFormat.formatClockTime(start)), after(shortage.throttledFrom), after(shortage.raisedAt),
+                .plain(ScalingReportFormat.formatClockTime(start)), after(shortage.throttledFrom),
+                after(shortage.raisedAt),
                 after(end < self.plan.seconds ? end : nil),
                 .number(DisplayFormat.groupThousands(shortage.throttledUnits)),
             ])
@@ -158,13 +177,19 @@ struct ScalingModelReport {
         guard !activities.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["scaling at", "from", "to", ""])
         for activity in activities.prefix(Self.linesMax) {
-            let units = { (units: Int?) in TableCell.number(units.map(DisplayFormat.groupThousands) ?? "") }
+            let units = { (units: Int?) in
+                TableCell.number(units.map(DisplayFormat.groupThousands) ?? "")
+            }
             let isLimit = activity.message?.contains("decreases are limited") == true
             let failure =
                 isLimit
                 ? "rejected: four decreases a day, then one an hour" : activity.message ?? ""
             table.addRow([
-                .plain(ScalingReportFormat.formatClockTime(ScalingModelResult.secondsSinceStart(activity.startedAt))),
+                .plain(
+                    ScalingReportFormat.formatClockTime(
+                        ScalingModelResult.secondsSinceStart(activity.startedAt)
+                    )
+                ),
                 units(activity.change?.from),
                 units(activity.change?.to),
                 activity.status == .failed ? .warning(failure) : .dim(activity.reason),
@@ -180,7 +205,8 @@ struct ScalingModelReport {
     private var bill: String {
         let peak = self.outcome.seconds.map(\.demand).max() ?? 0
         let hours = { (units: Int) in DisplayFormat.groupThousands(units / 3_600) }
-        return "  throttled  \(DisplayFormat.groupThousands(self.outcome.totalUnits { $0.demand - $0.served })) "
+        return
+            "  throttled  \(DisplayFormat.groupThousands(self.outcome.totalUnits { $0.demand - $0.served })) "
             + "units (\(self.formatMeasuredValue(of: .rejected)) of the load) for "
             + "\(self.formatMeasuredValue(of: .throttled))\n  billed     \(self.formatMeasuredValue(of: .unitHours)) "
             + "unit-hours; \(hours(self.outcome.totalUnits(\.served))) used; provisioning for the "

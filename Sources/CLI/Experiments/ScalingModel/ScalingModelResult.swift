@@ -37,13 +37,17 @@ struct ScalingModelResult {
             var shortage = isGoingOn ? all.removeLast() : CapacityShortage(seconds: time..<time)
             shortage.seconds = shortage.seconds.lowerBound..<time + 1
             shortage.throttledUnits += second.demand - second.served
-            if shortage.throttledUnits > 0 { shortage.throttledFrom = shortage.throttledFrom ?? time }
+            if shortage.throttledUnits > 0 {
+                shortage.throttledFrom = shortage.throttledFrom ?? time
+            }
             all.append(shortage)
         }
         return all
     }
 
-    func totalUnits(_ units: (CapacitySample) -> Int) -> Int { self.seconds.reduce(0) { $0 + units($1) } }
+    func totalUnits(_ units: (CapacitySample) -> Int) -> Int {
+        self.seconds.reduce(0) { $0 + units($1) }
+    }
 
     var metrics: [ScalingModelMetric: UInt64] {
         let (requested, shortages) = (self.totalUnits(\.demand), self.shortages)

@@ -23,7 +23,7 @@ struct MultiSeedSimulation {
     /// Later it abandons the current seed and marks the finished reports as interrupted.
     func runSeeds(
         _ seeds: ClosedRange<UInt64>,
-        identity: (_ seed: UInt64) -> RunIdentity
+        identity: (_ seed: UInt64) -> RunMetadata
     ) throws(ClusterError) -> [JSONValue] {
         var reports: [JSONValue] = []
         var reported = 0
@@ -35,7 +35,11 @@ struct MultiSeedSimulation {
                 reportedAt = monotonicSeconds()
                 self.progress("seed \(seed) of \(seeds.upperBound)")
             }
-            let report = SimulationProgressLine.runWithProgress(self.run.makeScenario(seed: seed), options: Self.options, stop: stop)
+            let report = SimulationProgressLine.runWithProgress(
+                self.run.makeScenario(seed: seed),
+                options: Self.options,
+                stop: stop
+            )
             if stop?.isPending == true { break }
             guard let (events, measures) = self.run.measureResults(of: report) else {
                 throw ClusterError(
@@ -105,7 +109,7 @@ private struct ExpectationShrinkRunner: ShrinkTrialRunner {
 
     var isStopped: Bool { self.stop.isPending }
 
-    mutating func runUntilMatch(
+    mutating func findFirstMatchingScenario(
         _ scenarios: [Scenario],
         options: SimulationOptions,
         where isWanted: (ShrinkTrialResult) -> Bool
@@ -117,8 +121,14 @@ private struct ExpectationShrinkRunner: ShrinkTrialRunner {
         return nil
     }
 
-    private func runShrinkTrial(_ scenario: Scenario, options: SimulationOptions) -> ShrinkTrialResult {
-        let report = SimulationProgressLine.runWithProgress(scenario, options: options, stop: self.stop)
+    private func runShrinkTrial(_ scenario: Scenario, options: SimulationOptions)
+        -> ShrinkTrialResult
+    {
+        let report = SimulationProgressLine.runWithProgress(
+            scenario,
+            options: options,
+            stop: self.stop
+        )
         var trial = ShrinkTrialResult(report)
         trial.failure = nil
         guard let (events, measures) = self.run.measureResults(of: report) else { return trial }

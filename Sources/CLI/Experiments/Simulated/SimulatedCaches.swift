@@ -38,7 +38,11 @@ struct SimulatedCaches {
     }
 
     /// Builds the cache log from the simulation's client-side history, which includes hits.
-    func makeCacheLog(from report: Simulation.SimulationReport, history record: ExperimentRunLog, names: HistoryStringTable) -> CacheAccessLog {
+    func makeCacheLog(
+        from report: Simulation.SimulationReport,
+        history record: ExperimentRunLog,
+        names: HistoryStringTable
+    ) -> CacheAccessLog {
         var log = CacheAccessLog()
         guard let regions = self.plan?.clusters.map({ RegionRank($0.region) }) else { return log }
         log.failovers = self.failovers.map {

@@ -6,8 +6,10 @@ import Topology
 
 /// Translates faults that name tables and keys, which the simulated load numbers instead.
 extension SimulatedFaultTranslator {
-    func translateRequestFault(_ options: FaultSpec.Request) throws(FaultError) -> Simulation.Fault {
-        switch RequestEffect(rawValue: options.effect) {
+    func translateRequestFault(_ options: FaultSpec.RequestFaultOptions) throws(FaultError)
+        -> Simulation.Fault
+    {
+        switch RequestFaultEffect(rawValue: options.effect) {
         case .expiredIterator: throw .notSimulated("simulated clients do not call GetRecords")
         case .duplicateDelivery:
             try self.requireTriggers()
@@ -22,10 +24,11 @@ extension SimulatedFaultTranslator {
     }
 
     /// An endpoint that fails only the selected requests.
-    func translatePartialOutage(_ options: FaultSpec.Endpoint, selector: RequestSelector) throws(FaultError)
+    func translatePartialOutage(_ options: FaultSpec.EndpointOutage, selector: RequestSelector)
+        throws(FaultError)
         -> Simulation.Fault
     {
-        let outage = try Outage(options, of: .endpoint, among: OutageShape.ofEndpoints)
+        let outage = try Outage(options, of: .endpoint, among: OutageKind.ofEndpoints)
         guard outage.inFlight != .deliver else {
             throw .notSimulated("--in-flight deliver is simulated only for a whole endpoint")
         }
@@ -36,7 +39,8 @@ extension SimulatedFaultTranslator {
         return try self.makeTargetedFault(fault, selector: selector)
     }
 
-    private func makeTargetedFault(_ effect: RequestFault, selector: RequestSelector) throws(FaultError)
+    private func makeTargetedFault(_ effect: RequestFault, selector: RequestSelector)
+        throws(FaultError)
         -> Simulation.Fault
     {
         guard !self.isCached else {
@@ -53,7 +57,9 @@ extension SimulatedFaultTranslator {
         return .targeted(.request(fault))
     }
 
-    func translateStreamPause(_ options: FaultSpec.PauseStream) throws(FaultError) -> [Simulation.Fault] {
+    func translateStreamPause(_ options: FaultSpec.PauseStream) throws(FaultError) -> [Simulation
+        .Fault]
+    {
         try self.requireLoadTable(options.table)
         try self.requireTriggers()
         var regions = Array(self.topology.regions.indices)
@@ -62,7 +68,8 @@ extension SimulatedFaultTranslator {
     }
 
     /// Simulated time is planned before the run, so nothing can wait for a delivery.
-    func translateDelivery(_ request: DeliverRequest, isAwaited: Bool) throws(FaultError) -> Simulation.Fault
+    func translateDelivery(_ request: DeliverChangesRequest, isAwaited: Bool) throws(FaultError)
+        -> Simulation.Fault
     {
         guard request.ids.isEmpty else {
             throw .notSimulated("a simulation has other IDs; write deliver --next or deliver --all")
@@ -75,12 +82,12 @@ extension SimulatedFaultTranslator {
         try self.requireLoadTable(request.table)
         var source: Int?
         if let region = request.source { source = try self.targets.resolveRegion(region) }
-        let choice: TargetedFault.DeliveryChoice = request.all ? .all : .next
+        let choice: TargetedFault.ChangesToDeliver = request.all ? .all : .next
         return .targeted(.deliver(choice, source: source, destination: request.destination))
     }
 
     /// The region and the key whose leader a fault names.
-    func regionAndKey(of leader: FaultSpec.Leader, in spec: FaultSpec) throws(FaultError) -> (
+    func regionAndKey(of leader: FaultSpec.LeaderTarget, in spec: FaultSpec) throws(FaultError) -> (
         region: Int, key: Int
     ) {
         if case .slow = spec { throw .notSimulated("slow links of the leader are not simulated") }
@@ -142,7 +149,9 @@ extension SimulatedFaultTranslator {
 extension LoadPlan {
     /// The regions with clients, each repeated in proportion to its rate.
     var regionsByShare: [String] {
-        func greatestCommonDivisor(_ a: Int, _ b: Int) -> Int { b == 0 ? a : greatestCommonDivisor(b, a % b) }
+        func greatestCommonDivisor(_ a: Int, _ b: Int) -> Int {
+            b == 0 ? a : greatestCommonDivisor(b, a % b)
+        }
         let unit = max(1, self.rates.map(\.perSecond).reduce(0, greatestCommonDivisor))
         return self.rates.flatMap { [String](repeating: $0.region, count: $0.perSecond / unit) }
     }

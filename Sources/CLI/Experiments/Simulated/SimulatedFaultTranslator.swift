@@ -38,7 +38,7 @@ struct SimulatedFaultTranslator {
         for (index, step) in steps.enumerated() {
             var faults: [Simulation.Fault] = []
             if let spec = step.fault?.spec {
-                faults = try self.translateResolvingLeader(spec)
+                faults = try self.translateWithLeaderTarget(spec)
             } else if case .deliver(let request) = step.action {
                 let isAwaited =
                     step.barrier != nil || steps.dropFirst(index + 1).first?.pause != nil
@@ -50,7 +50,9 @@ struct SimulatedFaultTranslator {
         return planned
     }
 
-    private func translateResolvingLeader(_ spec: FaultSpec) throws(FaultError) -> [Simulation.Fault] {
+    private func translateWithLeaderTarget(_ spec: FaultSpec) throws(FaultError) -> [Simulation
+        .Fault]
+    {
         guard let leader = spec.leader else { return try self.translateFault(spec) }
         let (region, key) = try self.regionAndKey(of: leader, in: spec)
         var standIn = self
@@ -70,7 +72,7 @@ struct SimulatedFaultTranslator {
         let targets = self.targets
         switch spec {
         case .kill(let options), .restart(let options):
-            if let faults = self.cacheFaults(of: options.target, freezes: false) { return faults }
+            if let faults = self.makeDaxFaults(of: options.target, freezes: false) { return faults }
             // The simulator wipes a disk only when that loses nothing.
             let nodes = try targets.resolveNodes(options.target)
             guard !options.force || self.keepsQuorum(without: nodes) else {
@@ -78,7 +80,7 @@ struct SimulatedFaultTranslator {
             }
             return nodes.map { options.wipe ? .wipe(node: $0) : .crash(node: $0) }
         case .freeze(let options):
-            if let faults = self.cacheFaults(of: options.target, freezes: true) { return faults }
+            if let faults = self.makeDaxFaults(of: options.target, freezes: true) { return faults }
             return try targets.resolveNodes(options.target).map { .freeze(node: $0) }
         case .partition(let options):
             let (a, b) = try targets.resolvePartitionSides(options.a, options.b)
@@ -99,9 +101,14 @@ struct SimulatedFaultTranslator {
                 )
             }
             let regions = self.topology.regions.indices
-            return Simulation.Fault.replicationDenial(of: try targets.resolveRegion(options.region), among: regions)
+            return Simulation.Fault.replicationDenial(
+                of: try targets.resolveRegion(options.region),
+                among: regions
+            )
         case .endpoint(let options):
-            if let selector = options.selector { return [try self.translatePartialOutage(options, selector: selector)] }
+            if let selector = options.selector {
+                return [try self.translatePartialOutage(options, selector: selector)]
+            }
             let region = try targets.resolveRegion(options.region)
             return [.endpoint(region: region, try self.translateEndpointFault(options))]
         // The `GlobalEndpointPlan` simulates this fault.
@@ -122,7 +129,7 @@ struct SimulatedFaultTranslator {
     }
 
     /// Returns nil if the target is not a DAX cluster or node.
-    private func cacheFaults(of target: String, freezes: Bool) -> [Simulation.Fault]? {
+    private func makeDaxFaults(of target: String, freezes: Bool) -> [Simulation.Fault]? {
         var faults: [Simulation.Fault] = []
         for (rank, region) in self.topology.regions.enumerated() {
             for index in 0..<(region.dax?.nodeCount ?? 0) {
@@ -138,7 +145,9 @@ struct SimulatedFaultTranslator {
 
     // MARK: Links
 
-    private func translateSlowLinks(_ options: FaultSpec.Slow) throws(FaultError) -> [Simulation.Fault] {
+    private func translateSlowLinks(_ options: FaultSpec.SlowNetwork) throws(FaultError)
+        -> [Simulation.Fault]
+    {
         let (a, b) = try self.targets.resolvePartitionSides(options.a, options.b)
         let pairs = try self.regionPairs(between: a, and: b)
         let latency = options.latencyUs * 1_000
@@ -176,7 +185,8 @@ struct SimulatedFaultTranslator {
         return sides[0].flatMap { from in sides[1].map { (from, $0) } }
     }
 
-    private func translateReplicationPause(_ options: FaultSpec.PauseReplication) throws(FaultError) -> [Simulation
+    private func translateReplicationPause(_ options: FaultSpec.PauseReplication) throws(FaultError)
+        -> [Simulation
         .Fault]
     {
         for table in options.tables { try self.requireLoadTable(table) }
@@ -196,8 +206,10 @@ struct SimulatedFaultTranslator {
 
     // MARK: Regions
 
-    private func translateEndpointFault(_ options: FaultSpec.Endpoint) throws(FaultError) -> SimulatedEndpointFault {
-        let outage = try Outage(options, of: .endpoint, among: OutageShape.ofEndpoints)
+    private func translateEndpointFault(_ options: FaultSpec.EndpointOutage) throws(FaultError)
+        -> SimulatedEndpointFault
+    {
+        let outage = try Outage(options, of: .endpoint, among: OutageKind.ofEndpoints)
         let fault = SimulatedEndpointFault(
             outage.shape.rawValue,
             latency: outage.latency,
@@ -210,7 +222,9 @@ struct SimulatedFaultTranslator {
     }
 
     /// Applies the same effects as `Fault` does on a real cluster.
-    private func translateRegionOutage(_ options: FaultSpec.Endpoint) throws(FaultError) -> [Simulation.Fault] {
+    private func translateRegionOutage(_ options: FaultSpec.EndpointOutage) throws(FaultError)
+        -> [Simulation.Fault]
+    {
         let region = try self.targets.resolveRegion(options.region)
         let nodes = try self.targets.resolveNodes(options.region)
         let others = self.topology.regions.indices.filter { $0 != region }
@@ -220,14 +234,14 @@ struct SimulatedFaultTranslator {
         let outage = try Outage(
             options,
             of: .regionDown,
-            among: OutageShape.allCases,
+            among: OutageKind.allCases,
             default: .dead
         )
         let silence = endpoint(outage.inFlight == .deliver ? .holding : .silent)
         switch outage.shape {
         case .dead: return [endpoint(.reject), .regionCrash(region: region)]
         case .silent:
-            let cache = self.cacheFaults(of: options.region + "-dax", freezes: true)
+            let cache = self.makeDaxFaults(of: options.region + "-dax", freezes: true)
             return [silence] + nodes.map { .freeze(node: $0) } + (cache ?? [])
         case .cut: return [silence, .regionIsolate(region: region)]
         case .reject:

@@ -20,7 +20,7 @@ extension GlobalEndpointPlan {
         var controls = RoutingControls()
         for step in plan.steps {
             if case .route(let name, let isOn) = step.action {
-                do throws(RoutingControls.Rejection) {
+                do throws(RoutingControls.UpdateError) {
                     try controls.setStates([(name, isOn)], among: names, overridesRule: false)
                 } catch {
                     throw FaultError(
@@ -35,7 +35,9 @@ extension GlobalEndpointPlan {
             {
                 let region = try FaultTargetResolver(plan.topology).resolveRegion(options.region)
                 self.changes.append(RoutingChange(at: step.at, .emptied, region: region))
-                self.changes.append(RoutingChange(at: step.at + step.duration, .restored, region: region))
+                self.changes.append(
+                    RoutingChange(at: step.at + step.duration, .restored, region: region)
+                )
             }
         }
     }
@@ -43,7 +45,7 @@ extension GlobalEndpointPlan {
 
 extension GlobalEndpointReport {
     /// Returns the attempts by their clients' home regions, as a real load records them.
-    func attributeToHomeRegions(_ recorded: [ClientAttempt]) -> [ClientAttempt] {
+    func assignAttemptsToHomeRegions(_ recorded: [ClientAttempt]) -> [ClientAttempt] {
         let byStart = Dictionary(recorded.map { ($0.start, $0) }) { first, _ in first }
         return self.requests.compactMap { request in
             let (start, origin) = (request.at.nanoseconds, RegionRank(request.origin))

@@ -14,7 +14,7 @@ struct SimulatedRun {
     let plan: ExperimentPlan
     private let load: LoadPlan
     private let cluster: ClusterPlan
-    private let restores: SimulatedRestores
+    private let restores: SimulatedRestoreSteps
     /// Valid for every seed unless a step begins at a request.
     private let schedule: StepSchedule
 
@@ -30,9 +30,11 @@ struct SimulatedRun {
 
         init(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
             self.plan = plan
-            let lossAftermath = plan.simulatedRecoveryWait + SimulatedRegionLoss.replicationMargin(for: plan)
+            let lossAftermath =
+                plan.simulatedRecoveryWait + SimulatedRegionLoss.replicationMargin(for: plan)
             self.duration =
-                plan.end + (plan.lostRegions.isEmpty ? SimulatedRun.trafficAfterHeal : lossAftermath)
+                plan.end
+                + (plan.lostRegions.isEmpty ? SimulatedRun.trafficAfterHeal : lossAftermath)
             var steps = plan.steps
             for index in steps.indices where steps[index].lostRegion != nil {
                 steps[index].duration = self.duration - steps[index].at
@@ -81,7 +83,7 @@ struct SimulatedRun {
                 }
             }
             self.schedule = try StepSchedule(plan, load)
-            self.restores = try SimulatedRestores(plan, of: load.table)
+            self.restores = try SimulatedRestoreSteps(plan, of: load.table)
             if load.items == .new { throw .notSimulated("a load of new items is not simulated") }
         } catch {
             throw ClusterError(error.message, hint: error.hint)
@@ -132,7 +134,7 @@ struct SimulatedRun {
         if self.load.readsStrongly { swap(&workload.mix.strongGet, &workload.mix.eventualGet) }
         if !self.load.triggers.isEmpty {
             let regions = self.plan.topology.regions.map(\.name)
-            var stream = TablePlan.Stream(
+            var stream = SimulatedTableConfig.Stream(
                 hasOldImages: true,
                 shardAge: .seconds(3_600),
                 keptFor: nil
@@ -174,7 +176,7 @@ struct SimulatedRun {
         scenario.faults = schedule.faults.flatMap { $0 }
         if self.plan.isStrong {
             let regions = self.plan.topology.regions
-            scenario.strong = StrongTablePlan(
+            scenario.strong = MRSCTablePlan(
                 witness: regions.firstIndex { $0.name == self.plan.witness }
             )
         }
@@ -184,14 +186,21 @@ struct SimulatedRun {
         for step in self.plan.steps {
             guard let work = step.table, let rule = work.watched else { continue }
             let table = work.table == self.load.table ? nil : work.table
-            scenario.timeoutProbe = PlannedTimeoutProbe(at: step.at, rule, table: table, in: work.region)
+            scenario.timeoutProbe = PlannedTimeoutProbe(
+                at: step.at,
+                rule,
+                table: table,
+                in: work.region
+            )
         }
         return scenario
     }
 
     // MARK: Results
 
-    private static func stepResults(of schedule: StepSchedule, report: Simulation.SimulationReport) -> [StepResult] {
+    private static func stepResults(of schedule: StepSchedule, report: Simulation.SimulationReport)
+        -> [StepResult]
+    {
         var first = 0
         return zip(schedule.plan.steps, schedule.faults).map { step, faults in
             let indexes = first..<first + faults.count
@@ -201,8 +210,8 @@ struct SimulatedRun {
             var result = StepResult(step: step, begunAt: begin, endedAt: end)
             if step.lostRegion != nil { result.endedAt = nil }
             let effects = indexes.reduce(0) { $0 + (report.faultEffects[$1] ?? 0) }
-            if step.selectsRequests { result.record(hits: effects, reasonIfNone: nil) }
-            if case .deliver = step.action { result.record(delivered: Int(effects)) }
+            if step.selectsRequests { result.recordFaultHits(effects, reasonIfNone: nil) }
+            if case .deliver = step.action { result.recordDeliveredChanges(count: Int(effects)) }
             if step.fault?.spec.leader != nil, !indexes.allSatisfy(report.begunFaults.contains) {
                 result.problem = "the key had no leader"
             }
@@ -211,14 +220,20 @@ struct SimulatedRun {
     }
 
     /// Returns a run's events and metrics; nil if the simulated cluster failed an internal check.
-    func measureResults(of report: Simulation.SimulationReport) -> (events: RunEvents, measures: RunMeasurements)? {
+    func measureResults(of report: Simulation.SimulationReport) -> (
+        events: RunEvents, measures: RunMeasurements
+    )? {
         guard report.failures.isEmpty, let history = report.history else { return nil }
         let began = report.clientsBegan.nanoseconds
         let schedule = self.makeStepSchedule(seed: report.seed)
         let cut = began + schedule.duration
         let loss =
             self.plan.lostRegions.isEmpty
-            ? nil : SimulatedRegionLoss(trafficEnd: cut - SimulatedRegionLoss.replicationMargin(for: self.plan), cut: cut)
+            ? nil
+            : SimulatedRegionLoss(
+                trafficEnd: cut - SimulatedRegionLoss.replicationMargin(for: self.plan),
+                cut: cut
+            )
         var log = ExperimentRunLog(host: .simulation)
         for event in loss?.truncatedEvents(of: history) ?? history.events {
             guard (try? log.addEvent(event, names: history.names)) != nil else { return nil }
@@ -236,7 +251,10 @@ struct SimulatedRun {
         {
             events.steps[index].endedAt = end.nanoseconds
             do throws(ClusterError) {
-                events.steps[index].outcome = try events.findings.record(outcome, timeScale: self.plan.time)
+                events.steps[index].outcome = try events.findings.record(
+                    outcome,
+                    timeScale: self.plan.time
+                )
             } catch {
                 events.steps[index].problem = error.message
             }
@@ -244,13 +262,14 @@ struct SimulatedRun {
         // Take outages from the steps, since one step may be many simulated faults.
         let outages = schedule.plan.steps.filter(\.isFault).map { step in
             let begin = began + step.at
-            let end = step.lostRegion == nil ? begin + SimulatedFaultTranslator.duration(of: step) : nil
+            let end =
+                step.lostRegion == nil ? begin + SimulatedFaultTranslator.duration(of: step) : nil
             return Outage(name: "", text: step.text, from: begin, until: end)
         }
         let measures = RunMeasurements(
             log,
             history.names,
-            attempts: report.routes?.attributeToHomeRegions(log.attempts)
+            attempts: report.routes?.assignAttemptsToHomeRegions(log.attempts)
                 .filter { $0.start < loss?.trafficEnd ?? .max },
             outages: outages,
             tableStepResults: events.findings,

@@ -33,8 +33,9 @@ extension DataLossDetector {
     }
 
     /// Whether the caller cannot tell from the call's result that anything went wrong.
-    func returnsBaselineResult(_ exchange: InterceptedRequest) -> Bool {
-        guard let call = self.run.programCall(for: exchange), call.end == .returned, call.isOpaque != true
+    func callResultMatchesBaseline(_ exchange: InterceptedRequest) -> Bool {
+        guard let call = self.run.programCall(for: exchange), call.end == .returned,
+            call.isOpaque != true
         else { return false }
         return call.value == self.baseline.expectedCallResult(for: exchange)?.value
     }
@@ -42,7 +43,7 @@ extension DataLossDetector {
     /// Finds a rejected write after which the call returned what it returns on success.
     func findSwallowedWriteError(at index: Int) -> DataLoss? {
         let target = self.run.requests[index]
-        guard self.returnsBaselineResult(target)
+        guard self.callResultMatchesBaseline(target)
         else { return nil }
         let missing = Self.sortWrites(self.baseline.versions).first { write in
             write.exchange.id == target.id && !write.changedPaths.isEmpty
@@ -65,11 +66,11 @@ extension DataLossDetector {
             let isCopied =
                 write.change.after[attribute] == write.change.before[attribute]?.altered
                 && expected.change.after[attribute] == expected.change.before[attribute]
-            let isDerived = write.change.after.attributePaths(differingFrom: expected.change.after).contains
-            {
-                ($0 == attribute || $0.hasPrefix(attribute + "."))
-                    && self.baseline.isAttributeStable($0, after: expected)
-            }
+            let isDerived = write.change.after.attributePaths(differingFrom: expected.change.after)
+                .contains {
+                    ($0 == attribute || $0.hasPrefix(attribute + "."))
+                        && self.baseline.isAttributeStable($0, after: expected)
+                }
             guard isCopied || isDerived else { continue }
             return DataLoss(
                 kind: .dependsOnRead(attribute: attribute),

@@ -42,16 +42,16 @@ struct DataLoss: Sendable {
 /// puts of one value, a newer value that replaces an older one and an idempotent retry all pass.
 struct DataLossDetector {
     let baseline: TestBaseline
-    let run: Run
+    let run: RecordedTestRun
     let versions: [ItemID: [RecordedItemWrite]]
 
-    init(_ baseline: TestBaseline, _ run: Run) {
+    init(_ baseline: TestBaseline, _ run: RecordedTestRun) {
         (self.baseline, self.run) = (baseline, run)
         self.versions = baseline.groupWritesByItem(in: run)
     }
 
     /// The loss that an effect has caused by hitting the request at `index`.
-    func findLoss(causedBy injection: Injection, at index: Int) -> DataLoss? {
+    func findLoss(causedBy injection: TrialInjection, at index: Int) -> DataLoss? {
         guard !self.run.isTruncated, !self.baseline.first.isTruncated else { return nil }
         if let attribute = injection.probedAttribute {
             return self.findDependentWrite(on: attribute, of: index)
@@ -59,10 +59,12 @@ struct DataLossDetector {
         let loss: DataLoss? =
             switch injection.effect.kind {
             case .otherRegion: self.findCrossRegionConflict()
-            case .unconfirmedWrite: self.findDuplicateWrite(of: index) ?? self.findLateOverwrite(at: index)
+            case .unconfirmedWrite:
+                self.findDuplicateWrite(of: index) ?? self.findLateOverwrite(at: index)
             case .staleData: self.findStaleWriteBack(of: index)
             case .remainder: self.findDroppedWrites(from: index)
-            case .rejection: self.findSwallowedWriteError(at: index) ?? self.findStaleWriteBack(of: index)
+            case .rejection:
+                self.findSwallowedWriteError(at: index) ?? self.findStaleWriteBack(of: index)
             case .ordering, .secondCaller: nil
             }
         return loss ?? self.findUnexpectedDeletion(around: index)
@@ -93,13 +95,17 @@ struct DataLossDetector {
                 differingFrom: write.change.after,
                 includesTimes: isUpdate
             ) {
-                guard let growth = write.valueDelta(at: path), expected.valueDelta(at: path) == growth
+                guard let growth = write.valueDelta(at: path),
+                    expected.valueDelta(at: path) == growth
                 else { continue }
                 func writesWithSameDelta(_ versions: [RecordedItemWrite]?) -> [RecordedItemWrite] {
-                    (versions ?? []).filter { isFromSameStatement($0) && $0.valueDelta(at: path) == growth }
+                    (versions ?? []).filter {
+                        isFromSameStatement($0) && $0.valueDelta(at: path) == growth
+                    }
                 }
                 let (now, usual) = (
-                    writesWithSameDelta(self.versions[write.item]), writesWithSameDelta(self.baseline.versions[write.item])
+                    writesWithSameDelta(self.versions[write.item]),
+                    writesWithSameDelta(self.baseline.versions[write.item])
                 )
                 let attempts = now.filter { $0.attempt == index }
                 guard attempts.count > 1 || now.count > usual.count,
@@ -122,7 +128,8 @@ struct DataLossDetector {
                 versions.values.joined().count {
                     isFromSameStatement($0) && $0.exchange.kindAndSite == write.exchange.kindAndSite
                         && $0.change.before == .null && $0.change.after != .null
-                        && versions[$0.item]?.last(where: isFromSameStatement)?.change.after != .null
+                        && versions[$0.item]?.last(where: isFromSameStatement)?.change.after
+                            != .null
                 }
             }
             if write.change.before == .null,
@@ -138,7 +145,10 @@ struct DataLossDetector {
     }
 
     /// The number of items that a call site has created, including those deleted later.
-    private func countInserts(like write: RecordedItemWrite, in versions: [ItemID: [RecordedItemWrite]]) -> Int {
+    private func countInserts(
+        like write: RecordedItemWrite,
+        in versions: [ItemID: [RecordedItemWrite]]
+    ) -> Int {
         versions.values.joined().count {
             $0.exchange.kindAndSite == write.exchange.kindAndSite && $0.change.before == .null
                 && $0.exchange.site?.statement == write.exchange.site?.statement
@@ -159,7 +169,12 @@ struct DataLossDetector {
                 actual: late.after[path],
                 expected: victim.after[path]
             )
-            return DataLoss(kind: .overwritten, culprit: index, item: late.item, difference: difference)
+            return DataLoss(
+                kind: .overwritten,
+                culprit: index,
+                item: late.item,
+                difference: difference
+            )
         }
         return nil
     }
@@ -167,7 +182,8 @@ struct DataLossDetector {
     private func findDroppedWrites(from index: Int) -> DataLoss? {
         let (exchange, missing) = (self.run.requests[index], self.run.unretriedItems(of: index))
         guard exchange.request.isWrite, !missing.isEmpty, !self.run.callRaisedError(at: index),
-            self.run.programCall(for: exchange)?.sawRemainder != true || self.returnsBaselineResult(exchange)
+            self.run.programCall(for: exchange)?.sawRemainder != true
+                || self.callResultMatchesBaseline(exchange)
         else { return nil }
         return DataLoss(kind: .dropped(count: missing.count), culprit: index, item: missing.first)
     }
@@ -207,7 +223,10 @@ struct DataLossDetector {
     }
 
     /// Decides whether a write has destroyed an earlier one that it could not see.
-    private func findLostUpdate(of missed: RecordedItemWrite, overwrittenBy write: RecordedItemWrite) -> DataLoss? {
+    private func findLostUpdate(
+        of missed: RecordedItemWrite,
+        overwrittenBy write: RecordedItemWrite
+    ) -> DataLoss? {
         // Tests delete their items to clean up.
         guard write.exchange.site?.level ?? 0 <= missed.exchange.site?.level ?? 0 else {
             return nil
@@ -217,7 +236,11 @@ struct DataLossDetector {
             // Without the fault this write is rejected or never sent.
             let paths = missed.change.after.attributePaths(differingFrom: write.change.after)
             loss.difference = paths.first.map {
-                DataLoss.AttributeDifference(path: $0, actual: write.after[$0], expected: missed.after[$0])
+                DataLoss.AttributeDifference(
+                    path: $0,
+                    actual: write.after[$0],
+                    expected: missed.after[$0]
+                )
             }
             if missed.change.after == .null { (loss.kind, loss.difference) = (.revived, nil) }
             guard write.change.part.condition != nil, write.change.isHeld else {
@@ -250,7 +273,11 @@ struct DataLossDetector {
                     && self.baseline.isAttributeStable(path, after: expectedFinal)
             }
             .map {
-                DataLoss.AttributeDifference(path: $0, actual: actual[$0], expected: expectedFinal.after[$0])
+                DataLoss.AttributeDifference(
+                    path: $0,
+                    actual: actual[$0],
+                    expected: expectedFinal.after[$0]
+                )
             }
         return loss.difference == nil ? nil : loss
     }

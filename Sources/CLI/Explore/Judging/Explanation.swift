@@ -14,13 +14,16 @@ extension TrialVerdict {
             return self.faultText + retry + rest + " " + self.testResultText
         }
         let values = loss.difference.map { difference in
-            let path = Escape.terminal(difference.path)
+            let path = TextEscaper.escapeForTerminal(difference.path)
             if let count = difference.actual?.elementCount,
                 let expected = difference.expected?.elementCount, count != expected
             {
-                return "\(path) has \(DisplayFormat.pluralize(count, "element")) instead of \(expected)"
+                return
+                    "\(path) has \(DisplayFormat.pluralize(count, "element")) instead of \(expected)"
             }
-            let (actual, expected) = (Self.formatValue(difference.actual), Self.formatValue(difference.expected))
+            let (actual, expected) = (
+                Self.formatValue(difference.actual), Self.formatValue(difference.expected)
+            )
             guard actual != expected else { return "\(path) has another value" }
             return "\(path) is \(actual) instead of \(expected)"
         }
@@ -38,7 +41,7 @@ extension TrialVerdict {
             case .vanished: "The program deleted an item that it otherwise keeps or replaces."
             case .swallowed: "The write was never applied, but the call returned as usual."
             case .dependsOnRead(let attribute):
-                "This write has no condition, and stores a value of \(Escape.terminal(attribute)) "
+                "This write has no condition, and stores a value of \(TextEscaper.escapeForTerminal(attribute)) "
                     + "that comes from that read, so it can undo a recent write."
             }
         return "\(self.faultText) \(damage)" + (self.outcome == .passed ? " The test passed." : "")
@@ -49,7 +52,7 @@ extension TrialVerdict {
     }
 
     private var targetSite: String {
-        self.target.site.map { " at " + Escape.terminal($0.origin.text) } ?? ""
+        self.target.site.map { " at " + TextEscaper.escapeForTerminal($0.origin.text) } ?? ""
     }
 
     private var testResultText: String {
@@ -57,7 +60,8 @@ extension TrialVerdict {
         case .passed, .skipped:
             self.kind == .slowRecovery ? "The test passed after a long wait." : "The test passed."
         case .hung: "The test hung."
-        case .failed(let failure): "The test failed: " + Escape.terminal(failure.message, max: 200)
+        case .failed(let failure):
+            "The test failed: " + TextEscaper.escapeForTerminal(failure.message, max: 200)
         }
     }
 

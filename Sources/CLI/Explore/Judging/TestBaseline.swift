@@ -3,14 +3,14 @@ import RequestFaults
 
 /// Two passing runs of a test, which show what it writes and which values vary by themselves.
 struct TestBaseline: Sendable {
-    let first: Run
-    let second: Run
+    let first: RecordedTestRun
+    let second: RecordedTestRun
     /// The items that both runs wrote under the same key.
     let stableItems: Set<ItemID>
     private(set) var versions: [ItemID: [RecordedItemWrite]] = [:]
     private var secondVersions: [ItemID: [RecordedItemWrite]] = [:]
 
-    init(_ first: Run, _ second: Run) {
+    init(_ first: RecordedTestRun, _ second: RecordedTestRun) {
         (self.first, self.second) = (first, second)
         self.stableItems = Set(first.writtenItems).intersection(second.writtenItems)
         self.versions = self.groupWritesByItem(in: first)
@@ -20,7 +20,7 @@ struct TestBaseline: Sendable {
     /// Lists a run's writes by item, under the ID that the item has in the first run.
     ///
     /// Items with generated keys are paired in the order in which they were first written.
-    func groupWritesByItem(in run: Run) -> [ItemID: [RecordedItemWrite]] {
+    func groupWritesByItem(in run: RecordedTestRun) -> [ItemID: [RecordedItemWrite]] {
         var unpaired = self.first.writtenItems.filter { !self.stableItems.contains($0) }
         var names: [ItemID: ItemID] = [:]
         for item in run.writtenItems where !self.stableItems.contains(item) {
@@ -33,11 +33,15 @@ struct TestBaseline: Sendable {
         for (index, exchange) in run.requests.enumerated() where exchange.phase != .teardown {
             for change in exchange.changes {
                 let item = names[change.item.id] ?? change.item.id
-                let earlier = (result[item] ?? []).filter { $0.exchange.kindAndSite == exchange.kindAndSite }
+                let earlier = (result[item] ?? []).filter {
+                    $0.exchange.kindAndSite == exchange.kindAndSite
+                }
                 let ordinal =
                     earlier.first { $0.attempt == exchange.firstAttempt }?.ordinal
                     ?? earlier.map { $0.ordinal + 1 }.max() ?? 0
-                result[item, default: []].append(RecordedItemWrite(item, index, exchange, change, ordinal))
+                result[item, default: []].append(
+                    RecordedItemWrite(item, index, exchange, change, ordinal)
+                )
             }
         }
         return result
@@ -45,7 +49,7 @@ struct TestBaseline: Sendable {
 
     /// The write of the first run that corresponds to one of another run.
     func matchingWrite(for version: RecordedItemWrite) -> RecordedItemWrite? {
-        self.versions[version.item]?.first(where: version.corresponds)
+        self.versions[version.item]?.first(where: version.hasSameSiteAndOrdinal)
     }
 
     /// How the call that sends a request ends without faults; nil if that is unknown or varies.
@@ -58,7 +62,7 @@ struct TestBaseline: Sendable {
 
     /// The attributes that have other values after the same write of the second run.
     func varyingAttributes(after version: RecordedItemWrite) -> [String] {
-        let other = self.secondVersions[version.item]?.first(where: version.corresponds)
+        let other = self.secondVersions[version.item]?.first(where: version.hasSameSiteAndOrdinal)
         return version.change.after.attributePaths(
             differingFrom: other?.change.after ?? .null,
             includesTimes: true
@@ -67,7 +71,10 @@ struct TestBaseline: Sendable {
 
     /// Whether a write of the first run gives an attribute the same value in every run.
     func isAttributeStable(_ path: String, after version: RecordedItemWrite) -> Bool {
-        guard let other = self.secondVersions[version.item]?.first(where: version.corresponds)
+        guard
+            let other = self.secondVersions[version.item]?.first(
+                where: version.hasSameSiteAndOrdinal
+            )
         else { return false }
         let value = version.after[path]
         return value == other.after[path] && value?.isTime != true
@@ -101,9 +108,11 @@ struct RecordedItemWrite: Sendable {
     var after: [String: JSONValue] { self.change.after.leaves }
 
     /// The attributes that the write changed, except version numbers and times.
-    var changedPaths: [String] { self.change.before.attributePaths(differingFrom: self.change.after) }
+    var changedPaths: [String] {
+        self.change.before.attributePaths(differingFrom: self.change.after)
+    }
 
-    func corresponds(to other: RecordedItemWrite) -> Bool {
+    func hasSameSiteAndOrdinal(as other: RecordedItemWrite) -> Bool {
         self.exchange.kindAndSite == other.exchange.kindAndSite && self.ordinal == other.ordinal
     }
 
@@ -114,14 +123,15 @@ struct RecordedItemWrite: Sendable {
             return value["N"]?.string.flatMap(Double.init)
                 ?? value["L"]?.array.map { Double($0.count) }
         }
-        guard let old = numericValueOrCount(self.before[path]), let new = numericValueOrCount(self.after[path]), old != new
+        guard let old = numericValueOrCount(self.before[path]),
+            let new = numericValueOrCount(self.after[path]), old != new
         else { return nil }
         // Rounded, so that equal decimal steps stay equal as binary fractions.
         return ((new - old) * 1e6).rounded()
     }
 }
 
-extension Run {
+extension RecordedTestRun {
     /// The written items, in the order of their first write.
     fileprivate var writtenItems: [ItemID] {
         var seen: Set<ItemID> = []

@@ -2,7 +2,7 @@ import JSON
 import RequestFaults
 
 /// The class of a trial's finding, from the most serious to the least.
-enum FindingClass: String, JSONEnum {
+enum FindingCategory: String, JSONEnum {
     case dataLoss = "data-loss"
     case wrongResult = "wrong-result"
     /// Data would be lost if the table had replicas.
@@ -32,8 +32,8 @@ enum FindingClass: String, JSONEnum {
 }
 
 struct TrialVerdict: Sendable {
-    var kind: FindingClass
-    var injection: Injection
+    var kind: FindingCategory
+    var injection: TrialInjection
     /// The request that the fault hit.
     var target: InterceptedRequest
     /// The request to blame: the write that did the damage, or else the target.
@@ -45,9 +45,9 @@ struct TrialVerdict: Sendable {
     var isUnfinished = false
     /// Whether MRSC is an option, which it is not for a test with transactions.
     var allowsStrongTables = true
-    var outcome: Run.Outcome
+    var outcome: RecordedTestRun.Outcome
     /// The line to blame, if it is not the one that built the request.
-    var frame: Frame?
+    var frame: SourceStackFrame?
 }
 
 /// Classifies a trial by the data, the requests, the program's result and the test's result.
@@ -56,14 +56,15 @@ struct TrialVerdict: Sendable {
 /// as right, or a hang. Anything else is at most a note.
 struct TrialClassifier {
     let baseline: TestBaseline
-    let run: Run
+    let run: RecordedTestRun
     /// Whether a table without replicas is judged as a global table.
     var assumesGlobalTables = true
 
     /// Returns nil if the program has coped with the faults.
-    func classifyTrial(_ trial: Trial) -> TrialVerdict? {
+    func classifyTrial(_ trial: FaultTrial) -> TrialVerdict? {
         let hits = trial.injections.filter(self.run.appliedInjections.contains)
-            .compactMap { injection in self.run.requestIndex(of: injection.target).map { (injection, $0) }
+            .compactMap { injection in
+                self.run.requestIndex(of: injection.target).map { (injection, $0) }
             }
             .sorted { $0.1 < $1.1 }
         let detector = DataLossDetector(self.baseline, self.run)
@@ -75,13 +76,17 @@ struct TrialClassifier {
         }
         // A probe's value is made up, so the test may well reject it.
         let verdicts = hits.filter { $0.0.probedAttribute == nil }.compactMap { injection, index in
-            self.classifyFault(injection, at: index).map { self.makeVerdict($0, for: injection, at: index) }
+            self.classifyFault(injection, at: index).map {
+                self.makeVerdict($0, for: injection, at: index)
+            }
         }
         // Of two faults, one that harmlessly explains the test's failure clears the other.
         return verdicts.first { !$0.kind.isDamage } ?? verdicts.last
     }
 
-    private func makeVerdict(_ kind: FindingClass, for injection: Injection, at index: Int) -> TrialVerdict {
+    private func makeVerdict(_ kind: FindingCategory, for injection: TrialInjection, at index: Int)
+        -> TrialVerdict
+    {
         let (exchange, effect) = (self.run.requests[index], injection.effect)
         var verdict = TrialVerdict(
             kind: kind,
@@ -107,15 +112,18 @@ struct TrialClassifier {
         {
             verdict.kind = .cacheEntry
         }
-        verdict.isUnfinished = effect.kind == .remainder && !self.run.requestsRemainder(of: index)
+        verdict.isUnfinished =
+            effect.kind == .remainder && !self.run.isPartialResponseFollowedUp(at: index)
         return verdict
     }
 
-    private func classifyFault(_ injection: Injection, at index: Int) -> FindingClass? {
+    private func classifyFault(_ injection: TrialInjection, at index: Int) -> FindingCategory? {
         let kind = injection.effect.kind
         // The explorer holds replication back until the test ends, so waiting for it is no hang.
         if self.run.outcome == .hung, kind != .otherRegion { return .wrongResult }
-        if kind == .remainder, !self.run.requestsRemainder(of: index) { return self.classifyPartialResponse(at: index) }
+        if kind == .remainder, !self.run.isPartialResponseFollowedUp(at: index) {
+            return self.classifyPartialResponse(at: index)
+        }
         guard self.run.hasFailed else {
             return self.run.isSlow && injection.variant != .persistent ? .slowRecovery : nil
         }
@@ -162,7 +170,9 @@ struct TrialClassifier {
     /// Whether an error tells the caller that another client holds what it has just claimed.
     private func mistakesOwnWriteForConflict(at index: Int) -> Bool {
         let exchange = self.run.requests[index]
-        if exchange.site?.stackContainsWord(in: ["lock", "locks", "lease", "acquire"]) == true { return true }
+        if exchange.site?.stackContainsWord(in: ["lock", "locks", "lease", "acquire"]) == true {
+            return true
+        }
         return self.baseline.versions.values.joined().contains { write in
             guard write.exchange.id == exchange.id, write.change.before == .null else {
                 return false
@@ -180,9 +190,11 @@ struct TrialClassifier {
     }
 
     /// A stale result is wrong if the program acts on it, or has missed a write of the same call.
-    private func classifyStaleRead(at index: Int) -> FindingClass {
+    private func classifyStaleRead(at index: Int) -> FindingCategory {
         let read = self.run.requests[index]
-        let missed = self.run.requests[..<index].last { $0.changes.contains(where: read.touchesItem) }
+        let missed = self.run.requests[..<index].last {
+            $0.changes.contains(where: read.touchesItem)
+        }
         if read.site?.call != nil, missed?.site?.call == read.site?.call {
             return self.run.callRaisedError(at: index) ? .errorSurfaced : .wrongResult
         }
@@ -197,13 +209,15 @@ struct TrialClassifier {
     }
 
     /// Classifies a cursor, unprocessed items or a failed statement that no request followed up.
-    private func classifyPartialResponse(at index: Int) -> FindingClass? {
+    private func classifyPartialResponse(at index: Int) -> FindingCategory? {
         let (exchange, hasFailed) = (self.run.requests[index], self.run.hasFailed)
         let (call, isPage) = (self.run.programCall(for: exchange), exchange.effect == .shortPage)
         // A reader of a stream must stop at some empty page, and may continue later.
         if exchange.effect == .emptyRecords { return .partialResult }
         if call?.end == .suspended { return hasFailed ? .partialResult : nil }
-        if self.run.callRaisedError(at: index), call?.sawRemainder != false { return .errorSurfaced }
+        if self.run.callRaisedError(at: index), call?.sawRemainder != false {
+            return .errorSurfaced
+        }
         guard let call, let sawRemainder = call.sawRemainder else {
             return hasFailed ? .wrongResult : .partialResult
         }
@@ -221,7 +235,7 @@ struct TrialClassifier {
     }
 }
 
-extension Run {
+extension RecordedTestRun {
     /// Whether the call that sent this request ended with an error.
     func callRaisedError(at index: Int) -> Bool {
         if let call = self.programCall(for: self.requests[index]), call.end != .unknown {
@@ -254,7 +268,7 @@ extension Run {
     }
 
     /// Whether later requests did the work that a response left to do.
-    func requestsRemainder(of index: Int) -> Bool {
+    func isPartialResponseFollowedUp(at index: Int) -> Bool {
         let exchange = self.requests[index]
         guard exchange.unprocessed.isEmpty else { return self.unretriedItems(of: index).isEmpty }
         return self.requests[(index + 1)...].contains { later in

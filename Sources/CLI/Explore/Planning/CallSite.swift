@@ -1,7 +1,7 @@
 import JSON
 
 /// A line of the user's code.
-struct Frame: Codable, Hashable, Sendable {
+struct SourceStackFrame: Codable, Hashable, Sendable {
     var file: String
     var line: Int
     var function: String
@@ -19,7 +19,7 @@ struct CallSite: Codable, Hashable, Sendable {
     /// The line of the test function that was executing; 0 if there was none.
     var statement: Int
     /// The program's frames that led here, innermost first.
-    var callers: [Frame]?
+    var callers: [SourceStackFrame]?
     /// The number of innermost frames that only pass on a request which their caller has built.
     var helperCount: Int?
     /// The position in ``Run/calls`` of the call from the test into the program.
@@ -31,12 +31,13 @@ struct CallSite: Codable, Hashable, Sendable {
     /// The thread and the task, by numbers that grow with the time of their start.
     var client: [Int]?
 
-    var frames: [Frame] {
-        [Frame(file: self.file, line: self.line, function: self.function)] + (self.callers ?? [])
+    var frames: [SourceStackFrame] {
+        [SourceStackFrame(file: self.file, line: self.line, function: self.function)]
+            + (self.callers ?? [])
     }
 
     /// The frame that built the request.
-    var origin: Frame {
+    var origin: SourceStackFrame {
         self.frames.dropFirst(max(0, self.helperCount ?? 0)).first ?? self.frames[0]
     }
 
@@ -51,9 +52,9 @@ struct CallSite: Codable, Hashable, Sendable {
 /// How one call from a test into the program has ended.
 struct ProgramCall: Codable, Equatable, Sendable {
     /// A call is suspended if it is a generator that its caller has not exhausted.
-    enum End: String, JSONEnum { case returned, raised, suspended, unknown }
+    enum Outcome: String, JSONEnum { case returned, raised, suspended, unknown }
 
-    var end: End
+    var end: Outcome
     /// An outline of the returned value without its IDs and times, or the name of the error.
     var value: String
     /// Whether the value is a list or a number, which has no room for a cursor.

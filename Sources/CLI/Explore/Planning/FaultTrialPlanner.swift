@@ -3,18 +3,18 @@ import JSON
 import RequestFaults
 
 /// One effect at one call site, which a PASS must have tried.
-struct Goal: Codable, Hashable, Sendable {
+struct CoverageGoal: Codable, Hashable, Sendable {
     /// The line and the operation; without call sites, the operation and the key pattern.
     var site: String
-    var effect: Effect
+    var effect: TrialFault
     /// Distinguishes the goals of one effect at a site, for example by their expressions.
     var detail = ""
 }
 
 /// A trial that would meet a goal.
 struct TrialCandidate: Sendable {
-    var trial: Trial
-    var goal: Goal
+    var trial: FaultTrial
+    var goal: CoverageGoal
     /// The callers and tables with which the test reaches the site.
     var path = ""
     /// The number of tests in which one path is worth trying; 0 if the goal's one trial is enough.
@@ -28,13 +28,13 @@ struct FaultTrialPlanner {
     private static let smallLimit = 100
 
     /// The effects to try, and whether the user has named them.
-    let effects: [Effect]
+    let effects: [TrialFault]
     let hasExplicitEffects: Bool
 
     /// Returns the trials that a run allows.
     ///
     /// `level` is that of the code under test; nil includes fixtures and all test code.
-    func planTrials(for run: Run, of test: String?, level: Int?) -> [TrialCandidate] {
+    func planTrials(for run: RecordedTestRun, of test: String?, level: Int?) -> [TrialCandidate] {
         let exchanges = run.requests
         var (groups, order) = ([String: [TrialCandidate]](), [String]())
         var latestWrites: [ItemID: Int] = [:]
@@ -44,7 +44,8 @@ struct FaultTrialPlanner {
                     latestWrites[change.item.id] = index
                 }
             }
-            guard exchange.isFromCodeUnderTest(level: level), exchange.error != "ResourceNotFoundException"
+            guard exchange.isFromCodeUnderTest(level: level),
+                exchange.error != "ResourceNotFoundException"
             else { continue }
             // Test code has prepared its data long ago, so only the program's writes can lag.
             let source = Self.findLatestWrite(before: index, in: exchanges, latestWrites)
@@ -72,9 +73,15 @@ struct FaultTrialPlanner {
             let write = (exchanges.filter { $0.isFromCodeUnderTest(level: level) } + exchanges)
                 .first(where: \.request.isWrite)
         {
-            let injection = Injection(effect: .duplicateDelivery, target: write.id)
-            let goal = Goal(site: write.siteLabel, effect: .duplicateDelivery, detail: test ?? "")
-            result.append(TrialCandidate(trial: Trial(test: test, injections: [injection]), goal: goal))
+            let injection = TrialInjection(effect: .duplicateDelivery, target: write.id)
+            let goal = CoverageGoal(
+                site: write.siteLabel,
+                effect: .duplicateDelivery,
+                detail: test ?? ""
+            )
+            result.append(
+                TrialCandidate(trial: FaultTrial(test: test, injections: [injection]), goal: goal)
+            )
         }
         return self.effects.flatMap { effect in result.filter { $0.goal.effect == effect } }
     }
@@ -87,7 +94,11 @@ struct FaultTrialPlanner {
         var laterWrites: [InterceptedRequest.Change]
     }
 
-    private func makeCandidate(_ injection: Injection, for request: RequestContext, in test: String?)
+    private func makeCandidate(
+        _ injection: TrialInjection,
+        for request: RequestContext,
+        in test: String?
+    )
         -> TrialCandidate
     {
         let (exchange, effect) = (request.exchange, injection.effect)
@@ -110,15 +121,16 @@ struct FaultTrialPlanner {
         let callers = (exchange.site?.callers ?? []).map(\.text)
         let once = injection.variant == .persistent ? 1 : 0
         return TrialCandidate(
-            trial: Trial(test: test, injections: [injection]),
-            goal: Goal(
+            trial: FaultTrial(test: test, injections: [injection]),
+            goal: CoverageGoal(
                 site: exchange.siteLabel,
                 effect: effect,
                 detail: details.compactMap { $0 }.joined(separator: " ")
             ),
             path: (callers + [exchange.id.shape]).joined(separator: " "),
             repeatsMax: isRoutine
-                ? once : self.hasExplicitEffects || exchange.site == nil ? .max : Self.repeatsPerPath
+                ? once
+                : self.hasExplicitEffects || exchange.site == nil ? .max : Self.repeatsPerPath
         )
     }
 
@@ -139,23 +151,28 @@ struct FaultTrialPlanner {
             return items.compactMap { $0.flatMap { byItem[$0.id] } }.max()
         }
         return exchanges[..<index].lastIndex { earlier in
-            earlier.changes.contains { $0.before != $0.after && exchanges[index].touchesItem(of: $0) }
+            earlier.changes.contains {
+                $0.before != $0.after && exchanges[index].touchesItem(of: $0)
+            }
         }
     }
 
     // MARK: Which effects are legal
 
-    private func makeInjections(of effect: Effect, for request: RequestContext) -> [Injection] {
+    private func makeInjections(of effect: TrialFault, for request: RequestContext)
+        -> [TrialInjection]
+    {
         let exchange = request.exchange
-        let plain = Injection(
+        let plain = TrialInjection(
             effect: effect,
             target: exchange.id,
             heldFrom: effect.isMultiRegion ? request.latestWrite?.id : nil,
             isOvertaken: effect == .lateWrite && self.hasExplicitEffects
         )
-        let ofGateway = RequestEffect.allCases.first { Effect($0) == effect }
+        let ofGateway = RequestFaultEffect.allCases.first { TrialFault($0) == effect }
         guard ofGateway?.inapplicableReason(for: exchange.request) == nil else { return [] }
-        var variants: [Injection.Variant?] = Self.isEffectApplicable(effect, to: request) ? [nil] : []
+        var variants: [TrialInjection.Variant?] =
+            Self.isEffectApplicable(effect, to: request) ? [nil] : []
         if effect == .error, !variants.isEmpty {
             variants = [exchange.invocation == nil ? nil : .persistent, .unavailable]
         } else if effect == .throttle, !variants.isEmpty, exchange.request.isTransaction,
@@ -171,7 +188,8 @@ struct FaultTrialPlanner {
         }
     }
 
-    private static func isEffectApplicable(_ effect: Effect, to context: RequestContext) -> Bool {
+    private static func isEffectApplicable(_ effect: TrialFault, to context: RequestContext) -> Bool
+    {
         let (exchange, write) = (context.exchange, context.latestWrite)
         let (request, isSuccess) = (exchange.request, exchange.error == nil)
         switch effect {

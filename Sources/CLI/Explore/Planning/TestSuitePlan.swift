@@ -9,10 +9,10 @@ struct TestSuitePlan {
 
     private let options: ExploreOptions
     var schedule = TrialScheduler()
-    var readiness = Readiness()
+    var readiness = WriteSafetyMatrix()
     private var rivals = CompetingWritePool()
     /// The passing runs that sent requests on items, by test; nil is the whole command.
-    private(set) var firstRuns: [String?: Run] = [:]
+    private(set) var firstRuns: [String?: RecordedTestRun] = [:]
     private(set) var baselines: [String?: TestBaseline] = [:]
     /// The level of the code under test, the lowest in the whole suite; nil includes all code.
     private(set) var level: Int?
@@ -26,7 +26,7 @@ struct TestSuitePlan {
     private var queue: ArraySlice<String> = []
     private var unseenTests: Set<String> = []
     /// The runs without a request of the program; their tests are the program if no test has one.
-    private var deferred: [(test: String?, run: Run)] = []
+    private var deferred: [(test: String?, run: RecordedTestRun)] = []
     private var hasProgram = false
     /// The passing tests that sent no request on items.
     private var idleTests: [String] = []
@@ -62,9 +62,9 @@ struct TestSuitePlan {
         self.unseenTests = Set(self.queue)
     }
 
-    mutating func nextUnseenTest() -> String? { self.queue.popFirst() }
+    mutating func dequeueTest() -> String? { self.queue.popFirst() }
 
-    mutating func recordFirstRun(_ first: Run, of test: String?) {
+    mutating func recordFirstRun(_ first: RecordedTestRun, of test: String?) {
         if let test { self.unseenTests.remove(test) }
         if first.outcome == .hung {
             self.hungCount += 1
@@ -98,7 +98,7 @@ struct TestSuitePlan {
         }
     }
 
-    mutating func recordSecondRun(_ second: Run, of test: String?) {
+    mutating func recordSecondRun(_ second: RecordedTestRun, of test: String?) {
         if second.problem == nil, let first = self.firstRuns[test] {
             self.baselines[test] = TestBaseline(first, second)
         } else {
@@ -108,7 +108,7 @@ struct TestSuitePlan {
     }
 
     /// Replaces a test's first run by a newer one that has sent the same requests.
-    mutating func refreshBaseline(with run: Run, of test: String?) {
+    mutating func refreshBaseline(with run: RecordedTestRun, of test: String?) {
         guard let old = self.baselines[test], run.problem == nil,
             run.requests.map(\.id) == old.first.requests.map(\.id)
         else { return }
@@ -127,8 +127,11 @@ struct TestSuitePlan {
         self.deferred = []
     }
 
-    private mutating func planTrials(for run: Run, of test: String?) {
-        let planner = FaultTrialPlanner(effects: self.options.effects, hasExplicitEffects: self.options.hasExplicitEffects)
+    private mutating func planTrials(for run: RecordedTestRun, of test: String?) {
+        let planner = FaultTrialPlanner(
+            effects: self.options.effects,
+            hasExplicitEffects: self.options.hasExplicitEffects
+        )
         var candidates = planner.planTrials(for: run, of: test, level: self.level)
         if test == nil {
             // Shards must agree, although each may see the requests in another order.
@@ -145,8 +148,8 @@ struct TestSuitePlan {
         }
         for request in run.requests
         where run.scheduledFailure != nil && request.isFromCodeUnderTest(level: self.level) {
-            self.schedule.addGap(
-                Goal(site: request.siteLabel, effect: .interleaving, detail: test ?? ""),
+            self.schedule.recordUncoverableGoal(
+                CoverageGoal(site: request.siteLabel, effect: .interleaving, detail: test ?? ""),
                 of: test,
                 reason: "because the test fails when its threads take turns"
             )
@@ -154,7 +157,9 @@ struct TestSuitePlan {
         let races = RaceTrialPlanner(run, of: test, level: self.level)
         self.readiness.registerWriteSites(from: races)
         guard self.options.effects.contains(.race) else { return }
-        for candidate in self.rivals.planCrossTestRaces(from: races) { self.schedule.addCandidate(candidate) }
+        for candidate in self.rivals.planCrossTestRaces(from: races) {
+            self.schedule.addCandidate(candidate)
+        }
     }
 
     // MARK: Progress
@@ -188,18 +193,20 @@ struct TestSuitePlan {
 
     // MARK: Results
 
-    func summarize(into report: inout Report, reasonToStop: String) {
-        var coverage = Coverage(self.schedule, reasonToStop: reasonToStop)
+    func summarize(into report: inout ExplorationReport, reasonToStop: String) {
+        var coverage = FaultCoverage(self.schedule, reasonToStop: reasonToStop)
         let unplanned = self.unseenTests.count + (self.hasProgram ? 0 : self.deferred.count)
         coverage.testsLeft = unplanned + self.truncatedTests.count + self.brokenFileCount
         // A few failing tests are skipped, but a suite that mostly fails proves little.
-        let isMostlyFailing = self.failedCount > self.testCount + self.resumedProgress.finishedTests.count
+        let isMostlyFailing =
+            self.failedCount > self.testCount + self.resumedProgress.finishedTests.count
         coverage.testsLeft += self.hungCount + (isMostlyFailing ? self.failedCount : 0)
         coverage.testsLeft += self.unlistedStepCount
         report.recordSkipped(
             self.unlistedStepCount,
             unit: "step",
-            reason: "of the command outside its runners, or with repeated test names (see --whole-command)"
+            reason:
+                "of the command outside its runners, or with repeated test names (see --whole-command)"
         )
         coverage.faultsFromEarlierRuns = self.resumedProgress.covered.count
         report.coverage = coverage
@@ -207,8 +214,16 @@ struct TestSuitePlan {
         report.trialsLeft = self.schedule.openGoals.values.count { $0 == nil }
         report.recordSkipped(unplanned, unit: "test", reason: reasonToStop)
         report.recordSkipped(report.trialsLeft, unit: "trial", reason: reasonToStop)
-        report.recordSkipped(self.brokenFileCount, unit: "test file", reason: "that the runner could not load")
-        report.recordSkipped(self.unsupportedCount, unit: "test", reason: "that use the atoll fixture")
+        report.recordSkipped(
+            self.brokenFileCount,
+            unit: "test file",
+            reason: "that the runner could not load"
+        )
+        report.recordSkipped(
+            self.unsupportedCount,
+            unit: "test",
+            reason: "that use the atoll fixture"
+        )
         report.recordSkipped(
             self.truncatedTests.count,
             unit: "test",
@@ -217,7 +232,11 @@ struct TestSuitePlan {
         let ofTests = self.firstRuns.values.flatMap(\.requests).count {
             !$0.isFromCodeUnderTest(level: self.level)
         }
-        report.recordSkipped(ofTests, unit: "request", reason: "of fixtures and test code (see --include-test-code)")
+        report.recordSkipped(
+            ofTests,
+            unit: "request",
+            reason: "of fixtures and test code (see --include-test-code)"
+        )
         report.recordSkipped(
             self.schedule.repeatCount,
             unit: "trial",
@@ -226,12 +245,13 @@ struct TestSuitePlan {
     }
 
     /// Throws if the suite has nothing to explore.
-    func checkHasRequests(notes: [Finding]) throws(ClusterError) {
-        guard self.resumedProgress.covered.isEmpty, self.firstRuns.isEmpty || !self.hasProgram else {
+    func checkHasRequests(notes: [ExplorationFinding]) throws(ClusterError) {
+        guard self.resumedProgress.covered.isEmpty, self.firstRuns.isEmpty || !self.hasProgram
+        else {
             return
         }
         let failing = notes.filter { $0.class == .failingTest }.prefix(5)
-            .map { Escape.terminal("\($0.test ?? ""): \($0.what)", max: 300) }
+            .map { TextEscaper.escapeForTerminal("\($0.test ?? ""): \($0.what)", max: 300) }
         if !failing.isEmpty {
             throw ClusterError(
                 (["tests fail without any fault"] + failing).joined(separator: "\n  "),

@@ -21,18 +21,19 @@ struct TrialScheduler {
         var candidateCount = 0
     }
 
-    private struct GoalCallPath: Hashable {
-        var goal: Goal
+    private struct GoalAndCallPath: Hashable {
+        var goal: CoverageGoal
         var path: String
     }
 
     private static let missesMax = 5
 
-    private var states: [Goal: GoalState] = [:]
+    private var states: [CoverageGoal: GoalState] = [:]
     /// The tests by their cost, cheapest first.
-    private var tests: [(name: String?, cost: UInt64, goals: Set<Goal>, left: [TrialCandidate])] = []
-    private var testsOfPath: [GoalCallPath: Set<String?>] = [:]
-    private var hangs: [String?: Set<Effect>] = [:]
+    private var tests:
+        [(name: String?, cost: UInt64, goals: Set<CoverageGoal>, left: [TrialCandidate])] = []
+    private var testsOfPath: [GoalAndCallPath: Set<String?>] = [:]
+    private var hangs: [String?: Set<TrialFault>] = [:]
     /// Only a transaction can cause a conflict, so that effect waits until a test sends one.
     var allowsConflicts = false
 
@@ -55,7 +56,7 @@ struct TrialScheduler {
     }
 
     /// Records a goal of a test for which no trial can be planned.
-    mutating func addGap(_ goal: Goal, of test: String?, reason: String) {
+    mutating func recordUncoverableGoal(_ goal: CoverageGoal, of test: String?, reason: String) {
         guard let index = self.tests.firstIndex(where: { $0.name == test }) else { return }
         self.states[goal] = GoalState(result: .missed(reason: reason))
         self.tests[index].goals.insert(goal)
@@ -73,11 +74,11 @@ struct TrialScheduler {
     }
 
     /// Ends the repeats of an effect in a test that it has made hang, since each takes a timeout.
-    mutating func stopRepeating(_ effect: Effect, in test: String?) {
+    mutating func stopRepeatingFault(_ effect: TrialFault, in test: String?) {
         self.hangs[test, default: []].insert(effect)
     }
 
-    mutating func markCovered(_ goals: [Goal]) {
+    mutating func markCovered(_ goals: [CoverageGoal]) {
         for goal in goals { self.states[goal, default: GoalState()].result = .covered }
     }
 
@@ -102,7 +103,9 @@ struct TrialScheduler {
 
     /// Takes a further trial for a goal, which another caller or assertion may turn into a finding.
     mutating func nextRepeatTrial(after test: String?) -> TrialCandidate? {
-        self.takeCandidate(after: test, among: Array(self.tests.indices)) { $0.isWorthRepeating($1) }
+        self.takeCandidate(after: test, among: Array(self.tests.indices)) {
+            $0.isWorthRepeating($1)
+        }
     }
 
     mutating func recordResult(of candidate: TrialCandidate, _ result: Result) {
@@ -117,7 +120,8 @@ struct TrialScheduler {
     }
 
     private func isWorthRepeating(_ candidate: TrialCandidate) -> Bool {
-        let tests = self.testsOfPath[GoalCallPath(goal: candidate.goal, path: candidate.path)] ?? []
+        let tests =
+            self.testsOfPath[GoalAndCallPath(goal: candidate.goal, path: candidate.path)] ?? []
         return self.isGoalCovered(candidate.goal)
             && self.hangs[candidate.trial.test]?.contains(candidate.goal.effect) != true
             && (tests.count < candidate.repeatsMax
@@ -136,8 +140,11 @@ struct TrialScheduler {
             guard let position else { continue }
             let candidate = self.tests[index].left.remove(at: position)
             self.states[candidate.goal]?.isRunning = true
-            self.testsOfPath[GoalCallPath(goal: candidate.goal, path: candidate.path), default: []]
-                .insert(candidate.trial.test)
+            self.testsOfPath[
+                GoalAndCallPath(goal: candidate.goal, path: candidate.path),
+                default: []
+            ]
+            .insert(candidate.trial.test)
             return candidate
         }
         return nil
@@ -145,18 +152,23 @@ struct TrialScheduler {
 
     // MARK: Coverage
 
-    private func isGoalCovered(_ goal: Goal) -> Bool { self.states[goal]?.result == .covered }
+    private func isGoalCovered(_ goal: CoverageGoal) -> Bool {
+        self.states[goal]?.result == .covered
+    }
 
-    private func isGoalApplicable(_ goal: Goal) -> Bool {
+    private func isGoalApplicable(_ goal: CoverageGoal) -> Bool {
         self.allowsConflicts || goal.effect != .transactionConflict
     }
 
-    var coveredGoals: [Goal] { self.states.filter { $0.value.result == .covered }.map(\.key) }
+    var coveredGoals: [CoverageGoal] {
+        self.states.filter { $0.value.result == .covered }.map(\.key)
+    }
 
     /// The goals that apply and are not met, with the reason; nil if there was no time for them.
-    var openGoals: [Goal: String?] {
-        var result: [Goal: String?] = [:]
-        for (goal, state) in self.states where self.isGoalApplicable(goal) && state.result != .covered {
+    var openGoals: [CoverageGoal: String?] {
+        var result: [CoverageGoal: String?] = [:]
+        for (goal, state) in self.states
+        where self.isGoalApplicable(goal) && state.result != .covered {
             if state.candidateCount > 0, state.missCount < Self.missesMax {
                 result[goal] = .some(nil)
             } else if case .missed(let reason) = state.result {
@@ -178,7 +190,9 @@ struct TrialScheduler {
     }
 
     /// Combines trials of the same test that found nothing alone, in a random order.
-    static func makeFaultPairs(from clean: [Trial], perTest limit: Int, seed: UInt64) -> [Trial] {
+    static func makeFaultPairs(from clean: [FaultTrial], perTest limit: Int, seed: UInt64)
+        -> [FaultTrial]
+    {
         var random = SplitMix64(seed: seed)
         let usable = clean.filter { trial in
             trial.injections.allSatisfy {
@@ -191,7 +205,7 @@ struct TrialScheduler {
             let singles = group.flatMap(\.injections).shuffled(using: &random).prefix(limit)
             let pairs = singles.indices.flatMap { second in
                 singles[..<second].filter { $0.target != singles[second].target }
-                    .map { Trial(test: group[0].test, injections: [$0, singles[second]]) }
+                    .map { FaultTrial(test: group[0].test, injections: [$0, singles[second]]) }
             }
             return pairs.shuffled(using: &random).prefix(limit)
         }

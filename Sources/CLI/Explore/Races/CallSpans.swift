@@ -2,7 +2,7 @@ import JSON
 import RequestFaults
 
 /// Divides a run into calls, each of which is a range of consecutive requests.
-extension Run {
+extension RecordedTestRun {
     /// The calls of the code under test that write.
     func rangesOfWritingCalls(level: Int?) -> [Range<Int>] {
         var (spans, start) = ([Range<Int>](), 0)

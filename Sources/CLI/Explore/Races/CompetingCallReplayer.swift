@@ -15,7 +15,7 @@ import RequestFaults
     private let isStrong: Bool
     private var remaining: ArraySlice<InterceptedRequest>
     private var latest: InterceptedRequest?
-    /// The call's requests in the recording and so far, by ``Exchange/stackPlace``.
+    /// The call's recorded and current requests, by ``InterceptedRequest/stackSignature``.
     private let usualPositions: [String: [Int]]
     private var counts: [String: Int] = [:]
     private var isInCall = false
@@ -43,7 +43,9 @@ import RequestFaults
 
     /// Replays the rival's requests that precede one of the program; `run` has the earlier
     /// requests.
-    func willSendRequest(_ exchange: InterceptedRequest, after run: Run) async throws(ClusterError) {
+    func willSendRequest(_ exchange: InterceptedRequest, after run: RecordedTestRun)
+        async throws(ClusterError)
+    {
         if let latest = self.latest {
             if !exchange.continuesCall(of: latest) { try await self.endCall() }
         } else if exchange.id == self.script.rival.call {
@@ -81,12 +83,17 @@ import RequestFaults
     func endCall() async throws(ClusterError) {
         guard self.isInCall else { return }
         self.isInCall = false
-        if self.script.rival.order == .rivalLast { await self.replayNextRequests(count: self.remaining.count) }
+        if self.script.rival.order == .rivalLast {
+            await self.replayNextRequests(count: self.remaining.count)
+        }
         guard self.isAcrossRegions else { return }
         try await self.replication.resumeReplication()
         for exchange in self.record.steps.map(\.exchange) {
             for change in exchange.changes {
-                let name = TestTableManager.RegionalTableName(region: exchange.region, table: change.part.table)
+                let name = TestTableManager.RegionalTableName(
+                    region: exchange.region,
+                    table: change.part.table
+                )
                 self.record.converged[change.identity] = await self.tables.getItem(
                     change.item.key,
                     from: name
@@ -95,7 +102,9 @@ import RequestFaults
         }
     }
 
-    private func beginCall(with first: InterceptedRequest, after run: Run) async throws(ClusterError) {
+    private func beginCall(with first: InterceptedRequest, after run: RecordedTestRun)
+        async throws(ClusterError)
+    {
         self.isInCall = true
         self.record.pairing = GeneratedValueMap(self.script, with: run, first: first)
         if self.script.postponed != nil { try await self.undoCompetingWrites(in: run) }
@@ -118,7 +127,7 @@ import RequestFaults
         await self.replayNextRequests(count: self.script.headStart)
     }
 
-    private func undoCompetingWrites(in run: Run) async throws(ClusterError) {
+    private func undoCompetingWrites(in run: RecordedTestRun) async throws(ClusterError) {
         for index in self.script.requests.reversed().compactMap({ run.requestIndex(of: $0.id) }) {
             for change in run.requests[index].changes {
                 let name = TestTableManager.RegionalTableName(
@@ -126,7 +135,11 @@ import RequestFaults
                     table: change.part.table
                 )
                 if change.before == .null {
-                    try await self.tables.callDynamoDB("DeleteItem", on: name, ["Key": change.item.key])
+                    try await self.tables.callDynamoDB(
+                        "DeleteItem",
+                        on: name,
+                        ["Key": change.item.key]
+                    )
                 } else {
                     try await self.tables.callDynamoDB("PutItem", on: name, ["Item": change.before])
                 }
@@ -134,7 +147,9 @@ import RequestFaults
         }
     }
 
-    private func translatedTableName(of change: InterceptedRequest.Change, in region: String) -> TestTableManager.RegionalTableName {
+    private func translatedTableName(of change: InterceptedRequest.Change, in region: String)
+        -> TestTableManager.RegionalTableName
+    {
         .init(region: region, table: self.record.pairing.translateText(change.part.table))
     }
 
@@ -183,7 +198,9 @@ extension JSONValue {
     /// The same write with plain table names, which are valid in any region.
     fileprivate var withoutTableARNs: JSONValue {
         var body = self
-        body["TableName"] = self["TableName"]?.string.map { .string(RequestSummary.extractTableName($0)) }
+        body["TableName"] = self["TableName"]?.string.map {
+            .string(RequestSummary.extractTableName($0))
+        }
         body["RequestItems"] = self["RequestItems"]?.members.map {
             .object($0.map { .init(RequestSummary.extractTableName($0.name), $0.value) })
         }

@@ -13,12 +13,12 @@ struct CompetingWritePool {
 
     private struct Write {
         var detail: String
-        var borrowed: Rival.Borrowed
+        var borrowed: CompetingCaller.CrossTestWrite
         /// The item from which the write was computed.
         var basis: JSONValue?
     }
 
-    private struct Target {
+    private struct RaceTarget {
         var planner: RaceTrialPlanner
         var call: RequestID
         var index: Int
@@ -28,13 +28,13 @@ struct CompetingWritePool {
             guard write.detail != target.rivalDetail,
                 write.basis.map({ $0 == target.changes[0].before }) != false
             else { return nil }
-            let rival = Rival(call: self.call, borrowed: write.borrowed)
+            let rival = CompetingCaller(call: self.call, borrowed: write.borrowed)
             return self.planner.makeCandidate(.race, at: self.index, rival, detail: write.detail)
         }
     }
 
     /// The targets by kind of item, with one entry per call site; `rivals` is keyed the same way.
-    private var targets: [String: [Target]] = [:]
+    private var targets: [String: [RaceTarget]] = [:]
     private var rivals: [String: [Write]] = [:]
     private var knownSites: Set<String> = []
     /// The tests that a resumed exploration must run again to rebuild the pool.
@@ -46,11 +46,16 @@ struct CompetingWritePool {
         let exchanges = planner.run.requests
         for span in planner.callRanges where exchanges[span.lowerBound].hasKnownCall {
             for index in planner.findReadModifyWrites(in: span) {
-                guard let kind = self.registerWriteSite(of: exchanges[index], as: "target", in: planner.test)
+                guard
+                    let kind = self.registerWriteSite(
+                        of: exchanges[index],
+                        as: "target",
+                        in: planner.test
+                    )
                 else {
                     continue
                 }
-                let target = Target(
+                let target = RaceTarget(
                     planner: planner,
                     call: exchanges[span.lowerBound].id,
                     index: index
@@ -69,7 +74,7 @@ struct CompetingWritePool {
                 let kind = self.registerWriteSite(of: write, as: "rival", in: planner.test),
                 self.rivals[kind]?.count ?? 0 < Self.rivalsPerKindMax
             else { continue }
-            let borrowed = Rival.Borrowed(
+            let borrowed = CompetingCaller.CrossTestWrite(
                 test: planner.test,
                 operation: write.id.operation,
                 body: String(decoding: body, as: UTF8.self),
@@ -89,8 +94,11 @@ struct CompetingWritePool {
 
     /// Registers a write's site and returns the kind of its item, or nil for a known site or a new
     /// item.
-    private mutating func registerWriteSite(of write: InterceptedRequest, as role: String, in test: String?) -> String?
-    {
+    private mutating func registerWriteSite(
+        of write: InterceptedRequest,
+        as role: String,
+        in test: String?
+    ) -> String? {
         guard let change = write.changes.first, change.before != .null else { return nil }
         // A generated table name says nothing, so the source file stands in for it.
         let table =
@@ -98,7 +106,8 @@ struct CompetingWritePool {
             ? write.site?.origin.file ?? "" : change.part.table
         // A sort key that is a plain word, such as `profile`, names a kind of item.
         let sortKey = change.item.key.members?.dropFirst().first?.name
-        let kind = table + " " + KeyPatternInference.inferKeyPattern(change.item.key) { $0 == sortKey }
+        let kind =
+            table + " " + KeyPatternInference.inferKeyPattern(change.item.key) { $0 == sortKey }
         guard self.knownSites.insert(role + kind + write.rivalDetail).inserted else { return nil }
         self.tests.insert(test)
         return kind

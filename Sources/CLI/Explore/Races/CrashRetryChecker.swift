@@ -12,7 +12,7 @@ struct CrashRetryChecker {
 
     let script: CompetingCallScript
     let mask: GeneratedValueMask
-    let crashedRun: Run
+    let crashedRun: RecordedTestRun
 
     /// How the data differ from those of one complete call.
     var differencesFromOneCall: [FinalItemStates.Difference] {
@@ -22,7 +22,7 @@ struct CrashRetryChecker {
         return self.itemDifferences(from: RaceTrace(steps: steps))
     }
 
-    func findAnomaly(comparedTo twoCalls: Run) -> SerializabilityAnomaly? {
+    func findAnomaly(comparedTo twoCalls: RecordedTestRun) -> SerializabilityAnomaly? {
         let target = self.script.recording.requests[self.script.target]
         if self.crashedRun.race.wasBlocked {
             return SerializabilityAnomaly(kind: .crashLeftover, evidence: .blocked, culprit: target)
@@ -32,7 +32,7 @@ struct CrashRetryChecker {
         let isHarmless =
             self.leavesOnlyOrphanedItems(once: once, twice: twice) || self.skipsSequenceNumber
             || self.awaitsLease || self.repeatsAllWrites
-        let kind: FindingClass =
+        let kind: FindingCategory =
             isHarmless
             ? .crashLeftover
             : target.site?.isOfCache == true
@@ -66,7 +66,10 @@ struct CrashRetryChecker {
     }
 
     /// Whether the work is done once, beside additional items that no total should include.
-    private func leavesOnlyOrphanedItems(once: [FinalItemStates.Difference], twice: [FinalItemStates.Difference])
+    private func leavesOnlyOrphanedItems(
+        once: [FinalItemStates.Difference],
+        twice: [FinalItemStates.Difference]
+    )
         -> Bool
     {
         guard once.allSatisfy({ $0.kind == .extra }) else { return false }
@@ -130,7 +133,8 @@ struct CrashRetryChecker {
                         || lock.part.condition?.firstRange(of: path) != nil)
             }
             return isReleased
-                && (expires || self.applied.count == 1 && self.crashedRun.raceResult?.end == .raised)
+                && (expires
+                    || self.applied.count == 1 && self.crashedRun.raceResult?.end == .raised)
         }
     }
 }

@@ -3,8 +3,13 @@ import CommandKit
 /// Runs the serial orders with which a race or a crash is compared.
 extension FaultTrialRunner {
     /// Judges a run with a rival, and removes its hit if no comparison is possible.
-    func classifyRaceOrCrash(in run: inout Run, of trial: Trial, _ script: CompetingCallScript, mayFork: Bool)
-        async throws(ClusterError) -> Finding?
+    func classifyRaceOrCrash(
+        in run: inout RecordedTestRun,
+        of trial: FaultTrial,
+        _ script: CompetingCallScript,
+        mayFork: Bool
+    )
+        async throws(ClusterError) -> ExplorationFinding?
     {
         guard run.blocker == nil, !run.race.callRequests.isEmpty else { return nil }
         guard run.race.rivalError == nil else {
@@ -21,7 +26,8 @@ extension FaultTrialRunner {
             CrashRetryChecker(script: script, mask: mask, crashedRun: run)
         )
         let isCrash = script.injection.effect == .crash
-        if isCrash ? !run.race.wasBlocked && crash.differencesFromOneCall.isEmpty : race.handledRace {
+        if isCrash ? !run.race.wasBlocked && crash.differencesFromOneCall.isEmpty : race.handledRace
+        {
             return nil
         }
         let serial = try await self.runInSerialOrder(.rivalFirst, of: trial, mayFork: mayFork)
@@ -39,7 +45,9 @@ extension FaultTrialRunner {
                 return nil
             }
         }
-        if anomaly.kind == .possibleLoss, !anomaly.culprit.hasKnownCall, self.options.hasExplicitEffects {
+        if anomaly.kind == .possibleLoss, !anomaly.culprit.hasKnownCall,
+            self.options.hasExplicitEffects
+        {
             anomaly.kind = .dataLoss
         }
         if anomaly.kind == .dataLoss, script.injection.effect.isMultiRegion,
@@ -47,19 +55,23 @@ extension FaultTrialRunner {
         {
             anomaly.kind = .lossIfGlobal
         }
-        return Finding(anomaly, script, in: run, of: trial, self.baseline)
+        return ExplorationFinding(anomaly, script, in: run, of: trial, self.baseline)
     }
 
     /// Runs the callers in a serial order; a call's trials share the result, except in the last
     /// replay.
-    private func runInSerialOrder(_ order: Rival.Order, of trial: Trial, mayFork: Bool)
-        async throws(ClusterError) -> Run
+    private func runInSerialOrder(
+        _ order: CompetingCaller.ExecutionOrder,
+        of trial: FaultTrial,
+        mayFork: Bool
+    )
+        async throws(ClusterError) -> RecordedTestRun
     {
         var serial = trial
         serial.injections[0].rival?.order = order
         var key = serial
         if let rival = key.injections[0].rival, rival.borrowed == nil {
-            key.injections = [Injection(effect: .race, target: rival.call, rival: rival)]
+            key.injections = [TrialInjection(effect: .race, target: rival.call, rival: rival)]
         }
         if mayFork, let known = self.job.serialRuns[key],
             known.recordedAt == self.baseline.first.endedAt
@@ -69,7 +81,7 @@ extension FaultTrialRunner {
         let run = try await self.runTrial(serial, mayFork: mayFork)
         self.job.serialRuns = self.job.serialRuns.filter { $0.key.test == trial.test }
         self.job.serialRuns[key] = (
-            self.baseline.first.endedAt, Run(calls: run.calls, race: run.race)
+            self.baseline.first.endedAt, RecordedTestRun(calls: run.calls, race: run.race)
         )
         return run
     }

@@ -15,7 +15,7 @@ struct GeneratedValueMap: Sendable {
     /// Pairs all that precedes a call, of which `run` is about to send the request `first`.
     ///
     /// Values that the call generates stay unpaired, so that the rival has its own.
-    init(_ script: CompetingCallScript, with run: Run, first: InterceptedRequest) {
+    init(_ script: CompetingCallScript, with run: RecordedTestRun, first: InterceptedRequest) {
         let recording = script.recording
         for (old, new) in zip(
             recording.createdTables.reversed().drop { $0.position > script.call.lowerBound },
@@ -26,9 +26,14 @@ struct GeneratedValueMap: Sendable {
         }
         let current = Dictionary(run.requests.map { ($0.id, $0) }) { first, _ in first }
         for old in recording.requests[..<script.call.lowerBound] {
-            if let new = current[old.id] { self.addMapping(from: old.sentValues, to: new.sentValues) }
+            if let new = current[old.id] {
+                self.addMapping(from: old.sentValues, to: new.sentValues)
+            }
         }
-        self.addMapping(from: recording.requests[script.call.lowerBound].givenValues, to: first.givenValues)
+        self.addMapping(
+            from: recording.requests[script.call.lowerBound].givenValues,
+            to: first.givenValues
+        )
     }
 
     var inverse: GeneratedValueMap {
@@ -40,7 +45,8 @@ struct GeneratedValueMap: Sendable {
 
     func translateText(_ text: String) -> String {
         guard !self.texts.isEmpty else { return text }
-        return self.texts[text] ?? Self.splitAtWordBoundaries(text).map { self.words[$0] ?? $0 }.joined()
+        return self.texts[text]
+            ?? Self.splitAtWordBoundaries(text).map { self.words[$0] ?? $0 }.joined()
     }
 
     func translateValue(_ value: JSONValue) -> JSONValue {
@@ -48,7 +54,9 @@ struct GeneratedValueMap: Sendable {
         case .string(let text): .string(self.translateText(text))
         case .array(let elements): .array(elements.map(self.translateValue))
         case .object(let members):
-            .object(members.map { .init(self.translateText($0.name), self.translateValue($0.value)) })
+            .object(
+                members.map { .init(self.translateText($0.name), self.translateValue($0.value)) }
+            )
         case .null, .bool, .number: value
         }
     }

@@ -44,7 +44,9 @@ struct GeneratedValueMask {
         var result: [String: [String]] = [:]
         for (path, value) in item.leaves {
             let varies = self.varyingPaths.contains(path)
-            let name = path.split(separator: ".").map { self.maskTextPiece(String($0), varies: false) }
+            let name = path.split(separator: ".").map {
+                self.maskTextPiece(String($0), varies: false)
+            }
             let text =
                 varies && value["N"] != nil
                 ? String(Self.wildcard) : self.maskValue(value, varies: varies)
@@ -72,7 +74,9 @@ struct GeneratedValueMask {
         case .string(let text) where varies && value.pieces.count <= 2 && text.utf8.count < 16:
             return String(Self.wildcard)
         case .string:
-            return value.pieces.map { self.maskTextPiece($0, varies: varies) }.joined(separator: " ")
+            return value.pieces.map { self.maskTextPiece($0, varies: varies) }.joined(
+                separator: " "
+            )
         case .array(let elements):
             // Two callers can append in either order.
             let texts = elements.map { self.maskValue($0, varies: varies) }

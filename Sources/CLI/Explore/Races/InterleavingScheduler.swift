@@ -17,8 +17,9 @@ import EventLoop
     private let loop: EventLoop
     private let isProgramIdle: () -> Bool
     /// The preemptions that have not taken place.
-    private(set) var preemptions: [Preemption]
-    private var waiting: [(client: [Int], resume: CheckedContinuation<SchedulingDecision, Never>)] = []
+    private(set) var preemptions: [ThreadPreemption]
+    private var waiting: [(client: [Int], resume: CheckedContinuation<SchedulingDecision, Never>)] =
+        []
     private var numbers: [[Int]: Int] = [:]
     private var current: Int?
     private var repeats: [String: Int] = [:]
@@ -26,7 +27,8 @@ import EventLoop
     /// Whether a request is executing, or the next one is being chosen.
     private var isBusy = false
 
-    init(_ preemptions: [Preemption], on loop: EventLoop, isProgramIdle: @escaping () -> Bool) {
+    init(_ preemptions: [ThreadPreemption], on loop: EventLoop, isProgramIdle: @escaping () -> Bool)
+    {
         (self.preemptions, self.loop, self.isProgramIdle) = (preemptions, loop, isProgramIdle)
     }
 
@@ -40,7 +42,10 @@ import EventLoop
 
     func endTurn(of request: InterceptedRequest?) {
         if let request, !request.altersData {
-            self.repeats["\(request.stackSignature) \(request.items.map { $0?.id.key })", default: 0] +=
+            self.repeats[
+                "\(request.stackSignature) \(request.items.map { $0?.id.key })",
+                default: 0
+            ] +=
                 1
         } else {
             self.repeats = [:]

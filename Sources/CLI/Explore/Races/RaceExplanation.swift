@@ -11,7 +11,7 @@ extension SerializabilityAnomaly {
         let function = script.findFrameToBlame(for: self.culprit).map(\.function).flatMap {
             $0.isEmpty ? nil : $0
         }
-        let name = function.map { Escape.terminal($0, max: 60) + "()" } ?? names[0]
+        let name = function.map { TextEscaper.escapeForTerminal($0, max: 60) + "()" } ?? names[0]
         let callers =
             script.rival.isSameCall || names[0] == names[1]
             ? "Two calls" + (name.map { " of \($0)" } ?? "")
@@ -63,11 +63,11 @@ extension SerializabilityAnomaly {
         case .bothPassed(let second?):
             let result =
                 (second.end == .raised ? "raises " : "returns ")
-                + Escape.terminal(second.value, max: 60)
+                + TextEscaper.escapeForTerminal(second.value, max: 60)
             return "Both passed the check and succeeded; one after the other, the second \(result)."
         case .replacedToken(let path):
             return
-                "The second replaced the \(Escape.terminal(path, max: 60)) of the first; "
+                "The second replaced the \(TextEscaper.escapeForTerminal(path, max: 60)) of the first; "
                 + "one after the other, it keeps it."
         case .blocked: return "It then waited for the call that had stopped."
         }
@@ -79,7 +79,7 @@ extension SerializabilityAnomaly {
         let frame = request.site?.frames.last {
             !$0.function.isEmpty && generic.isDisjoint(with: $0.function.words)
         }
-        return frame.map { Escape.terminal($0.function, max: 60) + "()" }
+        return frame.map { TextEscaper.escapeForTerminal($0.function, max: 60) + "()" }
     }
 }
 
@@ -88,13 +88,16 @@ extension FinalItemStates.Difference {
     fileprivate var actualText: String {
         let key =
             self.change.map {
-                self.isGenerated ? KeyPatternInference.inferKeyPattern($0.item.key) : AttributeFormatter.formatKey($0.item.key)
+                self.isGenerated
+                    ? KeyPatternInference.inferKeyPattern($0.item.key)
+                    : AttributeFormatter.formatKey($0.item.key)
             } ?? ""
         guard case .value(let path) = self.kind else {
             guard self.isGenerated else {
                 return "The item \(key) " + (self.kind == .extra ? "exists" : "is missing")
             }
-            return "The table has \(DisplayFormat.pluralize(self.counts.actual, "new item")) with \(key)"
+            return
+                "The table has \(DisplayFormat.pluralize(self.counts.actual, "new item")) with \(key)"
         }
         let (name, value, other) = self.comparedValues(at: path)
         if let count = value?.elementCount, count != other?.elementCount {
@@ -116,24 +119,28 @@ extension FinalItemStates.Difference {
         return value.map { AttributeFormatter.formatValue($0, comparedTo: other) } ?? "no value"
     }
 
-    private func comparedValues(at path: String) -> (name: String, actual: JSONValue?, expected: JSONValue?)
-    {
+    private func comparedValues(at path: String) -> (
+        name: String, actual: JSONValue?, expected: JSONValue?
+    ) {
         let (actual, expected) = (self.actualItem.leaves[path], self.expectedItem.leaves[path])
         guard actual == nil, expected == nil else {
-            return (Escape.terminal(path, max: 60), actual, expected)
+            return (TextEscaper.escapeForTerminal(path, max: 60), actual, expected)
         }
         // The path has a generated name in it.
         let name = String(path.prefix { $0 != "." })
-        return (Escape.terminal(name, max: 60), self.actualItem[name], self.expectedItem[name])
+        return (
+            TextEscaper.escapeForTerminal(name, max: 60), self.actualItem[name],
+            self.expectedItem[name]
+        )
     }
 }
 
-extension Finding {
+extension ExplorationFinding {
     init(
         _ anomaly: SerializabilityAnomaly,
         _ script: CompetingCallScript,
-        in run: Run,
-        of trial: Trial,
+        in run: RecordedTestRun,
+        of trial: FaultTrial,
         _ baseline: TestBaseline
     ) {
         var verdict = TrialVerdict(
@@ -148,13 +155,13 @@ extension Finding {
         self.init(verdict, of: trial, baseline)
         self.what = anomaly.explanationText(for: script)
         if !script.injection.effect.isMultiRegion { self.fix = anomaly.fix ?? self.fix }
-        self.interleaving = Interleaving(run.race, script, culprit: anomaly.culprit)
+        self.interleaving = RequestInterleaving(run.race, script, culprit: anomaly.culprit)
     }
 }
 
 extension CompetingCallScript {
     /// The innermost function that makes both the write and the request on which it depends.
-    fileprivate func findFrameToBlame(for write: InterceptedRequest) -> Frame? {
+    fileprivate func findFrameToBlame(for write: InterceptedRequest) -> SourceStackFrame? {
         let position = self.baselineRequests.firstIndex { $0.id == write.id } ?? self.target
         let changes = self.baselineRequests[position].changes
         let partner = self.baselineRequests[..<position].last {

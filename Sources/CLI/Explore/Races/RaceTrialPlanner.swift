@@ -9,16 +9,16 @@ struct RaceTrialPlanner {
     private static let targetsMax = 200
     private static let repeatsPerPath = 2
 
-    let run: Run
+    let run: RecordedTestRun
     let test: String?
     let callRanges: [Range<Int>]
 
-    init(_ run: Run, of test: String?, level: Int?) {
+    init(_ run: RecordedTestRun, of test: String?, level: Int?) {
         (self.run, self.test, self.callRanges) = (run, test, run.rangesOfWritingCalls(level: level))
     }
 
     var candidates: [TrialCandidate] {
-        var seen: Set<Goal> = []
+        var seen: Set<CoverageGoal> = []
         return self.callRanges.indices.flatMap { position in
             let span = self.callRanges[position]
             let neighbors =
@@ -42,9 +42,14 @@ struct RaceTrialPlanner {
         }
     }
 
-    func makeCandidate(_ effect: Effect, at index: Int, _ rival: Rival, detail: String) -> TrialCandidate {
+    func makeCandidate(
+        _ effect: TrialFault,
+        at index: Int,
+        _ rival: CompetingCaller,
+        detail: String
+    ) -> TrialCandidate {
         let target = self.run.requests[index]
-        let injection = Injection(effect: effect, target: target.id, rival: rival)
+        let injection = TrialInjection(effect: effect, target: target.id, rival: rival)
         // One helper can write for many functions, which each have their own logic.
         let callers = (target.site?.frames.prefix(rival.isSameCall ? 3 : 2) ?? []).map(\.text)
         let expressions = target.request.parts.prefix(rival.isSameCall ? 1 : 0).flatMap {
@@ -53,8 +58,8 @@ struct RaceTrialPlanner {
         let details =
             target.site == nil ? [target.id.shape] : callers + expressions.compactMap { $0 }
         return TrialCandidate(
-            trial: Trial(test: self.test, injections: [injection]),
-            goal: Goal(
+            trial: FaultTrial(test: self.test, injections: [injection]),
+            goal: CoverageGoal(
                 site: target.siteLabel,
                 effect: effect,
                 detail: (details + [detail]).joined(separator: " ")
@@ -66,11 +71,16 @@ struct RaceTrialPlanner {
 
     private func planRacesWithSameCall(_ span: Range<Int>, at targets: [Int]) -> [TrialCandidate] {
         let exchanges = self.run.requests
-        let rival = Rival(call: exchanges[span.lowerBound].id)
-        var result = targets.filter { exchanges[$0].altersData && self.canPauseCall(span, at: $0) }.map
-        {
-            self.makeCandidate(.race, at: $0, rival, detail: self.describeWriteContext(of: $0, in: span))
-        }
+        let rival = CompetingCaller(call: exchanges[span.lowerBound].id)
+        var result = targets.filter { exchanges[$0].altersData && self.canPauseCall(span, at: $0) }
+            .map {
+                self.makeCandidate(
+                    .race,
+                    at: $0,
+                    rival,
+                    detail: self.describeWriteContext(of: $0, in: span)
+                )
+            }
         let writes = span.filter { exchanges[$0].altersData }
         let dependsOnData = exchanges[span].flatMap(\.changes).contains {
             $0.part.condition != nil || $0.part.kind == .update
@@ -87,7 +97,9 @@ struct RaceTrialPlanner {
         let exchanges = self.run.requests
         let role = exchanges[span.lowerBound].kindAndSite
         let next = exchanges[span.upperBound...].firstIndex { $0.kindAndSite == role }
-        let isLast = next.map { !exchanges[self.run.callRange(startingAt: $0)].contains(where: \.altersData) }
+        let isLast = next.map {
+            !exchanges[self.run.callRange(startingAt: $0)].contains(where: \.altersData)
+        }
         let action = exchanges[index].changes[0].before == .null ? "creates" : "changes"
         return action + (isLast == true ? ", before a rejection" : "")
     }
@@ -98,7 +110,9 @@ struct RaceTrialPlanner {
         let rest = self.run.requests[index..<span.upperBound].reversed().drop {
             $0.changes.isEmpty
         }
-        return !rest.dropFirst().contains { $0.observesData && start.contains(where: $0.touchesItem) }
+        return !rest.dropFirst().contains {
+            $0.observesData && start.contains(where: $0.touchesItem)
+        }
     }
 
     private func planRaces(of span: Range<Int>, at targets: [Int], with other: Range<Int>)
@@ -106,10 +120,11 @@ struct RaceTrialPlanner {
     {
         let exchanges = self.run.requests
         let isPostponed = self.run.canPostponeCall(other, to: span.lowerBound)
-        guard exchanges[span.lowerBound].hasKnownCall, isPostponed || exchanges[other].writesBlindly,
+        guard exchanges[span.lowerBound].hasKnownCall,
+            isPostponed || exchanges[other].writesBlindly,
             let first = span.first(where: { !exchanges[$0].changes.isEmpty })
         else { return [] }
-        let rival = Rival(
+        let rival = CompetingCaller(
             call: exchanges[span.lowerBound].id,
             otherCall: exchanges[other.lowerBound].id
         )
@@ -143,8 +158,13 @@ struct RaceTrialPlanner {
         let exchanges = self.run.requests
         let writes = span.filter { exchanges[$0].altersData }
         return zip(writes, writes.dropFirst()).map { done, next in
-            let rival = Rival(call: exchanges[span.lowerBound].id)
-            return self.makeCandidate(.crash, at: next, rival, detail: "after " + exchanges[done].siteLabel)
+            let rival = CompetingCaller(call: exchanges[span.lowerBound].id)
+            return self.makeCandidate(
+                .crash,
+                at: next,
+                rival,
+                detail: "after " + exchanges[done].siteLabel
+            )
         }
     }
 }

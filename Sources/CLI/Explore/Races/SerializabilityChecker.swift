@@ -16,7 +16,7 @@ struct SerializabilityAnomaly: Sendable {
         case blocked
     }
 
-    var kind: FindingClass
+    var kind: FindingCategory
     var evidence: Evidence
     /// The write to blame.
     var culprit: InterceptedRequest
@@ -32,7 +32,7 @@ struct SerializabilityChecker {
 
     let script: CompetingCallScript
     let mask: GeneratedValueMask
-    let racedRun: Run
+    let racedRun: RecordedTestRun
 
     private var usualResult: ProgramCall? {
         self.script.baselineRequests.first.flatMap(self.script.recording.programCall)
@@ -56,7 +56,9 @@ struct SerializabilityChecker {
     /// A version number is data only if the call changes nothing else.
     private var ignoredWords: Set<String> {
         let changesMore = self.script.baselineRequests.flatMap(\.changes).contains { change in
-            change.before.attributePaths(differingFrom: change.after).contains { change.item.key[$0] == nil }
+            change.before.attributePaths(differingFrom: change.after).contains {
+                change.item.key[$0] == nil
+            }
         }
         return changesMore ? Self.versionWords : []
     }
@@ -64,7 +66,9 @@ struct SerializabilityChecker {
     /// A write that the rival made fail, and that the call did not make up for.
     private var abandonedWrite: InterceptedRequest? {
         let requests = self.racedRun.race.callRequests
-        let usualFailures = self.script.baselineRequests.filter { $0.error != nil }.map(\.stackSignature)
+        let usualFailures = self.script.baselineRequests.filter { $0.error != nil }.map(
+            \.stackSignature
+        )
         guard
             let index = requests.lastIndex(where: {
                 $0.error != nil && !usualFailures.contains($0.stackSignature)
@@ -76,7 +80,7 @@ struct SerializabilityChecker {
         return isRetried && requests[index].hasKnownCall ? nil : requests[index]
     }
 
-    func itemDifferences(from serial: Run) -> [FinalItemStates.Difference] {
+    func itemDifferences(from serial: RecordedTestRun) -> [FinalItemStates.Difference] {
         let states = [self.racedRun, serial].map {
             FinalItemStates($0.race, self.mask, ignoring: self.ignoredWords)
         }
@@ -84,14 +88,16 @@ struct SerializabilityChecker {
     }
 
     /// Compares the race with the run in which the rival went first.
-    func findAnomaly(comparedTo serial: Run) -> SerializabilityAnomaly? {
+    func findAnomaly(comparedTo serial: RecordedTestRun) -> SerializabilityAnomaly? {
         guard !self.isRandomKeyCollision(serial),
-            var anomaly = self.findStateMismatch(with: serial) ?? self.findCheckThenActRace(comparedTo: serial)
+            var anomaly = self.findStateMismatch(with: serial)
+                ?? self.findCheckThenActRace(comparedTo: serial)
         else { return nil }
         let isGuess =
             anomaly.culprit.hasKnownCall
             ? self.abandonedWrite != nil && !self.reportsConflict
-                && (self.usualResult?.isOpaque == true || self.racedRun.raceResult?.end != .returned)
+                && (self.usualResult?.isOpaque == true
+                    || self.racedRun.raceResult?.end != .returned)
             : serial.race.callRequests.map(\.kind) != self.racedRun.race.callRequests.map(\.kind)
         if anomaly.culprit.site?.isOfCache == true {
             anomaly.kind = .cacheEntry
@@ -101,7 +107,7 @@ struct SerializabilityChecker {
         return anomaly
     }
 
-    private func findStateMismatch(with serial: Run) -> SerializabilityAnomaly? {
+    private func findStateMismatch(with serial: RecordedTestRun) -> SerializabilityAnomaly? {
         var differences = self.itemDifferences(from: serial)
         if self.reportsConflict {
             // The caller knows that the call has failed, but not that it has changed an item.
@@ -116,8 +122,9 @@ struct SerializabilityChecker {
             differences = differences.filter(self.overwritesCompetingWrite)
         }
         guard
-            let difference = differences.first(where: self.overwritesCompetingWrite) ?? differences.first(
-                where: { !$0.isGenerated })
+            let difference = differences.first(where: self.overwritesCompetingWrite)
+                ?? differences.first(
+                    where: { !$0.isGenerated })
                 ?? differences.first(where: { $0.counts.actual != $0.counts.expected })
                 ?? differences.first
         else { return nil }
@@ -144,7 +151,8 @@ struct SerializabilityChecker {
 
     private var target: InterceptedRequest {
         let usual = self.script.recording.requests[self.script.target]
-        return self.racedRun.race.callRequests.first { $0.stackSignature == usual.stackSignature } ?? usual
+        return self.racedRun.race.callRequests.first { $0.stackSignature == usual.stackSignature }
+            ?? usual
     }
 
     /// Whether the call has replaced what the rival wrote there.
@@ -160,14 +168,17 @@ struct SerializabilityChecker {
     }
 
     /// Finds a check that admits one call and has admitted two, which wrote equal data.
-    private func findCheckThenActRace(comparedTo serial: Run) -> SerializabilityAnomaly? {
-        let serialWrites = serial.race.callRequests.filter { !$0.changes.isEmpty }.map(\.stackSignature)
+    private func findCheckThenActRace(comparedTo serial: RecordedTestRun) -> SerializabilityAnomaly?
+    {
+        let serialWrites = serial.race.callRequests.filter { !$0.changes.isEmpty }.map(
+            \.stackSignature
+        )
         guard self.script.rival.isSameCall, !self.reportsConflict,
             let write = ([self.target] + self.racedRun.race.callRequests).first(where: {
                 !$0.changes.isEmpty && !serialWrites.contains($0.stackSignature)
             })
         else { return nil }
-        func makeBothPassedAnomaly(_ second: ProgramCall?) -> SerializabilityAnomaly {
+        func makeCheckThenActAnomaly(_ second: ProgramCall?) -> SerializabilityAnomaly {
             let isRepeatedDelete =
                 write.changes.allSatisfy { $0.after == .null }
                 && write.site?.stackContainsWord(in: Self.consumingWords) != true
@@ -181,24 +192,29 @@ struct SerializabilityChecker {
         else {
             // Only the test shows whether the second call was rejected.
             let isRejected = serial.hasFailed && !self.racedRun.hasFailed
-            return isRejected ? makeBothPassedAnomaly(nil) : self.findOverwrittenToken(by: write, returned: nil)
+            return isRejected
+                ? makeCheckThenActAnomaly(nil)
+                : self.findLostGeneratedValue(by: write, returned: nil)
         }
         guard second.isRejection(comparedTo: usual),
             self.racedRun.raceResult?.isRejection(comparedTo: usual) != true
-        else { return self.findOverwrittenToken(by: write, returned: usual.texts ?? []) }
-        return makeBothPassedAnomaly(second)
+        else { return self.findLostGeneratedValue(by: write, returned: usual.texts ?? []) }
+        return makeCheckThenActAnomaly(second)
     }
 
     /// Finds a generated value of the rival that `write` replaced.
     ///
     /// `returned` has the texts in the rival's result; nil if those are unknown.
-    private func findOverwrittenToken(by write: InterceptedRequest, returned: [String]?) -> SerializabilityAnomaly? {
+    private func findLostGeneratedValue(by write: InterceptedRequest, returned: [String]?)
+        -> SerializabilityAnomaly?
+    {
         let (pieces, pairing) = (
             returned.map { Set(JSONValue.array($0.map(JSONValue.string)).pieces) },
             self.racedRun.race.pairing.inverse
         )
         for change in write.changes {
-            guard let rival = self.racedRun.race.rivalChanges.last(where: change.isOfSameItem) else {
+            guard let rival = self.racedRun.race.rivalChanges.last(where: change.isOfSameItem)
+            else {
                 continue
             }
             for path in rival.after.attributePaths(differingFrom: change.after) {
@@ -217,7 +233,7 @@ struct SerializabilityChecker {
     }
 
     /// Whether the call only checks that a random key is free, which two callers never share.
-    private func isRandomKeyCollision(_ serial: Run) -> Bool {
+    private func isRandomKeyCollision(_ serial: RecordedTestRun) -> Bool {
         let reads = serial.race.callRequests.prefix(2)
         guard reads.count == 2, reads[0].stackSignature == reads[1].stackSignature,
             !reads[0].request.isWrite,
@@ -226,11 +242,12 @@ struct SerializabilityChecker {
         return self.mask.maskKey(serial.race.pairing.inverse.translateValue(key)).contains(
             GeneratedValueMask.wildcard
         )
-            && self.script.baselineRequests.count { $0.stackSignature == reads[0].stackSignature } == 1
+            && self.script.baselineRequests.count { $0.stackSignature == reads[0].stackSignature }
+                == 1
     }
 }
 
-extension Run {
+extension RecordedTestRun {
     /// How the call that met the rival has ended; nil without call sites.
     var raceResult: ProgramCall? { self.race.callRequests.first.flatMap(self.programCall) }
 }

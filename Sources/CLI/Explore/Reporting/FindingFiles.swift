@@ -15,9 +15,9 @@ struct ReplayFile: Codable, Sendable {
     /// The value of `--like`.
     var like: String?
     /// The classes that failed the exploration.
-    var failOn: [FindingClass]?
+    var failOn: [FindingCategory]?
     var runner: RunnerOptions?
-    var finding: Finding
+    var finding: ExplorationFinding
 
     static func load(from path: String) throws(UsageError) -> ReplayFile {
         let hint = "Name a file that atoll explore has written, from a \"Replay:\" line."
@@ -35,7 +35,7 @@ struct ReplayFile: Codable, Sendable {
             file = try json.decoded()
         } catch {
             throw UsageError(
-                "\(path) is not a finding: \(Escape.terminal(error.description))",
+                "\(path) is not a finding: \(TextEscaper.escapeForTerminal(error.description))",
                 hint: hint
             )
         }
@@ -58,7 +58,7 @@ struct ReplayFile: Codable, Sendable {
         if let like = self.like { options += ["--like", like] }
         if self.port != 0 { options += ["--port", "\(self.port)"] }
         let comment = [self.finding.location, self.finding.what].map {
-            "# \(Escape.terminal($0, max: 300))\n"
+            "# \(TextEscaper.escapeForTerminal($0, max: 300))\n"
         }.joined()
         options += self.runner?.arguments ?? []
         let rivalTest = self.finding.trial?.injections[0].rival?.borrowed?.test
@@ -88,12 +88,14 @@ struct ReplayFile: Codable, Sendable {
 /// Reads and writes the files of an exploration.
 enum FindingFiles {
     static let defaultAccepted = "atoll-accepted.txt"
-    private static let limit = InputLimit("a file of findings", mebibytes: 4)
+    private static let limit = FileSizeLimit("a file of findings", mebibytes: 4)
     /// The lines above this comment have format 1, which had no call sites outside botocore.
     private static let formatLine = "# Format 2: each line below applies only to its own call site."
 
     /// Reads a file; `hint` is the fix for an error that has none of its own.
-    fileprivate static func readTextFile(_ path: String, hint: String) throws(UsageError) -> TextFile {
+    fileprivate static func readTextFile(_ path: String, hint: String) throws(UsageError)
+        -> TextFile
+    {
         do { return try TextFile(path, limit: self.limit) } catch {
             throw UsageError(error.description, hint: error.hint.isEmpty ? hint : error.hint)
         }
@@ -111,11 +113,15 @@ enum FindingFiles {
             .map { $0.split(whereSeparator: \.isWhitespace).joined(separator: " ") }
         let isFingerprint = { (line: String) in !line.isEmpty && !line.hasPrefix("#") }
         let older = lines.prefix { $0 != self.formatLine }.filter(isFingerprint)
-        return Set(lines.filter(isFingerprint) + older.map { $0 + Finding.anySiteSuffix })
+        return Set(
+            lines.filter(isFingerprint) + older.map { $0 + ExplorationFinding.anySiteSuffix }
+        )
     }
 
     /// Appends findings to the file of accepted ones, and keeps what it has.
-    static func appendAcceptedFindings(_ findings: [Finding], to path: String) throws(FileError) {
+    static func appendAcceptedFindings(_ findings: [ExplorationFinding], to path: String)
+        throws(FileError)
+    {
         var bytes =
             Files.exists(path)
             ? try Files.read(path) : Array("# Findings that atoll explore accepts.\n".utf8)
@@ -133,7 +139,7 @@ enum FindingFiles {
 
     /// Writes a finding's log and replay file, and stores their paths in the finding.
     static func writeLogAndReplayFile(
-        _ finding: inout Finding,
+        _ finding: inout ExplorationFinding,
         log: String,
         _ options: ExploreOptions,
         in folder: String
@@ -142,7 +148,7 @@ enum FindingFiles {
             "\(folder)/\(finding.id)"
             + (finding.isAccepted(by: options.accepted) ? "-accepted" : "")
         if !log.isEmpty {
-            try Files.write(Array(Escape.sanitizeOutput(log + "\n").utf8), to: stem + ".log")
+            try Files.write(Array(TextEscaper.sanitizeOutput(log + "\n").utf8), to: stem + ".log")
             finding.log = stem + ".log"
         }
         guard finding.trial != nil else { return }
@@ -153,7 +159,7 @@ enum FindingFiles {
 
     /// Writes a regression test for each finding unless it exists, and returns the paths.
     static func writeRegressionTests(
-        for findings: [Finding],
+        for findings: [ExplorationFinding],
         _ options: ExploreOptions,
         isPytest: Bool,
         in folder: String
@@ -164,7 +170,8 @@ enum FindingFiles {
         for finding in findings where finding.trial != nil {
             // Beside the test that showed it, so that the same settings apply.
             let file = (isPytest ? finding.test : nil).map { String($0.prefix { $0 != ":" }) }
-            let place = file.flatMap { Files.exists($0) ? Files.parentDirectory(of: $0) : nil } ?? folder
+            let place =
+                file.flatMap { Files.exists($0) ? Files.parentDirectory(of: $0) : nil } ?? folder
             let path = "\(place)/test_atoll_\(finding.id).\(file == nil ? "sh" : "py")"
             let text = ReplayFile(finding, options).renderRegressionTest(inPython: isPytest)
             _ = try Files.createIfAbsent(Array(text.utf8), at: path)
@@ -175,7 +182,7 @@ enum FindingFiles {
 }
 
 extension ReplayFile {
-    init(_ finding: Finding, _ options: ExploreOptions) {
+    init(_ finding: ExplorationFinding, _ options: ExploreOptions) {
         (self.command, self.isStrong, self.port) = (options.command, options.isStrong, options.port)
         (self.includesTestCode, self.finding) = (options.includesTestCode, finding)
         (self.failOn, self.runner) = (options.failingClasses, options.runner)

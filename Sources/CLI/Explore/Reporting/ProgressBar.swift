@@ -21,7 +21,9 @@ import Glibc
 
     init(on loop: EventLoop) {
         let period: UInt64 = self.isTerminal ? 100_000_000 : 30_000_000_000
-        self.timer = loop.startTimer(afterNanoseconds: period, everyNanoseconds: period) { self.draw() }
+        self.timer = loop.startTimer(afterNanoseconds: period, everyNanoseconds: period) {
+            self.draw()
+        }
     }
 
     /// Prints a line that the bar does not overwrite.
@@ -47,7 +49,9 @@ import Glibc
             line =
                 (self.isTerminal ? bar + " " : "") + "\(status.done)/\(status.total) faults, "
                 + DisplayFormat.pluralize(status.trials, "trial")
-            if status.testsLeft > 0 { line += ", \(DisplayFormat.pluralize(status.testsLeft, "test")) to go" }
+            if status.testsLeft > 0 {
+                line += ", \(DisplayFormat.pluralize(status.testsLeft, "test")) to go"
+            }
         }
         Files.write(
             Array((self.isTerminal ? "\r\(line)\u{1B}[K" : line + "\n").utf8),

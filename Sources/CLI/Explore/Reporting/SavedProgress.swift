@@ -7,13 +7,13 @@ import Primitives
 
 /// The progress of an unfinished exploration, from which the next one continues.
 struct SavedProgress: Codable, Sendable {
-    var covered: [Goal] = []
+    var covered: [CoverageGoal] = []
     var finishedTests: [String] = []
     var hasTransactions = false
     /// The level of the code under test; nil while that is undecided.
     var level: Int?
-    var findings: [Finding] = []
-    var readiness = Readiness()
+    var findings: [ExplorationFinding] = []
+    var readiness = WriteSafetyMatrix()
 }
 
 /// Stores the progress of one command line, which is valid only while the user's code is unchanged.
@@ -74,7 +74,7 @@ struct ProgressFile {
     }
 
     /// Notes the files of a run's call sites, which may be outside the working directory.
-    mutating func recordSourceHashes(of run: Run) {
+    mutating func recordSourceHashes(of run: RecordedTestRun) {
         for frame in run.requests.flatMap({ $0.site?.frames ?? [] })
         where self.otherFiles[frame.file] == nil {
             self.otherFiles[frame.file] = Self.hashFile(at: frame.file)

@@ -12,7 +12,7 @@ import UserText
     let path = "/explore/\(UInt64.random(in: 0...UInt64.max))"
     let process: TestProcess
     private let command: [String]
-    private var onOrder: CheckedContinuation<RunnerOrder, Never>?
+    private var onOrder: CheckedContinuation<TestRunnerCommand, Never>?
     private var takesOrders = false
     private var isPaused = false
     /// Whether a runner has listed its tests and has not been dismissed.
@@ -28,12 +28,12 @@ import UserText
 
     func start(_ environment: ClientEnvironment) throws(ClusterError) {
         try self.process.start(self.command, environment) {
-            self.onOrder.take()?.resume(returning: RunnerOrder())
+            self.onOrder.take()?.resume(returning: TestRunnerCommand())
             self.detachRunner()
         }
     }
 
-    func sendCommand(_ order: RunnerOrder) {
+    func sendCommand(_ order: TestRunnerCommand) {
         self.onOrder.take()?.resume(returning: order)
         if order.test == nil, !self.isPaused { self.detachRunner() }
     }
@@ -46,7 +46,7 @@ import UserText
     func stop() async {
         // A paused test ends first.
         while self.isReady {
-            self.sendCommand(RunnerOrder())
+            self.sendCommand(TestRunnerCommand())
             _ = await self.nextEvent(timeout: 3_000_000_000)
         }
         await self.process.stop()
@@ -57,7 +57,7 @@ import UserText
         while message.tests != nil, self.isAttached {
             await withCheckedContinuation { self.waiting.append($0) }
         }
-        var order = RunnerOrder()
+        var order = TestRunnerCommand()
         if self.process.isRunning, self.onOrder == nil {
             order = await withCheckedContinuation { continuation in
                 (self.onOrder, self.isPaused) = (continuation, message.isPaused == true)
@@ -73,7 +73,7 @@ import UserText
         (self.takesOrders, self.isAttached) = (message.protocol != nil, true)
         return .collected(
             TestList(
-                runner: Escape.terminal(message.runner ?? TestList.pytest, max: 40),
+                runner: TextEscaper.escapeForTerminal(message.runner ?? TestList.pytest, max: 40),
                 tests: tests,
                 unsupported: message.unsupported ?? [],
                 brokenFiles: min(max(0, message.brokenFiles ?? 0), 1_000_000)

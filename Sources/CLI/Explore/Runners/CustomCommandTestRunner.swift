@@ -28,7 +28,7 @@ import UserText
         try self.process.start(words, environment)
     }
 
-    func sendCommand(_ order: RunnerOrder) throws(ClusterError) {
+    func sendCommand(_ order: TestRunnerCommand) throws(ClusterError) {
         guard let test = order.test else { return }
         try self.process.start(
             self.command.map { $0.replacing(Self.placeholder, with: test) },

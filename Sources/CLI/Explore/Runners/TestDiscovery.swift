@@ -6,7 +6,7 @@ struct TestDiscovery {
     /// The tests of each runner that the command starts.
     var lists: [TestList] = []
     /// All of the command if no runner attached, or else what followed the last one.
-    var rest: Run?
+    var rest: RecordedTestRun?
 
     @MainLoop init(on job: TestWorker, _ options: ExploreOptions) async throws(ClusterError) {
         var suite = try await job.discoverTests()

@@ -35,7 +35,9 @@ import UserText
     }
 
     /// The end of what the command has printed.
-    var output: String { String(decoding: Files.readTail(self.log, limit: 256 << 10), as: UTF8.self) }
+    var output: String {
+        String(decoding: Files.readTail(self.log, limit: 256 << 10), as: UTF8.self)
+    }
 
     func start(
         _ arguments: [String],
@@ -45,7 +47,11 @@ import UserText
         let output = open(self.log, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0o600)
         let input = open("/dev/null", O_RDONLY | O_CLOEXEC)
         defer { for file in [input, output] { close(file) } }
-        var command = ChildProcess.Command(arguments[0], Array(arguments.dropFirst()), output: output)
+        var command = ChildProcess.Command(
+            arguments[0],
+            Array(arguments.dropFirst()),
+            output: output
+        )
         (command.environment, command.input) = (environment.lines, input)
         command.terminateWithParent(signal: "KILL")
         self.events = []
@@ -71,7 +77,9 @@ import UserText
 
     func nextEvent(timeout: UInt64) async -> TestRunnerEvent {
         if self.events.isEmpty {
-            let timer = self.loop.startTimer(afterNanoseconds: timeout) { self.postEvent(.timedOut) }
+            let timer = self.loop.startTimer(afterNanoseconds: timeout) {
+                self.postEvent(.timedOut)
+            }
             await withCheckedContinuation { continuation in self.onEvent = { continuation.resume() }
             }
             timer.cancel()
@@ -89,7 +97,7 @@ import UserText
 extension String {
     func lastLines(_ count: Int) -> [String] {
         self.suffix(8_000).split(whereSeparator: \.isNewline).suffix(count).map {
-            Escape.terminal($0, max: 200)
+            TextEscaper.escapeForTerminal($0, max: 200)
         }
     }
 

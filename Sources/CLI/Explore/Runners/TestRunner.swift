@@ -11,7 +11,7 @@ import Topology
 
     /// Starts the command; the next event is `collected`, unless the command cannot list its tests.
     func start(_ environment: ClientEnvironment) throws(ClusterError)
-    func sendCommand(_ order: RunnerOrder) throws(ClusterError)
+    func sendCommand(_ order: TestRunnerCommand) throws(ClusterError)
     func nextEvent(timeout: UInt64) async -> TestRunnerEvent
     func stop() async
 }
@@ -40,7 +40,7 @@ struct TestList: Sendable {
 }
 
 /// The next command for a runner; an empty one resumes a paused test, or else ends the runner.
-struct RunnerOrder: Codable, Sendable {
+struct TestRunnerCommand: Codable, Sendable {
     var test: String?
     /// Pauses the test at the first request from code of this level, if forking is safe there.
     var pausesAtLevel: Int?
@@ -64,7 +64,7 @@ struct RunnerMessage: Codable, Sendable {
     var rerun: [String]?
     var tests: [String]?
     var unsupported: [String]?
-    var phase: Phase?
-    var failure: Run.Failure?
+    var phase: TestPhase?
+    var failure: RecordedTestRun.Failure?
     var isSkipped: Bool?
 }

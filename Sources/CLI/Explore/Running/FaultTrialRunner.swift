@@ -9,8 +9,8 @@ import EventLoop
     /// The level of the code under test.
     let level: Int?
 
-    func runTrial(_ trial: Trial, isControlRun: Bool = false, mayFork: Bool = true)
-        async throws(ClusterError) -> Run
+    func runTrial(_ trial: FaultTrial, isControlRun: Bool = false, mayFork: Bool = true)
+        async throws(ClusterError) -> RecordedTestRun
     {
         var settings = RequestInterceptor.Settings(like: self.baseline.first, level: self.level)
         (settings.injections, settings.isControlRun) = (trial.injections, isControlRun)
@@ -29,12 +29,17 @@ import EventLoop
     }
 
     /// Runs a trial; the finding is nil if the program has coped, or if no fault took place.
-    func runAndClassify(_ trial: Trial, mayFork: Bool = true) async throws(ClusterError) -> (
-        run: Run, finding: Finding?
+    func runAndClassify(_ trial: FaultTrial, mayFork: Bool = true) async throws(ClusterError) -> (
+        run: RecordedTestRun, finding: ExplorationFinding?
     ) {
         var run = try await self.runTrial(trial, mayFork: mayFork)
         if let script = CompetingCallScript(trial.injections[0], in: self.baseline.first) {
-            let finding = try await self.classifyRaceOrCrash(in: &run, of: trial, script, mayFork: mayFork)
+            let finding = try await self.classifyRaceOrCrash(
+                in: &run,
+                of: trial,
+                script,
+                mayFork: mayFork
+            )
             return (run, finding)
         } else if trial.injections.contains(where: { $0.effect.kind == .secondCaller }) {
             return (run, try await self.classifyInterleaving(run, of: trial))
@@ -45,15 +50,19 @@ import EventLoop
             assumesGlobalTables: self.options.assumesGlobalTables
         )
         let verdict = run.blocker == nil ? judge.classifyTrial(trial) : nil
-        return (run, verdict.map { Finding($0, of: trial, self.baseline) })
+        return (run, verdict.map { ExplorationFinding($0, of: trial, self.baseline) })
     }
 
     /// Runs a trial, and again from a cleaner state if earlier runs may have derailed it.
-    func runWithCleanRetry(_ trial: Trial) async throws(ClusterError) -> (run: Run, finding: Finding?) {
+    func runWithCleanRetry(_ trial: FaultTrial) async throws(ClusterError) -> (
+        run: RecordedTestRun, finding: ExplorationFinding?
+    ) {
         var result = try await self.runAndClassify(trial)
-        func missedAllFaultTargets(_ run: Run) -> Bool {
+        func missedAllFaultTargets(_ run: RecordedTestRun) -> Bool {
             run.blocker == nil && run.appliedInjections.isEmpty
-                && trial.injections.allSatisfy { run.requestIndex(of: $0.rival?.call ?? $0.target) == nil }
+                && trial.injections.allSatisfy {
+                    run.requestIndex(of: $0.rival?.call ?? $0.target) == nil
+                }
         }
         if missedAllFaultTargets(result.run), result.run.isFork {
             self.job.stopForking(trial.test)
@@ -68,8 +77,9 @@ import EventLoop
     ///
     /// The test must pass without the faults, and replays must show the finding again. The last
     /// replay does not fork, so that no finding depends on forking.
-    func confirmFinding(_ finding: Finding, of trial: Trial, isHang: Bool) async throws(ClusterError)
-        -> Finding
+    func confirmFinding(_ finding: ExplorationFinding, of trial: FaultTrial, isHang: Bool)
+        async throws(ClusterError)
+        -> ExplorationFinding
     {
         var control = try await self.runTrial(trial, isControlRun: true)
         if control.hasFailed {
@@ -77,7 +87,9 @@ import EventLoop
             self.job.needsRestart = true
             control = try await self.runTrial(trial, isControlRun: true)
         }
-        if control.hasFailed { return finding.markedFlaky(reason: "It also fails without the fault.") }
+        if control.hasFailed {
+            return finding.markedFlaky(reason: "It also fails without the fault.")
+        }
         for mayFork in isHang ? [false] : [true, false] {
             let again = try await self.runAndClassify(trial, mayFork: mayFork).finding
             guard again?.group == finding.group || again?.class.isDamage == true else {
@@ -86,16 +98,18 @@ import EventLoop
             }
         }
         for injection in trial.injections where trial.injections.count > 1 {
-            let smaller = try await self.runAndClassify(Trial(test: trial.test, injections: [injection]))
-                .finding
+            let smaller = try await self.runAndClassify(
+                FaultTrial(test: trial.test, injections: [injection])
+            )
+            .finding
             if let smaller, smaller.group == finding.group { return smaller }
         }
         return finding
     }
 
     /// Repeats a finding's trial; returns nil if the program now copes.
-    func replayTrial(_ original: Trial, hint: String) async throws(ClusterError) -> (
-        run: Run, finding: Finding?
+    func replayTrial(_ original: FaultTrial, hint: String) async throws(ClusterError) -> (
+        run: RecordedTestRun, finding: ExplorationFinding?
     ) {
         // A fix may have changed the expressions of a request.
         func remapRequestID(_ id: RequestID) -> RequestID {
@@ -112,7 +126,9 @@ import EventLoop
             trial.injections[index].target = remapRequestID(trial.injections[index].target)
             trial.injections[index].heldFrom = trial.injections[index].heldFrom.map(remapRequestID)
             guard var rival = trial.injections[index].rival else { continue }
-            (rival.call, rival.otherCall) = (remapRequestID(rival.call), rival.otherCall.map(remapRequestID))
+            (rival.call, rival.otherCall) = (
+                remapRequestID(rival.call), rival.otherCall.map(remapRequestID)
+            )
             trial.injections[index].rival = rival
         }
         let result = try await self.runAndClassify(trial, mayFork: false)

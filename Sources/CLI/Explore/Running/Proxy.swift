@@ -171,7 +171,9 @@ struct ProxyResponse: Sendable {
             } else {
                 let keepsAlive = request.message.keepsAlive
                 let head = ResponseHead(status: response.status, keepsAlive: keepsAlive)
-                self.tcp.appendOutput { self.server.writer.appendResponse(head, body: response.body, to: &$0) }
+                self.tcp.appendOutput {
+                    self.server.writer.appendResponse(head, body: response.body, to: &$0)
+                }
             }
             self.tcp.flush()
             guard request.message.keepsAlive else { return self.tcp.closeGracefully() }

@@ -17,7 +17,7 @@ import RequestFaults
     let forward: @MainLoop (_ query: String?, _ body: JSONValue?) async -> ProxyResponse?
 
     /// The response has ``ProxyResponse/isFaulted`` set if the effect took place.
-    func sendWithFault(_ injection: Injection) async -> ProxyResponse? {
+    func sendWithFault(_ injection: TrialInjection) async -> ProxyResponse? {
         switch injection.effect {
         case .lostResponse: return await self.injectAtGateway(.lostResponse)
         case .unprocessed: return await self.injectAtGateway(.unprocessed)
@@ -38,7 +38,9 @@ import RequestFaults
                 }
             }
         case .error:
-            return ProxyResponse(InjectedErrorResponse.known[injection.variant == .unavailable ? 1 : 0])
+            return ProxyResponse(
+                InjectedErrorResponse.known[injection.variant == .unavailable ? 1 : 0]
+            )
         case .throttle:
             guard injection.variant == .cancellation else {
                 return await self.injectAtGateway(.throttle)
@@ -49,7 +51,8 @@ import RequestFaults
                 table: self.table
             )
             return ProxyResponse(InjectedErrorResponse(error))
-        case .replicatedWriteConflict: return ProxyResponse(InjectedErrorResponse(.replicatedWriteConflict))
+        case .replicatedWriteConflict:
+            return ProxyResponse(InjectedErrorResponse(.replicatedWriteConflict))
         case .lateWrite: return .timeout
         case .transactionInProgress:
             guard self.exchange.firstAttempt == nil else {
@@ -57,7 +60,8 @@ import RequestFaults
             }
             let response = await self.forward(nil, nil)
             return response?.status == 200 ? .timeout : response
-        case .reorderedBatch: return await self.forwardAndEditResponse { $0.editItems { $0.reverse() } }
+        case .reorderedBatch:
+            return await self.forwardAndEditResponse { $0.editItems { $0.reverse() } }
         case .emptyRecords:
             return await self.forwardAndEditResponse {
                 $0 = ["Records": [], "NextShardIterator": self.body["ShardIterator"] ?? .null]
@@ -72,13 +76,18 @@ import RequestFaults
         }
     }
 
-    private func injectAtGateway(_ effect: RequestEffect, key: String? = nil) async -> ProxyResponse?
+    private func injectAtGateway(_ effect: RequestFaultEffect, key: String? = nil) async
+        -> ProxyResponse?
     {
         let selector = key.map { "&key=" + PercentCoding.encoded($0) } ?? ""
-        return await self.forward("\(RequestEffect.parameter)=\(effect.rawValue)\(selector)", nil)
+        return await self.forward(
+            "\(RequestFaultEffect.parameter)=\(effect.rawValue)\(selector)",
+            nil
+        )
     }
 
-    private func forwardAndEditResponse(body: JSONValue? = nil, _ edit: (inout JSONValue) -> Void) async
+    private func forwardAndEditResponse(body: JSONValue? = nil, _ edit: (inout JSONValue) -> Void)
+        async
         -> ProxyResponse?
     {
         let response = await self.forward(nil, body)
@@ -89,7 +98,7 @@ import RequestFaults
     }
 
     /// Returns a stale response only if it lacks a write of the program, and not test data.
-    private func injectStaleRead(_ effect: RequestEffect) async -> ProxyResponse? {
+    private func injectStaleRead(_ effect: RequestFaultEffect) async -> ProxyResponse? {
         guard let latest = self.recentWrites.last else { return await self.forward(nil, nil) }
         guard self.exchange.items.contains(where: { $0 == nil }) else {
             func escapeKeyPattern(_ text: String) -> String {
@@ -102,7 +111,9 @@ import RequestFaults
             return await self.injectAtGateway(effect, key: key)
         }
         let (stale, fresh) = (await self.injectAtGateway(effect), await self.forward(nil, nil))
-        let (old, new) = (stale?.json.arrayMember("Items") ?? [], fresh?.json.arrayMember("Items") ?? [])
+        let (old, new) = (
+            stale?.json.arrayMember("Items") ?? [], fresh?.json.arrayMember("Items") ?? []
+        )
         let differing = Set(old.map { $0.serialized() }).symmetricDifference(
             new.map { $0.serialized() }
         )

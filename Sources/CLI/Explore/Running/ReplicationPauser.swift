@@ -21,16 +21,25 @@ import TemporaryClusters
     /// Gives the table a replica with all its items, and with `holds` pauses replication.
     ///
     /// An MRSC table is never held, because it acknowledges only replicated writes.
-    func makeTableGlobal(_ name: TestTableManager.RegionalTableName, isStrong: Bool, holds: Bool) async throws(ClusterError) {
+    func makeTableGlobal(_ name: TestTableManager.RegionalTableName, isStrong: Bool, holds: Bool)
+        async throws(ClusterError)
+    {
         if self.standbys[name] == nil {
-            self.standbys[name] = try await self.tables.ensureStandbyReplica(for: name, isStrong: isStrong)
+            self.standbys[name] = try await self.tables.ensureStandbyReplica(
+                for: name,
+                isStrong: isStrong
+            )
         }
-        guard holds, !self.isPaused(name), try await !self.tables.describeTable(name).isStrong else {
+        guard holds, !self.isPaused(name), try await !self.tables.describeTable(name).isStrong
+        else {
             return
         }
         let words = ["pause-replication", name.region, "--table=\(name.table)"]
         let request = try CommandCatalog.parseFault(words)
-        self.pauses[name] = try await self.cluster.call(SupervisorAPI.injectFault, request).id
+        self.pauses[name] = try await self.cluster.callControlAPI(
+            SupervisorAPI.injectFault,
+            request
+        ).id
         try await self.deliverAllChanges(of: name)
     }
 
@@ -40,7 +49,7 @@ import TemporaryClusters
             self.pauses[name] = nil
             // A heal returns before the changes have arrived.
             try await self.deliverAllChanges(of: name)
-            try await self.cluster.call(SupervisorAPI.heal, .init { $0.id = id })
+            try await self.cluster.callControlAPI(SupervisorAPI.heal, .init { $0.id = id })
         }
     }
 
@@ -48,14 +57,16 @@ import TemporaryClusters
 
     /// Delivers the oldest change of a table that is held back.
     func deliverNextChange(of table: String) async throws(ClusterError) {
-        try await self.cluster.call(
+        try await self.cluster.callControlAPI(
             SupervisorAPI.deliver,
             .init { ($0.next, $0.table) = (true, table) }
         )
     }
 
-    private func deliverAllChanges(of name: TestTableManager.RegionalTableName) async throws(ClusterError) {
-        try await self.cluster.call(
+    private func deliverAllChanges(of name: TestTableManager.RegionalTableName)
+        async throws(ClusterError)
+    {
+        try await self.cluster.callControlAPI(
             SupervisorAPI.deliver,
             .init { ($0.all, $0.table) = (true, name.table) }
         )

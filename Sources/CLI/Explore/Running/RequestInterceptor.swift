@@ -13,7 +13,7 @@ import TemporaryClusters
 /// Item requests execute one at a time, so the images around a write are exactly its own.
 @MainLoop final class RequestInterceptor {
     struct Settings {
-        var injections: [Injection] = []
+        var injections: [TrialInjection] = []
         /// Makes tables global as the injections would, but injects nothing.
         var isControlRun = false
         /// Makes every table an MRSC table when it is first used.
@@ -26,7 +26,7 @@ import TemporaryClusters
         /// Orders the requests of the test's threads and tasks.
         var isScheduled: Bool
 
-        init(like baseline: Run? = nil, level: Int? = nil) {
+        init(like baseline: RecordedTestRun? = nil, level: Int? = nil) {
             (self.tableNames, self.level) = (baseline?.tableNames ?? [:], level)
             self.isScheduled = baseline?.isScheduled == true
         }
@@ -47,15 +47,15 @@ import TemporaryClusters
     private let scheduler: InterleavingScheduler?
 
     private(set) var recorder: RequestRecorder
-    private var run: Run {
+    private var run: RecordedTestRun {
         get { self.recorder.run }
         _modify { yield &self.recorder.run }
     }
     private var lateWrites: [(request: ProxyRequest, index: Int, isOvertaken: Bool)] = []
     /// Whether tables are made global, and the request since which the standby serves.
     private var isSplit = false
-    private var failover: (effect: Effect, statement: Int?)?
-    private var duplicateDelivery: (injection: Injection, fault: String)?
+    private var failover: (effect: TrialFault, statement: Int?)?
+    private var duplicateDelivery: (injection: TrialInjection, fault: String)?
     private var isFinished = false
     private var failure: ClusterError?
 
@@ -71,11 +71,17 @@ import TemporaryClusters
         (self.settings, self.cluster, self.tables, self.loop) = (settings, cluster, tables, loop)
         self.replication = ReplicationPauser(cluster, tables)
         self.player = settings.rival.map {
-            CompetingCallReplayer($0, tables, self.replication, tokens: self.tokens, isStrong: settings.isStrong)
+            CompetingCallReplayer(
+                $0,
+                tables,
+                self.replication,
+                tokens: self.tokens,
+                isStrong: settings.isStrong
+            )
         }
     }
 
-    func enterTestPhase(_ phase: Phase) async {
+    func enterTestPhase(_ phase: TestPhase) async {
         await self.mutex.lock()
         defer { self.mutex.unlock() }
         if phase == .teardown { await self.endActiveFaults() }
@@ -83,7 +89,7 @@ import TemporaryClusters
     }
 
     /// Ends all faults and returns the record; throws if the cluster has failed.
-    func finishRecording() async throws(ClusterError) -> Run {
+    func finishRecording() async throws(ClusterError) -> RecordedTestRun {
         await self.enterTestPhase(.teardown)
         self.isFinished = true
         if let failure = self.failure { throw failure }
@@ -101,7 +107,7 @@ import TemporaryClusters
     }
 
     func respond(to request: ProxyRequest) async -> ProxyResponse? {
-        if request.path == Emulator.resetPath {
+        if request.path == ThirdPartyEmulator.resetPath {
             self.recordTableChange()
             for name in self.recorder.tables.keys { await self.prepareTableDeletion(name) }
         }
@@ -109,7 +115,9 @@ import TemporaryClusters
         else { return await self.forwardRequest(request) }
         let summary = RequestSummary(operation: operation, body: body)
         let home = self.tables.homeRegion(of: request)
-        let names = summary.tables.sorted().map { TestTableManager.RegionalTableName(region: home, table: $0) }
+        let names = summary.tables.sorted().map {
+            TestTableManager.RegionalTableName(region: home, table: $0)
+        }
         var turn: SchedulingDecision?
         if let scheduler = self.scheduler, self.recorder.phase == .call, !summary.parts.isEmpty,
             let client = request.site?.client
@@ -119,8 +127,17 @@ import TemporaryClusters
         await self.mutex.lock()
         let (response, isDelayed) =
             summary.parts.isEmpty && operation != "GetRecords"
-            ? (await self.handleTableRequest(request, operation: operation, table: names.first), false)
-            : await self.handleItemRequest(request, summary: summary, body: body, tables: names, turn: turn)
+            ? (
+                await self.handleTableRequest(request, operation: operation, table: names.first),
+                false
+            )
+            : await self.handleItemRequest(
+                request,
+                summary: summary,
+                body: body,
+                tables: names,
+                turn: turn
+            )
         if turn != nil { self.scheduler?.endTurn(of: self.run.requests.last) }
         self.mutex.unlock()
         if isDelayed { await self.loop.sleep(milliseconds: Self.delayMilliseconds) }
@@ -155,7 +172,11 @@ import TemporaryClusters
     // MARK: Requests on tables
 
     /// Forwards a request on a table, hiding the replicas that exploration has added.
-    private func handleTableRequest(_ request: ProxyRequest, operation: String, table name: TestTableManager.RegionalTableName?)
+    private func handleTableRequest(
+        _ request: ProxyRequest,
+        operation: String,
+        table name: TestTableManager.RegionalTableName?
+    )
         async -> ProxyResponse?
     {
         let isUndoable = ["Describe", "List", "CreateTable"].contains(where: operation.hasPrefix)
@@ -166,7 +187,9 @@ import TemporaryClusters
             self.run.createdTables.append((name.table, self.run.requests.count))
         }
         if operation == "GetShardIterator" { self.recorder.streamTable = name.table }
-        if operation == "DeleteTable", self.recorder.tables[name] != nil { await self.prepareTableDeletion(name) }
+        if operation == "DeleteTable", self.recorder.tables[name] != nil {
+            await self.prepareTableDeletion(name)
+        }
         let response = await self.forwardRequest(request)
         if name.region != request.signedRegion || operation == "UpdateTable" {
             self.tables.reloadRegions()
@@ -213,7 +236,11 @@ import TemporaryClusters
             else { continue }
             do throws(ClusterError) {
                 let holds = self.isSplit && !self.settings.isControlRun
-                try await self.replication.makeTableGlobal(name, isStrong: self.settings.isStrong, holds: holds)
+                try await self.replication.makeTableGlobal(
+                    name,
+                    isStrong: self.settings.isStrong,
+                    holds: holds
+                )
             } catch {
                 self.run.blocker = error.message
             }
@@ -222,20 +249,28 @@ import TemporaryClusters
 
     /// Ends the faults that have begun, and notes what the regions converge to.
     private func endActiveFaults() async {
-        for late in self.lateWrites { await self.applyLateWrite(late.request, firstAttempt: late.index) }
+        for late in self.lateWrites {
+            await self.applyLateWrite(late.request, firstAttempt: late.index)
+        }
         (self.lateWrites, self.isSplit, self.failover) = ([], false, nil)
         do throws(ClusterError) {
             try await self.player?.endCall()
             if let (injection, id) = self.duplicateDelivery.take() {
-                let report = try await self.cluster.call(SupervisorAPI.heal, .init { $0.id = id })
-                if report.healed.first?.requests?.hitCount != 0 { self.run.appliedInjections.insert(injection) }
+                let report = try await self.cluster.callControlAPI(
+                    SupervisorAPI.heal,
+                    .init { $0.id = id }
+                )
+                if report.healed.first?.requests?.hitCount != 0 {
+                    self.run.appliedInjections.insert(injection)
+                }
             }
             if self.settings.injections.isEmpty, !self.run.hasTriggers,
                 self.recorder.tables.values.contains(where: {
                     $0.description["LatestStreamArn"] != nil
                 })
             {
-                let triggers = try await self.cluster.call(SupervisorAPI.triggers).triggers
+                let triggers = try await self.cluster.callControlAPI(SupervisorAPI.triggers)
+                    .triggers
                 self.run.hasTriggers = !triggers.isEmpty
             }
             try await self.replication.resumeReplication()
@@ -245,8 +280,14 @@ import TemporaryClusters
         for exchange in self.run.requests {
             for change in exchange.changes
             where change.isHeld && self.run.converged[change.item.id] == nil {
-                let name = TestTableManager.RegionalTableName(region: exchange.region, table: change.part.table)
-                self.run.converged[change.item.id] = await self.tables.getItem(change.item.key, from: name)
+                let name = TestTableManager.RegionalTableName(
+                    region: exchange.region,
+                    table: change.part.table
+                )
+                self.run.converged[change.item.id] = await self.tables.getItem(
+                    change.item.key,
+                    from: name
+                )
             }
         }
     }
@@ -271,14 +312,21 @@ import TemporaryClusters
         exchange.turn = turn
         let isTarget = self.settings.injections.contains { $0.target == exchange.id }
         guard self.recorder.shouldRecord(exchange, isTarget: isTarget) else {
-            return (await self.forwardRequest(request, to: self.failoverRegion(for: request, tables: names)), false)
+            return (
+                await self.forwardRequest(
+                    request,
+                    to: self.failoverRegion(for: request, tables: names)
+                ), false
+            )
         }
-        do throws(ClusterError) { try await self.player?.willSendRequest(exchange, after: self.run) } catch
-        { self.failure = error }
+        do throws(ClusterError) {
+            try await self.player?.willSendRequest(exchange, after: self.run)
+        } catch { self.failure = error }
         let index = self.run.requests.count
         let injection =
             exchange.firstAttempt == nil
-            ? await self.startFaults(for: exchange, tables: names) : self.findInjection(forRetry: exchange)
+            ? await self.startFaults(for: exchange, tables: names)
+            : self.findInjection(forRetry: exchange)
         let region = self.failoverRegion(for: request, tables: names)
         let response = await self.executeAndRecord(request, &exchange, in: region, with: injection)
         if let injection, exchange.effect != nil {
@@ -297,7 +345,7 @@ import TemporaryClusters
     }
 
     /// The fault that goes on to hit a retry of its target.
-    private func findInjection(forRetry retry: InterceptedRequest) -> Injection? {
+    private func findInjection(forRetry retry: InterceptedRequest) -> TrialInjection? {
         guard let first = retry.firstAttempt,
             let injection = self.run.appliedInjections.first(where: { $0.target == retry.id })
         else { return nil }
@@ -309,13 +357,16 @@ import TemporaryClusters
     }
 
     /// Starts the faults that begin with this request, and returns the one that it is to carry.
-    private func startFaults(for exchange: InterceptedRequest, tables names: [TestTableManager.RegionalTableName]) async -> Injection? {
+    private func startFaults(
+        for exchange: InterceptedRequest,
+        tables names: [TestTableManager.RegionalTableName]
+    ) async -> TrialInjection? {
         if self.settings.injections.contains(where: { $0.heldFrom == exchange.id }) {
             self.isSplit = true
             await self.prepareTables(names)
         }
         guard !self.settings.isControlRun else { return nil }
-        let duplicate = Effect.duplicateDelivery
+        let duplicate = TrialFault.duplicateDelivery
         let injections = self.settings.injections
         // A trigger can run at any time, so this fault lasts from the first request on.
         if self.run.requests.isEmpty,
@@ -323,7 +374,10 @@ import TemporaryClusters
         {
             do throws(ClusterError) {
                 let request = try CommandCatalog.parseFault(["request", "--effect", duplicate.name])
-                let fault = try await self.cluster.call(SupervisorAPI.injectFault, request)
+                let fault = try await self.cluster.callControlAPI(
+                    SupervisorAPI.injectFault,
+                    request
+                )
                 self.duplicateDelivery = (injection, fault.id)
             } catch {
                 self.failure = error
@@ -350,13 +404,18 @@ import TemporaryClusters
                 $0.isHeld && $0.before != $0.after
             })
         else { return }
-        do throws(ClusterError) { try await self.replication.deliverNextChange(of: change.part.table) } catch {
+        do throws(ClusterError) {
+            try await self.replication.deliverNextChange(of: change.part.table)
+        } catch {
             self.failure = error
         }
     }
 
     /// The standby region, if it serves this request.
-    private func failoverRegion(for request: ProxyRequest, tables names: [TestTableManager.RegionalTableName]) -> String? {
+    private func failoverRegion(
+        for request: ProxyRequest,
+        tables names: [TestTableManager.RegionalTableName]
+    ) -> String? {
         guard let (effect, statement) = self.failover, request.operation != "GetRecords" else {
             return nil
         }
@@ -374,7 +433,7 @@ import TemporaryClusters
         _ request: ProxyRequest,
         _ exchange: inout InterceptedRequest,
         in region: String?,
-        with injection: Injection?
+        with injection: TrialInjection?
     ) async -> ProxyResponse? {
         let home = self.tables.homeRegion(of: request)
         exchange.region = region ?? home
@@ -400,7 +459,10 @@ import TemporaryClusters
         where (exchange.error == nil || isUnconfirmed)
             && !exchange.unprocessed.contains(change.item.id)
         {
-            let name = TestTableManager.RegionalTableName(region: exchange.region, table: change.part.table)
+            let name = TestTableManager.RegionalTableName(
+                region: exchange.region,
+                table: change.part.table
+            )
             change.after = await self.tables.getItem(change.item.key, from: name)
             self.recorder.imageBytes +=
                 change.before.serialized().count + change.after.serialized().count
@@ -413,7 +475,7 @@ import TemporaryClusters
         _ request: ProxyRequest,
         _ exchange: InterceptedRequest,
         to region: String?,
-        with injection: Injection?
+        with injection: TrialInjection?
     ) async -> ProxyResponse? {
         guard let injection else { return await self.forwardRequest(request, to: region) }
         let name = TestTableManager.RegionalTableName(
@@ -425,10 +487,11 @@ import TemporaryClusters
             body: (try? JSONValue(parsing: request.body)) ?? [:],
             exchange: exchange,
             table: self.recorder.tables[name]?.description,
-            recentWrites: earlier.filter { $0.isFromCodeUnderTest(level: self.settings.level) }.flatMap(
-                \.changes
-            )
-            .filter { $0.before != $0.after && exchange.touchesItem(of: $0) }
+            recentWrites: earlier.filter { $0.isFromCodeUnderTest(level: self.settings.level) }
+                .flatMap(
+                    \.changes
+                )
+                .filter { $0.before != $0.after && exchange.touchesItem(of: $0) }
         ) { query, body in
             await self.forwardRequest(request, to: region, query: query, body: body)
         }.sendWithFault(injection)

@@ -19,8 +19,8 @@ struct RequestRecorder {
     /// Further reads of a call site are not recorded, so that a loop leaves room for other sites.
     private static let readsPerSiteMax = 200
 
-    var run = Run()
-    var phase = Phase.call
+    var run = RecordedTestRun()
+    var phase = TestPhase.call
     var tables: [TestTableManager.RegionalTableName: Table] = [:]
     var streamTable: String?
     /// The latest call that began with a request on a table, which carried its arguments.
@@ -94,9 +94,13 @@ struct RequestRecorder {
             region: home
         )
         exchange.items = zip(summary.parts, tables).map { part, table in
-            guard let table, part.index == nil, let key = part.attributes.extractKey(names: table.keyNames)
+            guard let table, part.index == nil,
+                let key = part.attributes.extractKey(names: table.keyNames)
             else { return nil }
-            return InterceptedRequest.Item(id: ItemID(table: table.number, key: key.serialized()), key: key)
+            return InterceptedRequest.Item(
+                id: ItemID(table: table.number, key: key.serialized()),
+                key: key
+            )
         }
         exchange.readsGlobalIndex = zip(summary.parts, tables).contains { part, table in
             let locals = table?.description.arrayMember("LocalSecondaryIndexes") ?? []

@@ -24,12 +24,12 @@ import JSON
     private static let keptItemsMax = 100_000
 
     private var state: ClusterState
-    private let emulator: Emulator?
+    private let emulator: ThirdPartyEmulator?
     let pool: ConnectionPool
     /// The replicas that exploration has added to each table.
     private(set) var addedReplicas: [RegionalTableName: [String]] = [:]
 
-    init(_ state: ClusterState, _ pool: ConnectionPool, like emulator: Emulator?) {
+    init(_ state: ClusterState, _ pool: ConnectionPool, like emulator: ThirdPartyEmulator?) {
         (self.state, self.pool, self.emulator) = (state, pool, emulator)
     }
 
@@ -59,7 +59,8 @@ import JSON
         async
         throws(ClusterError) -> JSONValue
     {
-        let body = name.table.isEmpty ? members : members.addingMembers(["TableName": .string(name.table)])
+        let body =
+            name.table.isEmpty ? members : members.addingMembers(["TableName": .string(name.table)])
         let bytes = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
             .serialize(body: body.serialized())
         let response = await self.pool.send(bytes, to: self.servingRegion(for: name.region).port)
@@ -76,14 +77,20 @@ import JSON
 
     /// Returns the latest version of an item in a region, or null.
     func getItem(_ key: JSONValue, from name: RegionalTableName) async -> JSONValue {
-        let response = try? await self.callDynamoDB("GetItem", on: name, ["Key": key, "ConsistentRead": true])
+        let response = try? await self.callDynamoDB(
+            "GetItem",
+            on: name,
+            ["Key": key, "ConsistentRead": true]
+        )
         return response?["Item"] ?? .null
     }
 
     // MARK: Replicas
 
     /// Makes a table global unless it is, and returns a region that can take over from its own.
-    func ensureStandbyReplica(for name: RegionalTableName, isStrong: Bool) async throws(ClusterError) -> String {
+    func ensureStandbyReplica(for name: RegionalTableName, isStrong: Bool)
+        async throws(ClusterError) -> String
+    {
         let description = try await self.describeTable(name)
         if let other = description.replicaRegions.first(where: { $0 != name.region }) {
             return other
@@ -93,7 +100,9 @@ import JSON
             try await self.callDynamoDB("UpdateTable", on: name, ["BillingMode": "PAY_PER_REQUEST"])
         }
         let regions = Array(Self.standbys.filter { $0 != name.region }.prefix(isStrong ? 2 : 1))
-        let actions = regions.map { ReplicaCreation.makeCreateAction(in: $0, of: description) }
+        let actions = regions.map {
+            CreateReplicaActionBuilder.makeCreateAction(in: $0, of: description)
+        }
         var update: JSONValue = ["ReplicaUpdates": .array(actions)]
         if isStrong { update["MultiRegionConsistency"] = "STRONG" }
         try await self.callDynamoDB("UpdateTable", on: name, update)
@@ -130,7 +139,8 @@ import JSON
     @discardableResult
     func reset(to kept: Snapshot) async throws(ClusterError) -> Bool {
         var (names, attemptsLeft) = (try await self.listTables(), 10)
-        while case let extra = names.filter({ !self.shouldKeepTable($0, in: kept) }), !extra.isEmpty {
+        while case let extra = names.filter({ !self.shouldKeepTable($0, in: kept) }), !extra.isEmpty
+        {
             attemptsLeft -= 1
             for name in extra {
                 do throws(ClusterError) {
@@ -160,28 +170,45 @@ import JSON
     private func makeDeletable(_ name: RegionalTableName) async throws(ClusterError) {
         let description = try await self.describeTable(name)
         if description["DeletionProtectionEnabled"] == true {
-            try await self.callDynamoDB("UpdateTable", on: name, ["DeletionProtectionEnabled": false])
+            try await self.callDynamoDB(
+                "UpdateTable",
+                on: name,
+                ["DeletionProtectionEnabled": false]
+            )
         } else if description.isStrong {
             let others = description.replicaRegions.filter { $0 != name.region }
-            var update: JSONValue = ["ReplicaUpdates": Self.makeReplicaUpdates("Delete", regions: others)]
+            var update: JSONValue = [
+                "ReplicaUpdates": Self.makeReplicaUpdates("Delete", regions: others)
+            ]
             let witnesses = description.arrayMember("GlobalTableWitnesses").compactMap {
                 $0["RegionName"]?.string
             }
             if !witnesses.isEmpty {
-                update["GlobalTableWitnessUpdates"] = Self.makeReplicaUpdates("Delete", regions: witnesses)
+                update["GlobalTableWitnessUpdates"] = Self.makeReplicaUpdates(
+                    "Delete",
+                    regions: witnesses
+                )
             }
             try await self.callDynamoDB("UpdateTable", on: name, update)
         }
     }
 
-    private func restoreItems(_ contents: Contents, of name: RegionalTableName) async throws(ClusterError) {
+    private func restoreItems(_ contents: Contents, of name: RegionalTableName)
+        async throws(ClusterError)
+    {
         func indexByKey(_ items: [JSONValue]) -> [[UInt8]: JSONValue] {
             let keys = items.map { $0.extractKey(names: contents.keyNames)?.serialized() ?? [] }
             return Dictionary(zip(keys, items)) { first, _ in first }
         }
-        let (wanted, present) = (indexByKey(contents.items), indexByKey(try await self.scanAllItems(name)))
+        let (wanted, present) = (
+            indexByKey(contents.items), indexByKey(try await self.scanAllItems(name))
+        )
         for (key, item) in present where wanted[key] == nil {
-            try await self.callDynamoDB("DeleteItem", on: name, ["Key": item.extractKey(names: contents.keyNames) ?? .null])
+            try await self.callDynamoDB(
+                "DeleteItem",
+                on: name,
+                ["Key": item.extractKey(names: contents.keyNames) ?? .null]
+            )
         }
         for (key, item) in wanted where present[key] != item {
             try await self.callDynamoDB("PutItem", on: name, ["Item": item])
@@ -194,7 +221,7 @@ import JSON
             var pages = ListTablesPaginator()
             let scope = RegionalTableName(region: region, table: "")
             while let request = pages.nextRequest {
-                pages.add(try await self.callDynamoDB("ListTables", on: scope, request))
+                pages.addPage(try await self.callDynamoDB("ListTables", on: scope, request))
             }
             names += pages.names.map { RegionalTableName(region: region, table: $0) }
         }
@@ -220,9 +247,13 @@ import JSON
 
 /// Table descriptions and items.
 extension JSONValue {
-    var keyNames: [String] { self.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string } }
+    var keyNames: [String] {
+        self.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string }
+    }
     var isStrong: Bool { self["MultiRegionConsistency"] == "STRONG" }
-    var replicaRegions: [String] { self.arrayMember("Replicas").compactMap { $0["RegionName"]?.string } }
+    var replicaRegions: [String] {
+        self.arrayMember("Replicas").compactMap { $0["RegionName"]?.string }
+    }
 
     /// The item's key; nil if it lacks a part.
     func extractKey(names: [String]) -> JSONValue? {

@@ -9,7 +9,7 @@ extension TestWorker {
         var recorder: RequestRecorder
         var tables: TestTableManager.Snapshot
         /// The fork without faults that has shown whether forking works.
-        var firstFork: Run?
+        var firstFork: RecordedTestRun?
     }
 
     /// The duration below which rerunning a test is faster than forking a process with boto3.
@@ -20,7 +20,8 @@ extension TestWorker {
     func stopForking(_ test: String?) { self.canFork[test] = false }
 
     /// Brings a test to its checkpoint unless it is there; returns false if it is not to be forked.
-    func pauseTestForForking(_ test: String, like baseline: Run, level: Int?) async throws(ClusterError)
+    func pauseTestForForking(_ test: String, like baseline: RecordedTestRun, level: Int?)
+        async throws(ClusterError)
         -> Bool
     {
         guard self.options.forks, self.testList?.runner == TestList.pytest,
@@ -47,7 +48,9 @@ extension TestWorker {
             tables: try await self.tables.takeSnapshot()
         )
         if self.canFork[test] == nil {
-            let isEarly = !interceptor.recorder.run.requests.contains { $0.isFromCodeUnderTest(level: level) }
+            let isEarly = !interceptor.recorder.run.requests.contains {
+                $0.isFromCodeUnderTest(level: level)
+            }
             let trial = try await self.runForkedTest(settings, timeout: timeout)
             self.canFork[test] =
                 isEarly && trial?.outcome == .passed
@@ -59,7 +62,7 @@ extension TestWorker {
 
     /// Runs the paused test in a fork, or returns nil if an earlier fork has deleted a table.
     func runForkedTest(_ settings: RequestInterceptor.Settings, timeout: Timeout)
-        async throws(ClusterError) -> Run?
+        async throws(ClusterError) -> RecordedTestRun?
     {
         guard let checkpoint = self.checkpoint, try await self.tables.reset(to: checkpoint.tables)
         else { return nil }
@@ -84,7 +87,7 @@ extension TestWorker {
     }
 }
 
-extension Run {
+extension RecordedTestRun {
     /// Whether restoring items undoes all that the test does from the program's first request on.
     fileprivate func canUndoByRestoringItems(level: Int?) -> Bool {
         guard level != nil, !self.hasTriggers, !self.isTruncated, !self.isScheduled,

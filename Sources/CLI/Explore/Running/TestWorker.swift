@@ -11,7 +11,7 @@ import Topology
     enum DiscoveryResult {
         case tests(TestList)
         /// The command has ended without listing further tests.
-        case command(Run)
+        case command(RecordedTestRun)
     }
 
     struct Timeout {
@@ -66,7 +66,7 @@ import Topology
     var latestTrialTest: String?
     var trialRunCount = 0
     /// The serial orders of the latest test's races, with the time of the rival's recording.
-    var serialRuns: [Trial: (recordedAt: UInt64, run: Run)] = [:]
+    var serialRuns: [FaultTrial: (recordedAt: UInt64, run: RecordedTestRun)] = [:]
 
     init(_ options: ExploreOptions, on loop: EventLoop) async throws(ClusterError) {
         (self.options, self.loop) = (options, loop)
@@ -129,7 +129,9 @@ import Topology
         return try await self.awaitTestList(self.installInterceptor(.init()))
     }
 
-    private func awaitTestList(_ interceptor: RequestInterceptor) async throws(ClusterError) -> DiscoveryResult {
+    private func awaitTestList(_ interceptor: RequestInterceptor) async throws(ClusterError)
+        -> DiscoveryResult
+    {
         let start = self.loop.now
         self.testList = nil
         let event = await self.runner.nextEvent(timeout: self.options.baselineTimeout.usual)
@@ -149,7 +151,7 @@ import Topology
     }
 
     /// Runs a test without faults, and again in a new process if earlier runs may have broken it.
-    func runFirstBaseline(of test: String) async throws(ClusterError) -> Run {
+    func runFirstBaseline(of test: String) async throws(ClusterError) -> RecordedTestRun {
         let wasUsed = self.isUsed
         let run = try await self.runInRepeatableOrder(test)
         guard case .failed = run.outcome, wasUsed, self.restartsLeft > 0 else { return run }
@@ -160,7 +162,8 @@ import Topology
     }
 
     /// Runs a test freely, and again under a scheduler if its threads or tasks share an item.
-    private func runInRepeatableOrder(_ test: String) async throws(ClusterError) -> Run {
+    private func runInRepeatableOrder(_ test: String) async throws(ClusterError) -> RecordedTestRun
+    {
         let timeout = self.options.firstRunTimeout
         var free = try await self.runTest(test, .init(), timeout: timeout)
         guard free.hasConflictingClients, free.outcome != .hung else { return free }
@@ -182,7 +185,9 @@ import Topology
     }
 
     /// Repeats a passing run with a new setup, which shows the values that vary by themselves.
-    func runSecondBaseline(of test: String?, first: Run, level: Int?) async throws(ClusterError) -> Run {
+    func runSecondBaseline(of test: String?, first: RecordedTestRun, level: Int?)
+        async throws(ClusterError) -> RecordedTestRun
+    {
         let (settings, timeout) = (
             RequestInterceptor.Settings(like: first, level: level), self.options.baselineTimeout
         )
@@ -206,16 +211,25 @@ import Topology
     func runTest(
         _ test: String?,
         _ settings: RequestInterceptor.Settings,
-        forkingLike baseline: Run? = nil,
+        forkingLike baseline: RecordedTestRun? = nil,
         timeout: Timeout
-    ) async throws(ClusterError) -> Run {
-        guard let test else { return try await self.awaitTestResult(from: self.launchCommand(settings), timeout: timeout) }
-        if let baseline, try await self.pauseTestForForking(test, like: baseline, level: settings.level),
+    ) async throws(ClusterError) -> RecordedTestRun {
+        guard let test else {
+            return try await self.awaitTestResult(
+                from: self.launchCommand(settings),
+                timeout: timeout
+            )
+        }
+        if let baseline,
+            try await self.pauseTestForForking(test, like: baseline, level: settings.level),
             let run = try await self.runForkedTest(settings, timeout: timeout)
         {
             return run
         }
-        return try await self.awaitTestResult(from: self.startTest(test, settings), timeout: timeout)
+        return try await self.awaitTestResult(
+            from: self.startTest(test, settings),
+            timeout: timeout
+        )
     }
 
     func startTest(
@@ -229,7 +243,9 @@ import Topology
             && self.runnerHasTest(test)
         if try await !(isUsable ? self.tables.reset(to: self.initialTables) : false) {
             var suite = try await self.discoverTests()
-            while case .tests = suite, !self.runnerHasTest(test) { suite = try await self.advanceToNextRunner() }
+            while case .tests = suite, !self.runnerHasTest(test) {
+                suite = try await self.advanceToNextRunner()
+            }
             guard case .tests = suite else {
                 let lines = self.output.lastLines(20)
                 throw ClusterError(
@@ -243,7 +259,9 @@ import Topology
         }
         self.isUsed = true
         let keepsSession = self.keepsSession && self.options.forks
-        try self.runner.sendCommand(.init(test: test, pausesAtLevel: level, keepsSession: keepsSession))
+        try self.runner.sendCommand(
+            .init(test: test, pausesAtLevel: level, keepsSession: keepsSession)
+        )
         return self.installInterceptor(settings)
     }
 
@@ -251,8 +269,9 @@ import Topology
         !self.hasSeveralRunners || self.testList?.tests.contains(test) == true
     }
 
-    func awaitTestResult(from interceptor: RequestInterceptor, timeout: Timeout) async throws(ClusterError)
-        -> Run
+    func awaitTestResult(from interceptor: RequestInterceptor, timeout: Timeout)
+        async throws(ClusterError)
+        -> RecordedTestRun
     {
         let start = self.loop.now
         let event = await self.runner.nextEvent(timeout: timeout.usual + timeout.grace)
@@ -263,7 +282,8 @@ import Topology
 
     // MARK: The process
 
-    private func launchCommand(_ settings: RequestInterceptor.Settings) async throws(ClusterError) -> RequestInterceptor
+    private func launchCommand(_ settings: RequestInterceptor.Settings) async throws(ClusterError)
+        -> RequestInterceptor
     {
         await self.runner.stop()
         try await self.tables.reset(to: [:])
@@ -271,11 +291,14 @@ import Topology
         (self.needsRestart, self.isUsed, self.checkpoint) = (false, false, nil)
         let address = "http://127.0.0.1:\(self.proxy.port)"
         let path = self.options.isWholeCommand ? nil : (self.runner as? AdapterTestRunner)?.path
-        let environment = self.temporaryCluster.clientEnvironment(keepsCredentials: false).settingVariables([
-            "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
-            "ATOLL_EXPLORE": address + (path ?? ""),
-            "ATOLL_UNIT": self.options.runner.runsFiles ? "file" : "test",
-        ]).settingVariables(self.adapter?.environmentVariables(ownPorts: [self.proxy.port]) ?? [:])
+        let environment = self.temporaryCluster.clientEnvironment(keepsCredentials: false)
+            .settingVariables([
+                "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
+                "ATOLL_EXPLORE": address + (path ?? ""),
+                "ATOLL_UNIT": self.options.runner.runsFiles ? "file" : "test",
+            ]).settingVariables(
+                self.adapter?.environmentVariables(ownPorts: [self.proxy.port]) ?? [:]
+            )
         let interceptor = self.installInterceptor(settings)
         try self.runner.start(environment)
         return interceptor
@@ -304,14 +327,14 @@ import Topology
     }
 
     func finishRun(_ interceptor: RequestInterceptor, event: TestRunnerEvent, since start: UInt64)
-        async throws(ClusterError) -> Run
+        async throws(ClusterError) -> RecordedTestRun
     {
         let nanoseconds = self.loop.now - start
-        let outcome: Run.Outcome
+        let outcome: RecordedTestRun.Outcome
         switch event {
         case .finished(let message):
             outcome =
-                message.failure.map(Run.Outcome.failed)
+                message.failure.map(RecordedTestRun.Outcome.failed)
                 ?? (message.isSkipped == true ? .skipped : .passed)
         case .exited(0) where self.testList != nil && self.runner is AdapterTestRunner:
             outcome = .failed(

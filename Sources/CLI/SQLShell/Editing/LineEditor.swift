@@ -46,7 +46,9 @@ import Glibc
         Self.current = self
         InterruptSignal.reset()
         defer { Self.current = nil }
-        guard let line = readline(prompt) else { return InterruptSignal.wasReceived ? .dropped : .end }
+        guard let line = readline(prompt) else {
+            return InterruptSignal.wasReceived ? .dropped : .end
+        }
         defer { free(line) }
         // Clear any Ctrl-C that interrupted a completion.
         InterruptSignal.reset()

@@ -4,7 +4,9 @@ import PartiQL
 enum PartiQLHints {
     /// Returns a hint for an error, or an empty string if DynamoDB's message is enough.
     static func hint(for error: StatementError, in text: String) -> String {
-        if !StatementInput.isStatement(text) { return self.hintForVerb(StatementInput.leadingKeyword(text)) }
+        if !StatementTextAnalyzer.isStatement(text) {
+            return self.hintForVerb(StatementTextAnalyzer.leadingKeyword(text))
+        }
         let token = self.offendingToken(error, in: text)
         if token == "=" { return text.contains("==") ? "Equality is a single =." : "" }
         if let advice = self.byToken[token.uppercased()] { return advice }
@@ -25,7 +27,7 @@ enum PartiQLHints {
             return "The shell does not support ? parameters; write the value instead."
         default: break
         }
-        let isInsert = StatementInput.leadingKeyword(text) == "INSERT"
+        let isInsert = StatementTextAnalyzer.leadingKeyword(text) == "INSERT"
         return isInsert ? "The syntax is INSERT INTO table VALUE {'name': 'value', …}." : ""
     }
 

@@ -29,7 +29,8 @@ struct SQLScriptReader {
     mutating func next() throws(ClusterError) -> String? {
         while true {
             if self.offset == 0, self.text.starts(with: Self.byteOrderMark) { self.offset = 3 }
-            guard let start = StatementText.findStatementStart(in: self.text, from: self.offset) else {
+            guard let start = StatementText.findStatementStart(in: self.text, from: self.offset)
+            else {
                 // A comment may go on until its line ends.
                 let line = self.text[self.offset...].lastIndex { $0 == 0x0A || $0 == 0x0D }
                 self.offset = line ?? self.offset

@@ -23,7 +23,9 @@ struct TabCompleter {
         if before.isEmpty, word.first == "\\" { return self.commands.filter { $0.hasPrefix(word) } }
         if before == ["\\region"] { return self.regions.filter { $0.hasPrefix(word) } }
         if Self.tableWords.contains(before.last?.uppercased() ?? "") {
-            guard let dot = word.lastIndex(of: ".") else { return self.matchingNames(self.tables, prefix: word) }
+            guard let dot = word.lastIndex(of: ".") else {
+                return self.matchingNames(self.tables, prefix: word)
+            }
             let table = String(word[..<dot]).filter { $0 != "\"" }
             let prefix = String(word[...dot])
             return self.attributes(table).indexes.map { prefix + StatementText.quoteIdentifier($0) }

@@ -59,7 +59,7 @@ struct RegionComparison {
         _ endpoints: SQLRegionClient,
         _ tables: inout TableSchemaCache
     ) throws(ClusterError) {
-        let parsed = StatementInput.parseStatement(statement)
+        let parsed = StatementTextAnalyzer.parseStatement(statement)
         let table = parsed?.table ?? ""
         if case .select(let selection)? = parsed {
             self.showsAll = selection.list == nil && selection.source.index == nil
@@ -68,7 +68,9 @@ struct RegionComparison {
         }
         let regions = endpoints.regions
         self.keys = tables.fetchKeyAttributes(of: table, using: endpoints)
-        let query: JSONValue = ["Statement": .string(Self.addingKeyColumns(to: statement, keys: self.keys))]
+        let query: JSONValue = [
+            "Statement": .string(Self.addingKeyColumns(to: statement, keys: self.keys))
+        ]
         let responses = try endpoints.send(
             regions.map { .init(region: $0, operation: "ExecuteStatement", body: query) }
         )
@@ -91,14 +93,14 @@ struct RegionComparison {
 
     /// Adds the table's keys to a SELECT's list, so that items can be matched across regions.
     private static func addingKeyColumns(to text: String, keys: [String]) -> String {
-        guard case .select(let selection)? = StatementInput.parseStatement(text),
+        guard case .select(let selection)? = StatementTextAnalyzer.parseStatement(text),
             selection.list != nil
         else { return text }
         let missing = keys.filter { !selection.attributes.contains(Array($0.utf8)) }
         guard !missing.isEmpty else { return text }
         let names = missing.map(StatementText.quoteIdentifier).joined(separator: ", ")
         let longer = "SELECT \(names), \(text.dropFirst("SELECT".count))"
-        return StatementInput.parseStatement(longer) == nil ? text : longer
+        return StatementTextAnalyzer.parseStatement(longer) == nil ? text : longer
     }
 
     /// The error that all regions returned alike, as they do for an invalid statement.
@@ -145,8 +147,10 @@ struct RegionComparison {
     }
 
     private func formatKey(_ key: JSONValue) -> String {
-        (key.members ?? []).map { "\(ShellItemFormatter.sanitizeName($0.name)) \(ShellItemFormatter.formatSingleLine($0.value, style: .plain))" }
-            .joined(separator: ", ")
+        (key.members ?? []).map {
+            "\(ShellItemFormatter.sanitizeName($0.name)) \(ShellItemFormatter.formatSingleLine($0.value, style: .plain))"
+        }
+        .joined(separator: ", ")
     }
 
     /// Whether a region's result shows either the item or its absence.
@@ -158,7 +162,9 @@ struct RegionComparison {
     /// Whether all regions with a conclusive result returned the same item.
     func regionsAgree(on row: Row) -> Bool {
         let conclusive = self.results.indices.filter { self.hasDefiniteResult(in: $0, for: row) }
-        return conclusive.allSatisfy { Self.areEqual(row.versions[$0], row.versions[conclusive[0]]) }
+        return conclusive.allSatisfy {
+            Self.areEqual(row.versions[$0], row.versions[conclusive[0]])
+        }
     }
 
     /// Returns the region with the winning version, or nil if some region's state is unknown.

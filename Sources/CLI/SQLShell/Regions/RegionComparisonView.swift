@@ -42,11 +42,18 @@ struct RegionComparisonView {
     private func renderItemTable(_ row: RegionComparison.Row) -> String {
         var table = ReportTable(headings: [row.name] + self.comparison.results.map(\.region))
         // Compare the other versions with the winning one.
-        let newest = self.comparison.regionsAgree(on: row) ? nil : self.comparison.regionWithNewestVersion(of: row)
+        let newest =
+            self.comparison.regionsAgree(on: row)
+            ? nil : self.comparison.regionWithNewestVersion(of: row)
         for name in self.attributeNames(of: row) {
-            table.addRow([.plain(ShellItemFormatter.sanitizeName(name))] + self.makeValueCells(name, of: row, newest: newest))
+            table.addRow(
+                [.plain(ShellItemFormatter.sanitizeName(name))]
+                    + self.makeValueCells(name, of: row, newest: newest)
+            )
         }
-        let cells = self.comparison.results.indices.map { self.makeLastWriteCells(row, region: $0, newest: newest) }
+        let cells = self.comparison.results.indices.map {
+            self.makeLastWriteCells(row, region: $0, newest: newest)
+        }
         table.addRow([.dim("written")] + cells.map(\.time))
         table.addRow([.dim("in")] + cells.map(\.place))
         return table.rendered(self.style) + "\n"
@@ -106,7 +113,9 @@ struct RegionComparisonView {
         region: Int,
         newest: Int?
     ) -> (time: TableCell, place: TableCell) {
-        guard self.comparison.results[region].rejection == nil else { return (.dim("?"), .dim("?")) }
+        guard self.comparison.results[region].rejection == nil else {
+            return (.dim("?"), .dim("?"))
+        }
         guard self.comparison.hasDefiniteResult(in: region, for: row) else {
             return (.dim("not on the first page"), .plain(""))
         }
@@ -122,7 +131,9 @@ struct RegionComparisonView {
             }
         let isBehind = newest.map { state.origin != row.states[$0].origin } ?? false
         let writer = ShellItemFormatter.sanitizeName(state.origin?.region ?? "")
-        return isBehind ? (.warning(Self.differenceMarker + text), .warning(writer)) : (.dim(text), .dim(writer))
+        return isBehind
+            ? (.warning(Self.differenceMarker + text), .warning(writer))
+            : (.dim(text), .dim(writer))
     }
 
     // MARK: Regions
@@ -182,7 +193,8 @@ struct RegionComparisonView {
         let regions = self.comparison.results.map { result -> JSONValue in
             [
                 "region": .string(result.region),
-                "items": result.rejection == nil ? .array(result.items.map(ShellItemFormatter.unmarshalItem)) : .null,
+                "items": result.rejection == nil
+                    ? .array(result.items.map(ShellItemFormatter.unmarshalItem)) : .null,
                 "isWhole": .bool(result.rejection == nil && !result.hasMore),
                 "error": result.rejection.map { .string($0.message) } ?? .null,
             ]
@@ -205,9 +217,12 @@ struct RegionComparisonView {
                 "in": origin.map { .string($0.region) } ?? .null,
             ]
         }
-        let newest = self.comparison.regionWithNewestVersion(of: row).map { self.comparison.results[$0].region }
+        let newest = self.comparison.regionWithNewestVersion(of: row).map {
+            self.comparison.results[$0].region
+        }
         return [
-            "key": row.key.map(ShellItemFormatter.unmarshalItem) ?? .string(row.name), "versions": .array(versions),
+            "key": row.key.map(ShellItemFormatter.unmarshalItem) ?? .string(row.name),
+            "versions": .array(versions),
             "newest": newest.map { .string($0) } ?? .null,
         ]
     }

@@ -17,7 +17,8 @@ struct RegionLags {
     private let lags: [String: [Lag]]?
 
     init(of table: String, _ cluster: ClusterState) {
-        guard let report = try? ControlClient(cluster: cluster).call(SupervisorAPI.lag).value else {
+        guard let report = try? ControlClient(cluster: cluster).callRoute(SupervisorAPI.lag).value
+        else {
             self.lags = nil
             return
         }

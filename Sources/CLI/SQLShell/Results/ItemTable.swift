@@ -61,7 +61,9 @@ struct ItemTable {
         }
         let hidden = names.dropFirst(shown.count)
         guard !hidden.isEmpty else { return table.rendered(style) }
-        let named = hidden.prefix(Self.namedMax).map(ShellItemFormatter.sanitizeName).joined(separator: ", ")
+        let named = hidden.prefix(Self.namedMax).map(ShellItemFormatter.sanitizeName).joined(
+            separator: ", "
+        )
         let more = hidden.count > Self.namedMax ? " and \(hidden.count - Self.namedMax) more" : ""
         let note = "and \(named)\(more); \\x shows all"
         return table.rendered(style) + style.dim(note) + "\n"
@@ -72,7 +74,10 @@ struct ItemTable {
         return self.items.enumerated().map { index, item in
             var table = ReportTable()
             for name in names where item[name] != nil {
-                table.addRow([.dim(ShellItemFormatter.sanitizeName(name)), .plain(self.formatCell(name, of: item, style: style))])
+                table.addRow([
+                    .dim(ShellItemFormatter.sanitizeName(name)),
+                    .plain(self.formatCell(name, of: item, style: style)),
+                ])
             }
             return style.dim("item \(index + 1)") + "\n" + table.rendered(style)
         }.joined()

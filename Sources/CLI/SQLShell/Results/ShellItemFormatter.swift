@@ -77,7 +77,9 @@ enum ShellItemFormatter {
     static func replacingControlCharacters(_ text: some StringProtocol) -> String {
         String(
             String.UnicodeScalarView(
-                text.unicodeScalars.map { self.isControlCharacter($0) ? ($0 == "\t" ? " " : "·") : $0 }
+                text.unicodeScalars.map {
+                    self.isControlCharacter($0) ? ($0 == "\t" ? " " : "·") : $0
+                }
             )
         )
     }
@@ -94,7 +96,9 @@ enum ShellItemFormatter {
     // MARK: Programs
 
     /// Items in plain JSON, one a line.
-    static func formatJSONLines(_ items: [JSONValue]) -> String { self.formatJSONLines(plain: items.map(self.unmarshalItem)) }
+    static func formatJSONLines(_ items: [JSONValue]) -> String {
+        self.formatJSONLines(plain: items.map(self.unmarshalItem))
+    }
 
     /// Formats values as JSON lines, escaping terminal control characters.
     static func formatJSONLines(plain values: [JSONValue]) -> String {

@@ -52,10 +52,11 @@ import PartiQL
             case .line(let line):
                 let isFirst = text.isEmpty
                 let isOpen = self.unclosedQuote(in: text) != nil
-                historyEntry += (isFirst ? "" : isOpen || historyEntry.contains("--") ? "\n" : " ") + line
+                historyEntry +=
+                    (isFirst ? "" : isOpen || historyEntry.contains("--") ? "\n" : " ") + line
                 text += isFirst ? line : "\n" + line
                 let isCommand = isFirst && ShellSession.parseShellCommand(in: line) != nil
-                let piece = StatementInput.unterminatedStatement(of: text)
+                let piece = StatementTextAnalyzer.unterminatedStatement(of: text)
                 // An empty line ends a statement, unless it stands within quotes or brackets.
                 let isWithin = piece.map { $0.openQuote != nil || $0.openBrackets > 0 } ?? false
                 guard isCommand || piece == nil || line.trimmed.isEmpty && !isWithin else {
@@ -76,7 +77,9 @@ import PartiQL
     }
 
     private func unclosedQuote(in text: String) -> String? {
-        StatementInput.unterminatedStatement(of: text)?.openQuote.map { String(Unicode.Scalar($0)) }
+        StatementTextAnalyzer.unterminatedStatement(of: text)?.openQuote.map {
+            String(Unicode.Scalar($0))
+        }
     }
 
     /// - Returns: False if the user quit.
@@ -85,12 +88,16 @@ import PartiQL
         while let step = try steps.next() {
             guard !ShellSession.isQuit(step) else { return false }
             do throws(ClusterError) {
-                if try self.session.executeInput(step) == .done, !InterruptSignal.wasReceived { continue }
+                if try self.session.executeInput(step) == .done, !InterruptSignal.wasReceived {
+                    continue
+                }
             } catch {
                 self.session.console.printError(error.message, hint: error.hint)
             }
             if let next = try steps.next() {
-                self.session.console.printError("skipped the remaining input: \(ShellItemFormatter.replacingControlCharacters(next))")
+                self.session.console.printError(
+                    "skipped the remaining input: \(ShellItemFormatter.replacingControlCharacters(next))"
+                )
             }
             break
         }
@@ -113,7 +120,11 @@ extension ShellSession {
             regions: endpoints.regions,
             tables: self.tables.names
         ) { table in
-            let attributes = self.tables.attributeNames(of: table, using: endpoints, in: self.region)
+            let attributes = self.tables.attributeNames(
+                of: table,
+                using: endpoints,
+                in: self.region
+            )
             let entry = self.tables.schema(of: table, using: endpoints, in: self.region)
             return (attributes, entry?.indexes ?? [])
         }.candidates(after: line, word: word)

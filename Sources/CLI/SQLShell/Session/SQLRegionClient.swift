@@ -69,10 +69,10 @@ struct SQLRegionClient {
                 until: { InterruptSignal.wasReceived }
             )
         }
-        return results.map(Self.result)
+        return results.map(Self.parseHTTPResult)
     }
 
-    private static func result(_ result: HTTPResult) -> Result<Response, DynamoDBError> {
+    private static func parseHTTPResult(_ result: HTTPResult) -> Result<Response, DynamoDBError> {
         switch result {
         case .failure(let failure):
             return .failure(
@@ -81,10 +81,16 @@ struct SQLRegionClient {
         case .success(let response):
             let json = response.json ?? .null
             let status = response.status
-            if let error = DynamoDBError(status: status, json: json, defaultMessage: "status \(status)") {
+            if let error = DynamoDBError(
+                status: status,
+                json: json,
+                defaultMessage: "status \(status)"
+            ) {
                 return .failure(error)
             }
-            return .success(Response(json: json, elapsed: response.elapsed, timestamp: response.timestamp))
+            return .success(
+                Response(json: json, elapsed: response.elapsed, timestamp: response.timestamp)
+            )
         }
     }
 

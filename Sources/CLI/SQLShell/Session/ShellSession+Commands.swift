@@ -39,7 +39,7 @@ extension ShellSession {
         case "\\regions": return try self.compareRegions(argument)
         case "\\region": return try self.switchRegion(to: argument)
         case "\\tables", "\\d": return try self.listTables()
-        case "\\more": return try self.showMore()
+        case "\\more": return try self.printMoreResults()
         case "\\watch": return try self.runWatchCommand(argument)
         case "\\x":
             self.isVertical.toggle()
@@ -118,7 +118,7 @@ extension ShellSession {
     }
 
     private func formatNameList(_ names: [String]) -> String {
-        Escape.terminal(names.joined(separator: ", "), max: .max)
+        TextEscaper.escapeForTerminal(names.joined(separator: ", "), max: .max)
     }
 
     // MARK: Every region

@@ -45,7 +45,9 @@ extension ShellSession {
         return try self.repeatUntilInterrupted(query, every: period)
     }
 
-    private func repeatUntilInterrupted(_ query: String, every period: UInt64) throws(ClusterError) -> ShellOutcome {
+    private func repeatUntilInterrupted(_ query: String, every period: UInt64) throws(ClusterError)
+        -> ShellOutcome
+    {
         let isScreen = self.console.style.width != nil
         return try InterruptSignal.withHandler { () throws(ClusterError) in
             var outcome = ShellOutcome.done
@@ -63,7 +65,9 @@ extension ShellSession {
                     try self.print(self.console.style.dim(head) + "\n" + held)
                 }
                 // A signal interrupts the wait.
-                if !InterruptSignal.wasReceived { poll(nil, 0, Int32(clamping: period / 1_000_000)) }
+                if !InterruptSignal.wasReceived {
+                    poll(nil, 0, Int32(clamping: period / 1_000_000))
+                }
             }
             try self.print("\n")
             return outcome

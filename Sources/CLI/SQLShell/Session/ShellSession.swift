@@ -63,8 +63,8 @@ enum ShellOutcome {
             _ = try Statement(parsing: Array(text.utf8))
             return true
         } catch {
-            if StatementInput.isStatement(text) {
-                let excerpt = StatementInput.errorExcerpt(at: error.span, in: text)
+            if StatementTextAnalyzer.isStatement(text) {
+                let excerpt = StatementTextAnalyzer.errorExcerpt(at: error.span, in: text)
                 self.console.printToStandardError(excerpt)
             }
             self.console.printError(error.message, hint: PartiQLHints.hint(for: error, in: text))
@@ -73,7 +73,7 @@ enum ShellOutcome {
     }
 
     static func isRead(_ statement: String) -> Bool {
-        StatementInput.parseStatement(statement)?.isRead ?? false
+        StatementTextAnalyzer.parseStatement(statement)?.isRead ?? false
     }
 
     /// Shows the next rows of a SELECT, or that a write is done.
@@ -96,8 +96,10 @@ enum ShellOutcome {
             cursor.elapsed = 0
             self.cursor = hasMore ? cursor : nil
         }
-        if let rejection { return self.reject(rejection, cursor) }
-        if self.rowsMax != nil { try self.printSummary(count: shown.count, cursor: cursor, hasMore: hasMore) }
+        if let rejection { return self.reportStatementError(rejection, cursor: cursor) }
+        if self.rowsMax != nil {
+            try self.printSummary(count: shown.count, cursor: cursor, hasMore: hasMore)
+        }
         return .done
     }
 
@@ -119,26 +121,29 @@ enum ShellOutcome {
     private func printItems(_ items: [JSONValue], of statement: String) throws(ClusterError) {
         guard !items.isEmpty else { return }
         if self.isJSON { return try self.print(ShellItemFormatter.formatJSONLines(items)) }
-        let table = StatementInput.parseStatement(statement)?.table ?? ""
+        let table = StatementTextAnalyzer.parseStatement(statement)?.table ?? ""
         let keys = self.tables.keyAttributes(of: table, using: self.endpoints, in: self.region)
         let view = ItemTable(items: items, keys: keys, isVertical: self.isVertical)
         try self.print(view.render(style: self.console.style))
     }
 
     /// Prints the item count, the region and the latency.
-    private func printSummary(count: Int, cursor: ResultCursor, hasMore: Bool) throws(ClusterError) {
+    private func printSummary(count: Int, cursor: ResultCursor, hasMore: Bool) throws(ClusterError)
+    {
         let isRead = Self.isRead(cursor.statement)
         let what = isRead || count > 0 ? DisplayFormat.pluralize(count, "item") : "done"
         let more = hasMore ? " · next page: \\more" : ""
         let time = cursor.elapsed > 0 ? " · \(DisplayFormat.duration(cursor.elapsed))" : ""
         let text = "\(what) · \(cursor.region)\(time)\(more)"
         try self.print(self.console.style.dim(text) + "\n")
-        let advice = isRead && count == 0 && !hasMore ? PartiQLHints.hintForEmptyResult(cursor.statement) : ""
+        let advice =
+            isRead && count == 0 && !hasMore
+            ? PartiQLHints.hintForEmptyResult(cursor.statement) : ""
         if !advice.isEmpty { try self.print(self.console.style.dim(advice) + "\n") }
     }
 
     /// Goes on where the last SELECT stopped.
-    func showMore() throws(ClusterError) -> ShellOutcome {
+    func printMoreResults() throws(ClusterError) -> ShellOutcome {
         if let cursor { return try self.fetchAndPrintResults(cursor) }
         try self.print("no more results\n")
         return .done
@@ -163,7 +168,9 @@ enum ShellOutcome {
         return .rejected
     }
 
-    private func reject(_ rejection: DynamoDBError, _ cursor: ResultCursor) -> ShellOutcome {
+    private func reportStatementError(_ rejection: DynamoDBError, cursor: ResultCursor)
+        -> ShellOutcome
+    {
         let isLost = rejection.isUnknown && !Self.isRead(cursor.statement)
         let message = InterruptSignal.wasReceived ? "stopped" : rejection.message
         let hint =
@@ -171,15 +178,16 @@ enum ShellOutcome {
             ? "The statement may have been applied, or may still be. Check before you retry." : ""
         return self.reportError(
             rejection.name.isEmpty ? "\(cursor.region): \(message)" : message,
-            hint: hint.isEmpty && !InterruptSignal.wasReceived ? self.hint(rejection, cursor.statement) : hint
+            hint: hint.isEmpty && !InterruptSignal.wasReceived
+                ? self.errorHint(for: rejection, statement: cursor.statement) : hint
         )
     }
 
-    private func hint(_ rejection: DynamoDBError, _ statement: String) -> String {
+    private func errorHint(for rejection: DynamoDBError, statement: String) -> String {
         switch rejection.name {
         case "": return "\\regions shows which regions respond; \\region NAME switches region."
         case "ValidationException" where rejection.message.contains("all key attributes"):
-            let table = StatementInput.parseStatement(statement)?.table ?? ""
+            let table = StatementTextAnalyzer.parseStatement(statement)?.table ?? ""
             let keys = self.tables.keyAttributes(of: table, using: self.endpoints, in: self.region)
             let names = keys.map(ShellItemFormatter.sanitizeName).joined(separator: ", ")
             return keys.isEmpty ? "" : "The key of \(table) is \(names)."

@@ -25,7 +25,7 @@ struct TableSchemaCache {
         while let request = pages.nextRequest {
             switch endpoints.sendCatchingErrors("ListTables", request, in: region) {
             case .failure(let rejection): return rejection
-            case .success(let response): pages.add(response.json)
+            case .success(let response): pages.addPage(response.json)
             }
         }
         self.names = pages.names
@@ -42,13 +42,16 @@ struct TableSchemaCache {
     }
 
     /// Fetches the key attributes from the first region that responds.
-    mutating func fetchKeyAttributes(of table: String, using endpoints: SQLRegionClient) -> [String] {
+    mutating func fetchKeyAttributes(of table: String, using endpoints: SQLRegionClient) -> [String]
+    {
         var endpoints = endpoints
         endpoints.timeout = Self.timeout
         // The table may have been re-created.
         self.entries[table] = nil
         for region in endpoints.regions {
-            if let entry = self.schema(of: table, using: endpoints, in: region) { return entry.keys }
+            if let entry = self.schema(of: table, using: endpoints, in: region) {
+                return entry.keys
+            }
         }
         return []
     }
@@ -61,14 +64,21 @@ struct TableSchemaCache {
         if let entry = self.entries[table] { return entry }
         let query: JSONValue = ["TableName": .string(table)]
         guard
-            case .success(let response) = endpoints.sendCatchingErrors("DescribeTable", query, in: region),
+            case .success(let response) = endpoints.sendCatchingErrors(
+                "DescribeTable",
+                query,
+                in: region
+            ),
             let description = response.json["Table"]
         else { return nil }
-        let indexes = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"].flatMap(description.arrayMember)
+        let indexes = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"].flatMap(
+            description.arrayMember
+        )
         let entry = Entry(
             keys: Self.parseKeyAttributes(description),
             indexes: indexes.compactMap { $0["IndexName"]?.string },
-            attributes: Self.parseKeyAttributes(description) + indexes.flatMap(Self.parseKeyAttributes)
+            attributes: Self.parseKeyAttributes(description)
+                + indexes.flatMap(Self.parseKeyAttributes)
         )
         self.entries[table] = entry
         return entry
@@ -84,7 +94,9 @@ struct TableSchemaCache {
         guard !entry.isSampled else { return entry.attributes }
         let sample: JSONValue = ["TableName": .string(table), "Limit": .integer(Self.sampled)]
         if case .success(let response) = endpoints.sendCatchingErrors("Scan", sample, in: region) {
-            entry.attributes += response.json.arrayMember("Items").flatMap { ($0.members ?? []).map(\.name) }
+            entry.attributes += response.json.arrayMember("Items").flatMap {
+                ($0.members ?? []).map(\.name)
+            }
             entry.isSampled = true
         }
         entry.attributes = Array(Set(entry.attributes).sorted().prefix(Self.attributesMax))

@@ -31,7 +31,8 @@ struct CheckReportView {
         let topology = header.topology.map { ", \($0)" } ?? ""
         let evidence = self.files.sink
         let pages =
-            evidence.pageCount > 0 ? " and " + DisplayFormat.pluralize(evidence.pageCount, "page") : ""
+            evidence.pageCount > 0
+            ? " and " + DisplayFormat.pluralize(evidence.pageCount, "page") : ""
         let source = header.host == .gateway ? "cluster" : "simulation"
         return style.bold("history") + " of a \(source)\(topology)\(seed): "
             + DisplayFormat.pluralize(evidence.operations.count, "operation") + pages + " on "
@@ -86,7 +87,9 @@ struct CheckReportView {
             else { return nil }
             guard stale > 0 else { return "\(name): none of \(reads) stale" }
             let spans = ["p50", "p90", "p99", "max"].compactMap { share in
-                result.metric(named: "\(name) \(share)").map { "\(share) \(DisplayFormat.duration($0))" }
+                result.metric(named: "\(name) \(share)").map {
+                    "\(share) \(DisplayFormat.duration($0))"
+                }
             }
             let versions = ["p50", "p90", "p99", "max"].compactMap { share in
                 result.metric(named: "\(name) versions \(share)").map { "\(share) \($0)" }
@@ -109,7 +112,9 @@ struct CheckReportView {
         switch result.verdict {
         case .valid: break
         case .invalid(let counterexample):
-            text += "\n" + style.red(Self.displayName(of: result.check)) + ": \(result.check.requirement)\n"
+            text +=
+                "\n" + style.red(Self.displayName(of: result.check))
+                + ": \(result.check.requirement)\n"
             text += "  \(counterexample.summary)\n"
             for line in counterexample.lines { text += "    \(line)\n" }
         case .unknown(let why):
@@ -130,7 +135,10 @@ struct CheckReportView {
 
     private func renderConclusion(_ style: TextStyle) -> String {
         let conclusion = self.report.conclusion
-            .replacing(ConsistencyCheck.oneTimestamp.rawValue, with: Self.displayName(of: .oneTimestamp))
+            .replacing(
+                ConsistencyCheck.oneTimestamp.rawValue,
+                with: Self.displayName(of: .oneTimestamp)
+            )
         return "\n\(Self.verdictLabel(self.report.verdict).styledText(style)): \(conclusion)\n"
             + self.report.conflictSummary + "\n"
     }

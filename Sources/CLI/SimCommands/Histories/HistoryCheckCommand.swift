@@ -9,25 +9,25 @@ import UserText
 public enum HistoryCheckCommand {
     public static let all = CommandSpec.parse(
         """
-            history check: check a recording for consistency violations and lost writes
-            ~ check
-            RECORDING: a folder written by "atoll up --record" or "atoll sim --record", or a file
-            [MORE…]: more files of the same history
-            --linearizable: check that each key is linearizable within its region
-            --across-regions: check that each key is linearizable across regions, as with MRSC
-            --transactions: check that each region's transactions are strictly serializable
-            --lww: check last-writer-wins convergence and list the writes that lost a conflict
-            --sessions: check session guarantees, such as read-your-writes and monotonic reads
-            --pages: check that queries and scans return every item once, in order
-            --strict: apply session guarantees to eventually consistent reads too
-            --staleness DURATION: fail if any read is more stale than this
-            --json: print JSON
-            $ atoll history check monday # run every applicable check
-            $ atoll history check monday --staleness 1s # also limit staleness to 1 s
-            $ atoll history check monday --lww --json # selected checks, as JSON
-            $ atoll history check monday --across-regions # check for MRSC behavior
-            $ atoll history check monday/clients.jsonl # client events only
-            """
+        history check: check a recording for consistency violations and lost writes
+        ~ check
+        RECORDING: a folder written by "atoll up --record" or "atoll sim --record", or a file
+        [MORE…]: more files of the same history
+        --linearizable: check that each key is linearizable within its region
+        --across-regions: check that each key is linearizable across regions, as with MRSC
+        --transactions: check that each region's transactions are strictly serializable
+        --lww: check last-writer-wins convergence and list the writes that lost a conflict
+        --sessions: check session guarantees, such as read-your-writes and monotonic reads
+        --pages: check that queries and scans return every item once, in order
+        --strict: apply session guarantees to eventually consistent reads too
+        --staleness DURATION: fail if any read is more stale than this
+        --json: print JSON
+        $ atoll history check monday # run every applicable check
+        $ atoll history check monday --staleness 1s # also limit staleness to 1 s
+        $ atoll history check monday --lww --json # selected checks, as JSON
+        $ atoll history check monday --across-regions # check for MRSC behavior
+        $ atoll history check monday/clients.jsonl # client events only
+        """
     )
 
     public static func run(
@@ -37,7 +37,9 @@ public enum HistoryCheckCommand {
         let plan = try self.parseCheckPlan(command)
         var reading = HistoryFileLoader<CheckerInput>()
         do throws(ClusterError) {
-            for path in try self.historyFiles(of: command.positionals) { try reading.loadFile(path) }
+            for path in try self.historyFiles(of: command.positionals) {
+                try reading.loadFile(path)
+            }
         } catch {
             console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
@@ -63,7 +65,7 @@ public enum HistoryCheckCommand {
             throw ClusterError(
                 "\(folders[0]) and \(folders[1]) are two recordings",
                 hint:
-                    "Check them separately: atoll history check \(Escape.shell(folders[0]))"
+                    "Check them separately: atoll history check \(TextEscaper.quoteForShell(folders[0]))"
             )
         }
         guard let folder = folders.first else { return paths }
@@ -79,11 +81,13 @@ public enum HistoryCheckCommand {
 
     /// Returns the requested checks, or all applicable ones if none is requested.
     private static func parseCheckPlan(_ command: ParsedCommand) throws(UsageError) -> CheckPlan {
-        var groups: [ConsistencyCheck.Group] = []
+        var groups: [ConsistencyCheck.Category] = []
         if command.hasOption("--linearizable") { groups.append(.linearizable) }
         if command.hasOption("--transactions") { groups.append(.transactions) }
         if command.hasOption("--lww") { groups.append(.lww) }
-        if command.hasOption("--sessions") || command.hasOption("--strict") { groups.append(.sessions) }
+        if command.hasOption("--sessions") || command.hasOption("--strict") {
+            groups.append(.sessions)
+        }
         if command.hasOption("--pages") { groups.append(.pages) }
         let limit = command.optionValue("--staleness").flatMap { try? Quantity.parseDuration($0) }
         if let text = command.optionValue("--staleness"), limit == nil {

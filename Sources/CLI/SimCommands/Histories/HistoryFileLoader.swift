@@ -7,7 +7,8 @@ import UserText
 /// Takes a history's events one at a time.
 protocol HistoryEventSink {
     init(host: HistoryRecorderKind)
-    mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable) throws(MalformedHistoryError)
+    mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable)
+        throws(MalformedHistoryError)
 }
 
 extension CheckerInput: HistoryEventSink {}
@@ -42,14 +43,22 @@ struct HistoryFileLoader<Sink: HistoryEventSink> {
         var reader = self.former.map { HistoryReader(continuing: $0) } ?? HistoryReader()
         let isFirst = self.former == nil
         self.former = nil
-        var parts = HistoryEventFeeder(sink: self.sink, isFirst: isFirst, cut: HistoryCutoff(at: cut ?? .max))
+        var parts = HistoryEventFeeder(
+            sink: self.sink,
+            isFirst: isFirst,
+            cut: HistoryEndTimeFilter(at: cut ?? .max)
+        )
         self.sink = Sink(host: .simulation)
         while let chunk = try Self.withErrorHint(stream.next) {
-            do { try parts.feed(chunk, to: &reader) } catch { throw Self.malformedFileError(path: path, cause: error) }
+            do { try parts.feed(chunk, to: &reader) } catch {
+                throw Self.malformedFileError(path: path, cause: error)
+            }
         }
         // The last line of a growing file may be incomplete.
         if cut == nil {
-            do { try parts.finish(&reader) } catch { throw Self.malformedFileError(path: path, cause: error) }
+            do { try parts.finish(&reader) } catch {
+                throw Self.malformedFileError(path: path, cause: error)
+            }
         }
         if isFirst { self.header = reader.header }
         self.sink = parts.sink
@@ -68,7 +77,8 @@ struct HistoryFileLoader<Sink: HistoryEventSink> {
         }
     }
 
-    private static func malformedFileError(path: String, cause error: HistoryError) -> ClusterError {
+    private static func malformedFileError(path: String, cause error: HistoryError) -> ClusterError
+    {
         let position = TextPosition(line: error.line)
         let hint =
             "A history has a header line and then one JSON event per line, as "
@@ -81,13 +91,13 @@ struct HistoryFileLoader<Sink: HistoryEventSink> {
 private struct HistoryEventFeeder<Sink: HistoryEventSink> {
     var sink: Sink
     var isFirst: Bool
-    var cut: HistoryCutoff
+    var cut: HistoryEndTimeFilter
     var pending: [(HistoryEvent, Int)] = []
 
     mutating func feed(_ chunk: [UInt8], to reader: inout HistoryReader) throws(HistoryError) {
         var failure: HistoryError?
         do throws(HistoryError) {
-            try reader.feed(chunk) { (event, line) throws(HistoryError) in
+            try reader.parseChunk(chunk) { (event, line) throws(HistoryError) in
                 self.pending.append((event, line))
             }
         } catch {

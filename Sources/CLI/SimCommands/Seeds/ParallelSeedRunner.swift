@@ -11,7 +11,9 @@ struct ParallelSeedRunner {
     let console: Console
 
     func run() -> Int32 {
-        let count = Int(min(UInt64(self.options.jobs), self.options.lastSeed - self.options.firstSeed + 1))
+        let count = Int(
+            min(UInt64(self.options.jobs), self.options.lastSeed - self.options.firstSeed + 1)
+        )
         var children: [SimWorkerProcess] = []
         for number in 0..<count {
             let first = self.options.firstSeed + UInt64(number)
@@ -30,8 +32,12 @@ struct ParallelSeedRunner {
             if let record = children[turn].takeOutputRecord() {
                 self.console.print(record)
                 tally.runs += 1
-                if record.contains(Self.outputMarker(for: .wrong, options: self.options)) { tally.failed += 1 }
-                if record.contains(Self.outputMarker(for: .unknown, options: self.options)) { tally.inconclusive += 1 }
+                if record.contains(Self.verdictSearchText(for: .wrong, options: self.options)) {
+                    tally.failed += 1
+                }
+                if record.contains(Self.verdictSearchText(for: .unknown, options: self.options)) {
+                    tally.inconclusive += 1
+                }
                 if tally.failed > 0, !self.options.keepsGoing { break }
                 continue
             }
@@ -59,7 +65,7 @@ struct ParallelSeedRunner {
     }
 
     /// Returns the text that identifies a record with this verdict.
-    private static func outputMarker(for verdict: SimVerdict, options: SimOptions) -> String {
+    private static func verdictSearchText(for verdict: SimVerdict, options: SimOptions) -> String {
         options.isJSON
             ? "\"verdict\": \"\(verdict.name)\"" : verdict == .wrong ? " FAIL\n" : " INCONCLUSIVE\n"
     }

@@ -63,7 +63,8 @@ public struct RingBalanceAnalysis: Sendable {
         self.changes = [
             ("add one", makeRingMembers(0..<count + 1)), ("remove one", makeRingMembers(1..<count)),
             ("replace one", makeRingMembers(1..<count) + [replacement]),
-            ("add a tenth", makeRingMembers(0..<count + tenth)), ("remove a tenth", makeRingMembers(tenth..<count)),
+            ("add a tenth", makeRingMembers(0..<count + tenth)),
+            ("remove a tenth", makeRingMembers(tenth..<count)),
             ("double", makeRingMembers(0..<2 * count)),
         ].map { Self.measureRebalance($0, groups: groups, from: ring, to: HashRing($1)) }
     }
@@ -74,12 +75,22 @@ public struct RingBalanceAnalysis: Sendable {
         from before: HashRing,
         to after: HashRing
     ) -> RebalanceCost {
-        let change = RingChangeImpact(groups, from: before, to: after, replicationFactor: Self.copies)
+        let change = RingChangeImpact(
+            groups,
+            from: before,
+            to: after,
+            replicationFactor: Self.copies
+        )
         let (old, new) = (Set(before.members.map(\.node)), Set(after.members.map(\.node)))
         let given = change.loads.filter { !new.contains($0.node) }.reduce(0) { $0 + $1.before }
         let taken = change.loads.filter { !old.contains($0.node) }.reduce(0) { $0 + $1.after }
         let needless = change.moves - max(given, taken)
-        return RebalanceCost(name: name, moves: change.moves, ideal: change.ideal, needless: needless)
+        return RebalanceCost(
+            name: name,
+            moves: change.moves,
+            ideal: change.ideal,
+            needless: needless
+        )
     }
 
     /// Returns the square root rounded down, by Newton's method.

@@ -13,7 +13,8 @@ enum RingBalanceCommand {
             SimulationResult.formatDecimal(Double(millionths) / 10_000, places: 1) + " %"
         }
         func formatRow(_ name: String, _ cells: [String]) -> String {
-            SimulationResult.padRight(name, to: 16) + cells.map { SimulationResult.padLeft($0, to: 10) }.joined() + "\n"
+            SimulationResult.padRight(name, to: 16)
+                + cells.map { SimulationResult.padLeft($0, to: 10) }.joined() + "\n"
         }
         console.print(
             "\(nodes) nodes in three zones hold \(study.replicas) replicas, "
@@ -24,7 +25,10 @@ enum RingBalanceCommand {
         console.print(formatRow("change", ["moves", "ideal", "needless"]))
         for change in study.changes {
             console.print(
-                formatRow(change.name, [change.moves, change.ideal, change.needless].map { "\($0)" })
+                formatRow(
+                    change.name,
+                    [change.moves, change.ideal, change.needless].map { "\($0)" }
+                )
             )
         }
         return ExitCode.success

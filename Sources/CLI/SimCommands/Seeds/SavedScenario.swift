@@ -19,7 +19,7 @@ public struct SavedScenario {
         let hint = "Create a scenario file with atoll sim --shrink."
         let json: JSONValue
         do throws(InputError) {
-            json = try TextFile(file, limit: InputLimit("a scenario", mebibytes: 64)).parseJSON()
+            json = try TextFile(file, limit: FileSizeLimit("a scenario", mebibytes: 64)).parseJSON()
         } catch {
             throw ClusterError(error.description, hint: error.hint.isEmpty ? hint : error.hint)
         }

@@ -6,7 +6,11 @@ import Simulation
 
 /// `atoll sim --scale RxN`: what a cluster of that size costs, step by step.
 enum ScalabilityCommand {
-    static func run(_ size: ScalabilityBenchmark.ClusterSize, _ options: SimOptions, _ console: Console) -> Int32 {
+    static func run(
+        _ size: ScalabilityBenchmark.ClusterSize,
+        _ options: SimOptions,
+        _ console: Console
+    ) -> Int32 {
         var steps: [JSONValue] = []
         var began = processorSeconds()
         let study = ScalabilityBenchmark(size)
@@ -48,10 +52,14 @@ enum ScalabilityCommand {
         return ExitCode.success
     }
 
-    private static func formatCount(_ number: Int) -> String { DisplayFormat.groupThousands(max(0, number)) }
+    private static func formatCount(_ number: Int) -> String {
+        DisplayFormat.groupThousands(max(0, number))
+    }
 
     private static func formatRow(_ cells: [String]) -> String {
-        let rest = zip(cells.dropFirst(), [11, 11, 13, 13, 16]).map { SimulationResult.padLeft($0, to: $1) }
+        let rest = zip(cells.dropFirst(), [11, 11, 13, 13, 16]).map {
+            SimulationResult.padLeft($0, to: $1)
+        }
         return SimulationResult.padRight(cells[0], to: 9) + rest.joined() + "\n"
     }
 
@@ -61,13 +69,17 @@ enum ScalabilityCommand {
         var rows = ""
         for purpose in MessageCount.Purpose.allCases where cost.sent[purpose].messages > 0 {
             let sum = cost.sent[purpose]
-            rows += self.formatRow(head + ["\(purpose)", self.formatCount(sum.messages), self.formatCount(sum.bytes)])
+            rows += self.formatRow(
+                head + ["\(purpose)", self.formatCount(sum.messages), self.formatCount(sum.bytes)]
+            )
             head = ["", "", ""]
         }
         return rows.isEmpty ? self.formatRow(head) : rows
     }
 
-    private static func encodeStepCost(_ cost: ScalabilityBenchmark.StepCost, seconds: Double) -> JSONValue {
+    private static func encodeStepCost(_ cost: ScalabilityBenchmark.StepCost, seconds: Double)
+        -> JSONValue
+    {
         let sent: [JSONValue] = MessageCount.Purpose.allCases.map {
             [
                 "for": .string("\($0)"), "messages": .integer(cost.sent[$0].messages),

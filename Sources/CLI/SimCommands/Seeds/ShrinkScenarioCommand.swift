@@ -37,7 +37,9 @@ final class ShrinkScenarioCommand {
         defer { trials.terminateWorkers() }
         let original = ScenarioGenerator.makeScenario(seed: seed, overrides: self.options.overrides)
         self.console.print("running seed \(seed) with all checks …\n")
-        let made = ScenarioShrinker(original, self.options.simulation, trials) { self.handleProgress($0, isSmaller: $1) }
+        let made = ScenarioShrinker(original, self.options.simulation, trials) {
+            self.handleProgress($0, isSmaller: $1)
+        }
         guard var shrinker = made else {
             if trials.hasSpawnFailed { self.reportSpawnFailure() }
             guard !trials.isStopped else { return SimVerdict.unknown.exitCode }
@@ -56,7 +58,10 @@ final class ShrinkScenarioCommand {
         self.console.print(self.formatProgressRow(shrinker))
         if trials.hasSpawnFailed { self.reportSpawnFailure() }
         if let problem = self.problem {
-            self.console.printError("cannot write \(self.file): \(problem)", hint: "Give --output FILE.")
+            self.console.printError(
+                "cannot write \(self.file): \(problem)",
+                hint: "Give --output FILE."
+            )
         }
         self.printResult(shrinker, isStopped: isStopped)
         return SimVerdict.wrong.exitCode
@@ -96,7 +101,8 @@ final class ShrinkScenarioCommand {
         let scenario = shrinker.scenario
         let load = scenario.workload
         let cells = [
-            SimulationResult.formatDecimal(self.lastPrintedAt - self.began, places: 0) + " s", "\(shrinker.runs)",
+            SimulationResult.formatDecimal(self.lastPrintedAt - self.began, places: 0) + " s",
+            "\(shrinker.runs)",
             "\(scenario.plan.regions.count)", "\(scenario.faults.count)",
             "\(load.onlyKeys?.count ?? load.keys)", "\(shrinker.trial.operations)",
             SimulationResult.formatDecimal(Double(scenario.duration) / 1e9, places: 2) + " s",
@@ -120,7 +126,7 @@ final class ShrinkScenarioCommand {
             let report = Simulator.run(scenario, self.options.simulation)
             if let history = report.history {
                 let end = report.clientsBegan + scenario.duration
-                let narrative = FailureNarrative(
+                let narrative = FailedRunDescription(
                     scenario,
                     history,
                     of: shrinker.trial.failure,
@@ -133,9 +139,9 @@ final class ShrinkScenarioCommand {
         self.console.print(
             """
 
-            replay:                atoll sim --replay \(Escape.shell(self.file))
-            every event:           atoll sim --replay \(Escape.shell(self.file)) --trace
-            sequence diagram:      atoll sim --replay \(Escape.shell(self.file)) --draw
+            replay:                atoll sim --replay \(TextEscaper.quoteForShell(self.file))
+            every event:           atoll sim --replay \(TextEscaper.quoteForShell(self.file)) --trace
+            sequence diagram:      atoll sim --replay \(TextEscaper.quoteForShell(self.file)) --draw
 
             """
         )

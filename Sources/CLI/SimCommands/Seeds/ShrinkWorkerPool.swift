@@ -27,7 +27,7 @@ final class ShrinkWorkerPool: ShrinkTrialRunner {
 
     var isStopped: Bool { self.stop.isPending || self.hasSpawnFailed }
 
-    func runUntilMatch(
+    func findFirstMatchingScenario(
         _ scenarios: [Scenario],
         options: SimulationOptions,
         where isWanted: (ShrinkTrialResult) -> Bool
@@ -42,7 +42,9 @@ final class ShrinkWorkerPool: ShrinkTrialRunner {
             self.processes[index].writeInput(order.serialized() + [0x0A])
         }
         var trials: [ShrinkTrialResult?] = scenarios.map { _ in nil }
-        defer { for index in trials.indices where trials[index] == nil { self.restartWorker(index) } }
+        defer {
+            for index in trials.indices where trials[index] == nil { self.restartWorker(index) }
+        }
         while !self.isStopped {
             for index in trials.indices where trials[index] == nil {
                 trials[index] = self.takeResult(fromWorker: index)
@@ -56,7 +58,9 @@ final class ShrinkWorkerPool: ShrinkTrialRunner {
         return nil
     }
 
-    func terminateWorkers() { for index in self.processes.indices { self.processes[index].terminate() } }
+    func terminateWorkers() {
+        for index in self.processes.indices { self.processes[index].terminate() }
+    }
 
     private func startWorker() -> SimWorkerProcess? {
         let process = SimWorkerProcess(["--shrink", "--worker"], hasInput: true)
@@ -66,16 +70,22 @@ final class ShrinkWorkerPool: ShrinkTrialRunner {
 
     private func takeResult(fromWorker index: Int) -> ShrinkTrialResult? {
         if let record = self.processes[index].takeOutputRecord() {
-            return (try? JSONValue(parsing: Array(record.utf8))).flatMap { ShrinkTrialResult(json: $0) }
+            return (try? JSONValue(parsing: Array(record.utf8))).flatMap {
+                ShrinkTrialResult(json: $0)
+            }
         }
         guard !self.processes[index].isOpen else { return nil }
         self.processes[index].terminate()
         let process = self.processes[index]
         self.restartWorker(index)
         // A worker that was stopped by a signal found no failure.
-        if [SIGINT, SIGTERM, SIGHUP].contains(process.signal) { return ShrinkTrialResult(failure: nil) }
+        if [SIGINT, SIGTERM, SIGHUP].contains(process.signal) {
+            return ShrinkTrialResult(failure: nil)
+        }
         let text = process.cause ?? process.exitDescription
-        return ShrinkTrialResult(failure: SimulationFailure(source: .process, text: text, at: .zero))
+        return ShrinkTrialResult(
+            failure: SimulationFailure(source: .process, text: text, at: .zero)
+        )
     }
 
     private func restartWorker(_ index: Int) {

@@ -9,37 +9,37 @@ import Simulation
 public enum SimCommand {
     public static let all = CommandSpec.parse(
         """
-            sim: run deterministic simulations of whole clusters under faults
-            [TOPOLOGY]: a file, or a built-in name (default: random)
-            --seed N: run this seed (default 1)
-            --seeds A..B: run these seeds; stop at the first failure
-            --jobs N: run N processes in parallel
-            \(SimOptions.scenarioHelp)
-            --keep-going: continue after a seed fails
-            --check WHAT: all (default), history (no invariants), none
-            --json: print one JSON object per seed
-            --trace: print a line for every event
-            --draw: draw a sequence diagram of the run's last messages
-            --record FOLDER: record client and replica events for "atoll history check"
-            --shrink: reduce a failing seed to a minimal scenario and explain it
-            --output FILE: where --shrink writes (default seed-N.json)
-            --replay FILE: run a scenario that --shrink wrote
-            --bug NAME: inject this bug into the database core
-            --zoo: run mutation tests: inject each bug and show which check finds it
-            --placement NODES: compare a hash ring's balance and rebalancing with theory
-            --scale RxN: measure messages and memory for R regions of N nodes
-            --replicas N: with --scale: number of regions that hold the table (default: all)
-            --idle N: with --scale: add N idle tables in the first region
-            (--history FILE): deprecated; use --record FOLDER
-            (--stride N): run only every Nth seed
-            (--worker): print records for a parent process
-            $ atoll sim --seeds 1..100 --jobs 2 # 100 clusters, two at a time
-            $ atoll sim three-regions --for 10m --rate 100 # simulate a given topology
-            $ atoll sim --seed 17 --trace # every event of one seed
-            $ atoll sim --seed 17 --faults crash,freeze # only these faults
-            $ atoll sim --seed 17 --shrink --jobs 2 # minimize a failure
-            $ atoll sim --zoo # check that injected bugs are found
-            """
+        sim: run deterministic simulations of whole clusters under faults
+        [TOPOLOGY]: a file, or a built-in name (default: random)
+        --seed N: run this seed (default 1)
+        --seeds A..B: run these seeds; stop at the first failure
+        --jobs N: run N processes in parallel
+        \(SimOptions.scenarioHelp)
+        --keep-going: continue after a seed fails
+        --check WHAT: all (default), history (no invariants), none
+        --json: print one JSON object per seed
+        --trace: print a line for every event
+        --draw: draw a sequence diagram of the run's last messages
+        --record FOLDER: record client and replica events for "atoll history check"
+        --shrink: reduce a failing seed to a minimal scenario and explain it
+        --output FILE: where --shrink writes (default seed-N.json)
+        --replay FILE: run a scenario that --shrink wrote
+        --bug NAME: inject this bug into the database core
+        --zoo: run mutation tests: inject each bug and show which check finds it
+        --placement NODES: compare a hash ring's balance and rebalancing with theory
+        --scale RxN: measure messages and memory for R regions of N nodes
+        --replicas N: with --scale: number of regions that hold the table (default: all)
+        --idle N: with --scale: add N idle tables in the first region
+        (--history FILE): deprecated; use --record FOLDER
+        (--stride N): run only every Nth seed
+        (--worker): print records for a parent process
+        $ atoll sim --seeds 1..100 --jobs 2 # 100 clusters, two at a time
+        $ atoll sim three-regions --for 10m --rate 100 # simulate a given topology
+        $ atoll sim --seed 17 --trace # every event of one seed
+        $ atoll sim --seed 17 --faults crash,freeze # only these faults
+        $ atoll sim --seed 17 --shrink --jobs 2 # minimize a failure
+        $ atoll sim --zoo # check that injected bugs are found
+        """
     )
 
     /// - Returns: 0 on a pass, 1 on a failure, and 2 if the result is inconclusive.
@@ -60,7 +60,8 @@ public enum SimCommand {
             }
             return self.runSeeds(options: options, console: console)
         case .shrink: return ShrinkScenarioCommand.run(options, console)
-        case .replay(let file): return try self.replayScenario(file: file, options: options, console: console)
+        case .replay(let file):
+            return try self.replayScenario(file: file, options: options, console: console)
         case .placement(let nodes): return RingBalanceCommand.run(nodes: nodes, options, console)
         case .scale(let size): return ScalabilityCommand.run(size, options, console)
         case .mutationTests: return MutationTestCommand.run(options, console)
@@ -114,7 +115,8 @@ public enum SimCommand {
         // A progress line would garble the trace.
         var report =
             options.isTraced
-            ? Simulator.run(scenario, simulation) : SimulationProgressLine.runWithProgress(scenario, options: simulation)
+            ? Simulator.run(scenario, simulation)
+            : SimulationProgressLine.runWithProgress(scenario, options: simulation)
         let took = processorSeconds() - began
         fflush(nil)
         if options.isDrawn { console.print(diagram.rendered().joined(separator: "\n") + "\n\n") }
@@ -146,7 +148,8 @@ public enum SimCommand {
         replayed.bug = replayed.bug ?? saved.bug
         let outcome = self.runScenario(saved.scenario, options: replayed, console: console)
         console.print(
-            SimulationResult.header + "\n" + outcome.renderLines(replayed).joined(separator: "\n") + "\n"
+            SimulationResult.header + "\n" + outcome.renderLines(replayed).joined(separator: "\n")
+                + "\n"
         )
         return outcome.verdict.exitCode
     }

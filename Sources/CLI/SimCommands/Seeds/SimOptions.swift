@@ -70,10 +70,14 @@ public struct SimOptions: Sendable {
             self.overrides.duration = try Self.parseDuration(text)
         }
         if let text = self.readAndForwardOption("--rate", in: command) {
-            self.overrides.rate = UInt64(try Self.parseInteger(text, option: "--rate", in: 1...1_000_000))
+            self.overrides.rate = UInt64(
+                try Self.parseInteger(text, option: "--rate", in: 1...1_000_000)
+            )
         }
         if let text = self.readAndForwardOption("--reads", in: command) {
-            self.overrides.readPercent = UInt64(try Self.parseInteger(text, option: "--reads", in: 0...100))
+            self.overrides.readPercent = UInt64(
+                try Self.parseInteger(text, option: "--reads", in: 0...100)
+            )
         }
         if let text = self.readAndForwardOption("--shape", in: command) {
             guard self.overrides.plan == nil else {
@@ -95,7 +99,9 @@ public struct SimOptions: Sendable {
             }
             self.bug = bug
         }
-        if let text = self.readAndForwardOption("--check", in: command) { try self.parseCheckLevel(text) }
+        if let text = self.readAndForwardOption("--check", in: command) {
+            try self.parseCheckLevel(text)
+        }
         self.isTraced = command.hasOption("--trace")
         self.isDrawn = command.hasOption("--draw")
         self.isJSON = self.readAndForwardFlag("--json", in: command)
@@ -113,7 +119,9 @@ public struct SimOptions: Sendable {
     }
 
     /// Returns an option's value, and adds the option to `arguments`.
-    private mutating func readAndForwardOption(_ option: String, in command: ParsedCommand) -> String? {
+    private mutating func readAndForwardOption(_ option: String, in command: ParsedCommand)
+        -> String?
+    {
         guard let text = command.optionValue(option) else { return nil }
         self.arguments += [option, text]
         return text
@@ -127,8 +135,8 @@ public struct SimOptions: Sendable {
 
     private mutating func parseStrongFlag(_ command: ParsedCommand) throws(UsageError) {
         guard self.readAndForwardFlag("--strong", in: command) else { return }
-        let regions = self.overrides.plan?.regions.count ?? StrongTablePlan.regionCount
-        guard regions == StrongTablePlan.regionCount, command.optionValue("--situation") == nil else {
+        let regions = self.overrides.plan?.regions.count ?? MRSCTablePlan.regionCount
+        guard regions == MRSCTablePlan.regionCount, command.optionValue("--situation") == nil else {
             throw UsageError(
                 "--strong needs three regions and cannot be combined with --situation",
                 hint: "For example: atoll sim --strong --shape 3x1"
@@ -158,7 +166,7 @@ public struct SimOptions: Sendable {
                     hint: "Available situations: \(names)"
                 )
             }
-            if let lack = self.overrides.plan.flatMap(situation.missingRequirement) {
+            if let lack = self.overrides.plan.flatMap(situation.unmetClusterRequirement) {
                 throw UsageError(
                     "the situation \(text) needs \(lack)",
                     hint: "For example: atoll sim --situation \(text) --shape 2x3"
@@ -213,7 +221,9 @@ public struct SimOptions: Sendable {
                 hint: "For example: atoll sim --scale 10x3 --replicas 2"
             )
         }
-        let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(command.hasOption)
+        let modes = ["--replay", "--shrink", "--zoo", "--placement", "--scale"].filter(
+            command.hasOption
+        )
         guard !self.isTraced || !self.isDrawn else {
             throw UsageError(
                 "--trace and --draw cannot be combined",
@@ -261,10 +271,18 @@ public struct SimOptions: Sendable {
             size.replicas = try Self.parseInteger(text, option: "--replicas", in: 1...size.regions)
         }
         if let text = command.optionValue("--idle") {
-            size.idleTables = try Self.parseInteger(text, option: "--idle", in: 0...Size.idleTablesMax)
+            size.idleTables = try Self.parseInteger(
+                text,
+                option: "--idle",
+                in: 0...Size.idleTablesMax
+            )
         }
         if let text = command.optionValue("--rate") {
-            size.writesPerSecond = try Self.parseInteger(text, option: "--rate", in: 1...Size.writesPerSecondMax)
+            size.writesPerSecond = try Self.parseInteger(
+                text,
+                option: "--rate",
+                in: 1...Size.writesPerSecondMax
+            )
         }
         return size
     }
@@ -333,7 +351,9 @@ public struct SimOptions: Sendable {
         )
     }
 
-    private static func parseFaultSelection(_ text: String) throws(UsageError) -> ScenarioGenerator.FaultSelection {
+    private static func parseFaultSelection(_ text: String) throws(UsageError)
+        -> ScenarioGenerator.FaultSelection
+    {
         switch text {
         case "swarm": return .swarm
         case "none": return .none

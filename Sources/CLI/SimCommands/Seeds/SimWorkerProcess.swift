@@ -99,7 +99,8 @@ public struct SimWorkerProcess {
     }
 
     /// Waits until some process has output, and buffers it.
-    public static func pollOutput(of processes: inout [SimWorkerProcess], milliseconds: Int32 = -1) {
+    public static func pollOutput(of processes: inout [SimWorkerProcess], milliseconds: Int32 = -1)
+    {
         var polled: [pollfd] = []
         for process in processes {
             let files = process.isOpen ? [process.output, process.errors] : [-1, -1]

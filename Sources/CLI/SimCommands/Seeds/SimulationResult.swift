@@ -81,9 +81,11 @@ struct SimulationResult {
             Self.formatRow([
                 "seed \(report.seed)",
                 "\(shape) \(plan.durability.rawValue) \(plan.usesHybridClocks ? "hybrid" : "wall")",
-                Self.formatDecimal(virtual, places: 1) + " s", DisplayFormat.groupThousands(report.events),
+                Self.formatDecimal(virtual, places: 1) + " s",
+                DisplayFormat.groupThousands(report.events),
                 DisplayFormat.groupThousands(report.operations), "\(report.faults)",
-                DisplayFormat.groupThousands(report.conflicts), Self.formatDecimal(speed, places: 0) + "x",
+                DisplayFormat.groupThousands(report.conflicts),
+                Self.formatDecimal(speed, places: 0) + "x",
                 TraceLine.formatHex(report.traceHash), verdict,
             ])
         ]
@@ -94,7 +96,9 @@ struct SimulationResult {
             lines.append("  \(failure.source.rawValue)\(when): " + Self.indented(failure.text))
         }
         if options.isTraced { lines += report.state.map { "    " + $0 } }
-        for reason in report.inconclusiveReasons { lines.append("  inconclusive: " + Self.indented(reason)) }
+        for reason in report.inconclusiveReasons {
+            lines.append("  inconclusive: " + Self.indented(reason))
+        }
         if self.verdict == .wrong, options.mode == .seeds {
             lines += options.reproductionCommands(seed: report.seed)
         }
@@ -132,14 +136,15 @@ struct SimulationResult {
         let whole = UInt64(max(0, number) * scale + 0.5)
         guard places > 0 else { return DisplayFormat.groupThousands(whole) }
         let (units, fraction) = whole.quotientAndRemainder(dividingBy: UInt64(scale))
-        return DisplayFormat.groupThousands(units) + "." + String(fraction + UInt64(scale)).dropFirst()
+        return DisplayFormat.groupThousands(units) + "."
+            + String(fraction + UInt64(scale)).dropFirst()
     }
 }
 
 extension SimOptions {
     /// Returns the commands that reproduce a seed's failure.
     func reproductionCommands(seed: UInt64) -> [String] {
-        let arguments = self.arguments.map(Escape.shell).joined(separator: " ")
+        let arguments = self.arguments.map(TextEscaper.quoteForShell).joined(separator: " ")
         let rest = (arguments.isEmpty ? "" : " " + arguments) + " --seed \(seed)"
         return [
             "  watch:  atoll replay\(rest)", "  trace:  atoll sim\(rest) --trace",
@@ -169,7 +174,8 @@ struct SimulationTotals {
         if self.failed > 0 { text += ", \(self.failed) failed" }
         if self.inconclusive > 0 { text += ", \(self.inconclusive) inconclusive" }
         guard self.seconds > 0 else { return text }
-        return text + "; \(SimulationResult.formatDecimal(self.virtual, places: 0)) s of virtual time at "
+        return text
+            + "; \(SimulationResult.formatDecimal(self.virtual, places: 0)) s of virtual time at "
             + "\(SimulationResult.formatDecimal(self.virtual / self.seconds, places: 0))x per core"
     }
 

@@ -27,7 +27,12 @@ public struct FrameDiffRenderer {
     /// Cells that did not change are jumped over where that is shorter than writing them again.
     private static let gapMax = 8
 
-    private func renderRow(_ cells: [ScreenCell], over before: [ScreenCell], row: Int, into text: inout String) {
+    private func renderRow(
+        _ cells: [ScreenCell],
+        over before: [ScreenCell],
+        row: Int,
+        into text: inout String
+    ) {
         var style = ScreenStyle.plain
         var column = 0
         var end = 0

@@ -64,7 +64,11 @@ public struct ScreenBuffer: Equatable, Sendable {
         let room = min(width ?? .max, self.size.columns - column)
         guard self.rows.indices.contains(row), column >= 0, room > 0 else { return column }
         let ellipsis: Character = self.charset == .unicode ? "…" : "~"
-        let line = TerminalText.truncated(self.charset.makePrintable(text), to: room, ellipsis: ellipsis)
+        let line = TerminalText.truncated(
+            self.charset.makePrintable(text),
+            to: room,
+            ellipsis: ellipsis
+        )
         var cursor = column
         if alignment == .right { cursor += room - TerminalText.displayWidth(of: line) }
         // Never leave half of a wide character.

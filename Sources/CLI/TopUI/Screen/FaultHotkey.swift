@@ -43,20 +43,32 @@ enum FaultHotkey: Character, CaseIterable {
     private static let clockBehind: Int64 = 2_000_000_000
 
     /// The fault that this key injects; nil if it does not apply to the selection.
-    func makeFaultSpec(for selection: ScreenSelection, in timeline: TimelineMirror) -> FaultSpec? {
+    func makeFaultSpec(for selection: ScreenSelection, in timeline: ClientSideTimeline)
+        -> FaultSpec?
+    {
         switch selection {
         case .link(let link):
             let (from, to) = timeline.links[link]
-            return self.makeFaultSpec(target: timeline.regions[from].name, peer: timeline.regions[to].name, isRegion: false)
+            return self.makeFaultSpec(
+                target: timeline.regions[from].name,
+                peer: timeline.regions[to].name,
+                isRegion: false
+            )
         case .region(let region):
-            return self.makeFaultSpec(target: timeline.regions[region].name, peer: nil, isRegion: true)
+            return self.makeFaultSpec(
+                target: timeline.regions[region].name,
+                peer: nil,
+                isRegion: true
+            )
         case .node(let node):
             return self.makeFaultSpec(target: timeline.nodes[node].name, peer: nil, isRegion: false)
         case .fault: return nil
         }
     }
 
-    private func makeFaultSpec(target name: String, peer other: String?, isRegion: Bool) -> FaultSpec? {
+    private func makeFaultSpec(target name: String, peer other: String?, isRegion: Bool)
+        -> FaultSpec?
+    {
         let (rest, isPair) = (other ?? "rest", other != nil)
         switch self {
         case .cut: return .partition(.init { ($0.a, $0.b) = (name, rest) })

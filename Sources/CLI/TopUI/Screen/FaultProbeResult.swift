@@ -27,11 +27,15 @@ struct FaultProbeResult {
     }
 
     /// `nothing arrives (5 lost)`.
-    var outcome: String { self.after + (self.unverifiedReason.map { ", not verified: \($0)" } ?? "") }
+    var outcome: String {
+        self.after + (self.unverifiedReason.map { ", not verified: \($0)" } ?? "")
+    }
 
     var isVerified: Bool { self.isAsExpected && self.unverifiedReason == nil }
 
     var sign: String { self.unverifiedReason != nil ? "?" : self.isAsExpected ? "✓" : "✗" }
 
-    var style: ScreenStyle { self.unverifiedReason != nil ? .warning : self.isAsExpected ? .good : .bad }
+    var style: ScreenStyle {
+        self.unverifiedReason != nil ? .warning : self.isAsExpected ? .good : .bad
+    }
 }

@@ -53,13 +53,17 @@ public struct HotkeyAction: Equatable, Sendable {
         switch healed.count {
         case 0: self.state = .done("no active faults")
         case 1: self.state = Self.verificationState(of: healed[0])
-        default: self.state = .done(TopNumberFormat.formatList(healed.map(\.id)) + "; no active faults")
+        default:
+            self.state = .done(TopNumberFormat.formatList(healed.map(\.id)) + "; no active faults")
         }
     }
 
     /// Derives the state from a fault's first measurement.
-    private static func verificationState(of fault: FaultStatus?, prefix name: String = "") -> State {
-        guard let proof = fault?.measurements.first.map({ FaultProbeResult(JSONValue(encoding: $0)) }) else {
+    private static func verificationState(of fault: FaultStatus?, prefix name: String = "") -> State
+    {
+        guard
+            let proof = fault?.measurements.first.map({ FaultProbeResult(JSONValue(encoding: $0)) })
+        else {
             return .unverified(name + "nothing was measured")
         }
         return proof.isVerified ? .done(name + proof.outcome) : .unverified(name + proof.outcome)

@@ -32,7 +32,7 @@ struct LagSparkline {
     static func secondsPerBar(width: Int) -> UInt64 { width < 30 ? 10 : 5 }
 
     /// Returns a link's bars, oldest first.
-    static func makeBars(for link: Int, in timeline: TimelineMirror, width: Int) -> [Bar] {
+    static func makeBars(for link: Int, in timeline: ClientSideTimeline, width: Int) -> [Bar] {
         let step = self.secondsPerBar(width: width) * 1_000_000
         // Use fixed boundaries, so that a finished bar never changes.
         let last = (timeline.last?.at ?? 0) / step

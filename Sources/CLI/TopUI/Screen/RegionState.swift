@@ -14,7 +14,7 @@ enum RegionState: Equatable {
     /// The endpoint has the fault that the text describes.
     case failing(String)
 
-    init(of region: Int, in timeline: TimelineMirror) {
+    init(of region: Int, in timeline: ClientSideTimeline) {
         guard let sample = timeline.last else {
             self = .unknown
             return

@@ -28,8 +28,11 @@ struct TopColumnLayout: Equatable {
     /// The backlog is spelled out only if that leaves room for this many bars.
     private static let barsMin = 9
 
-    init(_ timeline: TimelineMirror, _ area: ScreenArea) {
-        let longest = max(7, timeline.regions.map { TerminalText.displayWidth(of: $0.name) }.max() ?? 0)
+    init(_ timeline: ClientSideTimeline, _ area: ScreenArea) {
+        let longest = max(
+            7,
+            timeline.regions.map { TerminalText.displayWidth(of: $0.name) }.max() ?? 0
+        )
         let end = area.columns.upperBound
         self.name = area.columns.lowerBound + 2
         self.state = self.name + longest + 1
@@ -54,6 +57,8 @@ struct TopColumnLayout: Equatable {
 
     /// The period that the bars cover, such as `2:50`.
     var span: String {
-        TopNumberFormat.formatDuration(UInt64(self.barCount) * LagSparkline.secondsPerBar(width: self.barCount) * 1_000_000)
+        TopNumberFormat.formatDuration(
+            UInt64(self.barCount) * LagSparkline.secondsPerBar(width: self.barCount) * 1_000_000
+        )
     }
 }

@@ -96,7 +96,9 @@ extension BoundedMetric {
     }
 
     /// Returns the words if they fit the width, and otherwise `≥12` or `≤134`.
-    func formatted(fitting width: Int, _ format: (UInt64) -> String = TopNumberFormat.formatCount) -> String {
+    func formatted(fitting width: Int, _ format: (UInt64) -> String = TopNumberFormat.formatCount)
+        -> String
+    {
         let words = self.describeInWords(format)
         switch self {
         case .atLeast(let value) where value > 0 && words.count > width: return "≥" + format(value)

@@ -47,12 +47,13 @@ extension TopScreen {
     private static let staleWidth = 30
 }
 
-extension TimelineSample.Cache {
+extension TimelineSample.DaxCacheState {
     var isStale: Bool { self.stale ?? 0 > 0 }
 
     /// `for another 4:12`.
     var leftText: String {
-        self.staleTimeRemaining.map { "for another " + TopNumberFormat.formatDuration($0) } ?? "until evicted"
+        self.staleTimeRemaining.map { "for another " + TopNumberFormat.formatDuration($0) }
+            ?? "until evicted"
     }
 
     fileprivate var staleText: String {

@@ -34,13 +34,22 @@ extension TopScreen {
         let span = UInt64(width) * LagSparkline.secondsPerBar(width: width) * 1_000_000
         let end = head + Self.chartHeight - 1
         if last > span { frame.draw(self.formatTimeOfDay(last - span), .dim, row: end, at: left) }
-        frame.draw(self.formatTimeOfDay(last), .dim, row: end, at: left + width - 8, width: 8, .right)
+        frame.draw(
+            self.formatTimeOfDay(last),
+            .dim,
+            row: end,
+            at: left + width - 8,
+            width: 8,
+            .right
+        )
     }
 
     private var chartedLink: Int? {
         if case .link(let linkIndex) = self.selection { return linkIndex }
         guard let sample = self.timeline.last else { return nil }
-        let heights = sample.links.map { LagSparkline.barHeight(forLag: $0.effectiveLag.number ?? 0) }
+        let heights = sample.links.map {
+            LagSparkline.barHeight(forLag: $0.effectiveLag.number ?? 0)
+        }
         // Compare bar heights, so that the chart does not flip between similar links.
         return heights.max().flatMap { heights.firstIndex(of: $0) }
     }

@@ -12,7 +12,12 @@ extension TopScreen {
         guard !area.isEmpty else { return }
         let conflicts = self.timeline.events.filter { $0.kind == .conflict }
         guard area.rows.count >= Self.conflictsFrom, !conflicts.isEmpty else {
-            return self.drawEventList(title: "EVENTS", lines: self.collapsedEvents(max: area.rows.count - 1), in: area, &frame)
+            return self.drawEventList(
+                title: "EVENTS",
+                lines: self.collapsedEvents(max: area.rows.count - 1),
+                in: area,
+                &frame
+            )
         }
         let others = self.timeline.events.reversed().filter { $0.kind != .conflict }
         let half = area.rows.count / 2
@@ -20,7 +25,12 @@ extension TopScreen {
         let top = ScreenArea(rows: area.rows.prefix(first), columns: area.columns)
         self.drawEventList(title: "EVENTS", lines: others.map { ($0, 0) }, in: top, &frame)
         let latest = conflicts.suffix(half).reversed().map { ($0, $0.count - 1) }
-        self.drawEventList(title: "CONFLICTS", lines: latest, in: area.droppingTopRows(first + 1), &frame)
+        self.drawEventList(
+            title: "CONFLICTS",
+            lines: latest,
+            in: area.droppingTopRows(first + 1),
+            &frame
+        )
     }
 
     private typealias EventLine = (event: TimelineEvent, more: UInt64)
@@ -40,12 +50,18 @@ extension TopScreen {
         return lines
     }
 
-    private func drawEventList(title: String, lines: [EventLine], in area: ScreenArea, _ frame: inout ScreenBuffer) {
+    private func drawEventList(
+        title: String,
+        lines: [EventLine],
+        in area: ScreenArea,
+        _ frame: inout ScreenBuffer
+    ) {
         let (head, start) = (area.rows.lowerBound, area.columns.lowerBound + 2)
         guard !area.isEmpty else { return }
         frame.draw(lines.isEmpty ? "\(title)  none yet" : title, .dim, row: head, at: start)
         for (row, line) in zip(area.rows.dropFirst(), lines) {
-            let behind = frame.draw(self.formatTimeOfDay(line.event.at), .dim, row: row, at: start) + 2
+            let behind =
+                frame.draw(self.formatTimeOfDay(line.event.at), .dim, row: row, at: start) + 2
             let more = line.more == 0 ? "" : "  and \(TopNumberFormat.formatCount(line.more)) more"
             let width = area.columns.upperBound - 1 - behind - more.count
             let text = line.event.describe(maxWidth: width)

@@ -38,7 +38,12 @@ extension TopScreen {
 
     private func spacerRowCount(in area: ScreenArea) -> Int { area.rows.count >= 12 ? 1 : 0 }
 
-    private func drawFault(_ fault: TimelineFault, row: Int, in area: ScreenArea, _ frame: inout ScreenBuffer) {
+    private func drawFault(
+        _ fault: TimelineFault,
+        row: Int,
+        in area: ScreenArea,
+        _ frame: inout ScreenBuffer
+    ) {
         let start = area.columns.lowerBound + 2
         var text = TopNumberFormat.formatDuration(self.now - min(fault.from, self.now))
         switch fault.state {
@@ -57,7 +62,12 @@ extension TopScreen {
         frame.draw(text, row: row, at: end - width, width: width)
     }
 
-    private func drawProbeResult(_ proof: JSONValue, row: Int, in area: ScreenArea, _ frame: inout ScreenBuffer) {
+    private func drawProbeResult(
+        _ proof: JSONValue,
+        row: Int,
+        in area: ScreenArea,
+        _ frame: inout ScreenBuffer
+    ) {
         let proof = FaultProbeResult(proof)
         let sign = frame.draw(proof.sign, proof.style, row: row, at: area.columns.lowerBound + 7)
         let width = area.columns.upperBound - 2 - sign

@@ -18,7 +18,12 @@ extension TopScreen {
         let isRoomy = wanted + (keys.count - 1) * 2 <= self.size.columns - 2
         var column = 1
         for (key, word) in keys {
-            column = frame.draw(key, ScreenStyle(tone: .accent, isBold: true), row: row + 1, at: column)
+            column = frame.draw(
+                key,
+                ScreenStyle(tone: .accent, isBold: true),
+                row: row + 1,
+                at: column
+            )
             column = frame.draw(word, row: row + 1, at: column + 1) + (isRoomy ? 2 : 1)
         }
     }
@@ -43,10 +48,16 @@ extension TopScreen {
             frame.draw(text, row: row, at: 12, width: self.size.columns - 13)
             row += 1
         }
-        drawHelpLine("↑ ↓", "select a region, a link or a fault; Tab moves to the next list", &frame)
+        drawHelpLine(
+            "↑ ↓",
+            "select a region, a link or a fault; Tab moves to the next list",
+            &frame
+        )
         drawHelpLine("← →", "select one of a region's nodes", &frame)
         row += 1
-        for key in FaultHotkey.allCases { drawHelpLine(String(key.rawValue), key.explanation, &frame) }
+        for key in FaultHotkey.allCases {
+            drawHelpLine(String(key.rawValue), key.explanation, &frame)
+        }
         row += 1
         drawHelpLine("h", "heal the latest fault that affects the selection", &frame)
         drawHelpLine("H", "heal all faults", &frame)

@@ -9,7 +9,8 @@ extension TopScreen {
         let head = area.rows.lowerBound
         let height = area.rows.count - 1
         let links = self.orderedLinks(fitting: height)
-        let title = links.count > height ? "REPLICATION, \(height) of \(links.count)" : "REPLICATION"
+        let title =
+            links.count > height ? "REPLICATION, \(height) of \(links.count)" : "REPLICATION"
         frame.draw(title, .dim, row: head, at: grid.name)
         frame.draw("link", .dim, row: head, at: grid.link)
         frame.draw("lag", .dim, row: head, at: grid.lag - 8, width: 8, .right)
@@ -43,7 +44,12 @@ extension TopScreen {
         return all.filter(isLinkUnhealthy) + all.filter { !isLinkUnhealthy($0) }
     }
 
-    private func drawLink(_ route: Int, row: Int, grid: TopColumnLayout, _ frame: inout ScreenBuffer) {
+    private func drawLink(
+        _ route: Int,
+        row: Int,
+        grid: TopColumnLayout,
+        _ frame: inout ScreenBuffer
+    ) {
         let (from, to) = self.timeline.links[route]
         frame.draw(self.timeline.regions[from].name, row: row, at: grid.name)
         let arrow: Character = self.charset == .unicode ? "→" : ">"
@@ -60,7 +66,13 @@ extension TopScreen {
         }
         let offset = self.timeline.last?.clocks?.offset(from: from, to: to)
         let style: ScreenStyle = offset?.isCertain == true ? .warning : .dim
-        self.drawClockOffset(offset.map(TopNumberFormat.formatClockOffset) ?? "–", style: style, row: row, grid: grid, &frame)
+        self.drawClockOffset(
+            offset.map(TopNumberFormat.formatClockOffset) ?? "–",
+            style: style,
+            row: row,
+            grid: grid,
+            &frame
+        )
         let bars = LagSparkline.makeBars(for: route, in: self.timeline, width: grid.barCount)
         for (index, bar) in bars.enumerated() {
             let (character, style) = self.barGlyph(for: bar)
@@ -69,8 +81,12 @@ extension TopScreen {
     }
 
     /// Draws the state, lag and backlog of a link whose regions share a table.
-    private func drawReplicationStatus(_ route: TimelineSample.RegionLink, row: Int, grid: TopColumnLayout, _ frame: inout ScreenBuffer)
-    {
+    private func drawReplicationStatus(
+        _ route: TimelineSample.RegionLink,
+        row: Int,
+        grid: TopColumnLayout,
+        _ frame: inout ScreenBuffer
+    ) {
         let start = frame.draw(route.state.rawValue, route.state.style, row: row, at: grid.link)
         let lag = route.effectiveLag
         let isLate = (lag.number ?? 0) > LagSparkline.lateFrom
@@ -78,7 +94,8 @@ extension TopScreen {
         // Lag is measured on changes, so a link that carries none has no lag.
         let isIdle = lag == .unknown && backlog == .exact(0)
         frame.draw(
-            isIdle ? "idle" : lag.formatted(fitting: grid.lag - start - 2, TopNumberFormat.formatLag),
+            isIdle
+                ? "idle" : lag.formatted(fitting: grid.lag - start - 2, TopNumberFormat.formatLag),
             lag == .unknown ? .dim : isLate ? .warning : .plain,
             row: row,
             at: start,

@@ -49,7 +49,12 @@ extension TopScreen {
         frame.restyle(row: row, area.columns) { $0.isBold = true }
     }
 
-    private func drawRegion(_ region: Int, row: Int, grid: TopColumnLayout, _ frame: inout ScreenBuffer) {
+    private func drawRegion(
+        _ region: Int,
+        row: Int,
+        grid: TopColumnLayout,
+        _ frame: inout ScreenBuffer
+    ) {
         frame.draw(self.timeline.regions[region].name, row: row, at: grid.name)
         let state = RegionState(of: region, in: self.timeline)
         frame.draw(state.word, state.style, row: row, at: grid.state, width: 6)
@@ -80,7 +85,12 @@ extension TopScreen {
     // MARK: Nodes
 
     /// Draws `a up (4)  b up (3)  c dead`, or a shorter form if that does not fit.
-    private func drawNodes(of region: Int, row: Int, grid: TopColumnLayout, _ frame: inout ScreenBuffer) {
+    private func drawNodes(
+        of region: Int,
+        row: Int,
+        grid: TopColumnLayout,
+        _ frame: inout ScreenBuffer
+    ) {
         guard let sample = self.timeline.last else { return }
         let prefix = self.timeline.regions[region].name.count + 1
         let nodes = self.timeline.nodes(of: region)
@@ -101,7 +111,9 @@ extension TopScreen {
     }
 
     /// Returns the longest labels that fit; nil for a node that shares the next node's label.
-    private static func nodeStateLabels(of nodes: [TimelineSample.Node], fitting width: Int) -> [String?] {
+    private static func nodeStateLabels(of nodes: [TimelineSample.Node], fitting width: Int)
+        -> [String?]
+    {
         let forms = [("up (", ")"), ("(", ")"), ("", "")].map { before, after in
             nodes.indices.map { index -> String? in
                 let state = nodes[index].state

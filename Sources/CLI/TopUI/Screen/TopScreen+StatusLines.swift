@@ -25,15 +25,19 @@ extension TopScreen {
     private func routingStatusLine(_ route: TimelineSample.GlobalEndpointState) -> [StyledText] {
         let head: [StyledText] = [("GLOBAL", .dim), (route.policy, .plain)]
         guard let targets = route.targets else { return head + [("unknown", .dim)] }
-        let problems = zip(self.timeline.regions, route.regions).compactMap { region, status -> StyledText? in
+        let problems = zip(self.timeline.regions, route.regions).compactMap {
+            region,
+            status -> StyledText? in
             let health = status?.health ?? "unknown"
             let words = (health == "healthy" ? [] : [health]) + (status?.off.map { [$0] } ?? [])
             guard !words.isEmpty else { return nil }
-            let style: ScreenStyle = health == "unhealthy" || health == "recovering" ? .bad : .warning
+            let style: ScreenStyle =
+                health == "unhealthy" || health == "recovering" ? .bad : .warning
             return ("\(region.name) \(words.joined(separator: ", "))", style)
         }
         let target: StyledText =
-            targets.isEmpty ? ("no address", .bad) : ("routes to \(self.formatRegionList(targets))", .plain)
+            targets.isEmpty
+            ? ("no address", .bad) : ("routes to \(self.formatRegionList(targets))", .plain)
         return head + [target] + (problems.isEmpty ? [("all healthy and on", .dim)] : problems)
     }
 

@@ -16,7 +16,7 @@ public struct TopScreen: Sendable {
 
     public enum Page: Equatable, Sendable { case cluster, help }
 
-    public var timeline: TimelineMirror
+    public var timeline: ClientSideTimeline
     public var size: ScreenSize
     public var selection = ScreenSelection.region(0)
     /// The current time on the timeline's clock, in microseconds.
@@ -31,7 +31,7 @@ public struct TopScreen: Sendable {
     /// Whether this is a non-interactive snapshot, without key hints.
     var isStatic = false
 
-    public init(timeline: TimelineMirror, size: ScreenSize, now: UInt64) {
+    public init(timeline: ClientSideTimeline, size: ScreenSize, now: UInt64) {
         self.timeline = timeline
         self.size = size
         self.now = now
@@ -45,9 +45,14 @@ public struct TopScreen: Sendable {
     static let columnsWide = 150
 
     /// Returns a non-interactive screen that is tall enough for all its content.
-    public static func makeStaticScreen(_ timeline: TimelineMirror, columns: Int, charset: Charset) -> TopScreen {
+    public static func makeStaticScreen(
+        _ timeline: ClientSideTimeline,
+        columns: Int,
+        charset: Charset
+    ) -> TopScreen {
         let lists = [
-            timeline.regions.count, timeline.links.count, timeline.activeFaults.reduce(0) { $0 + $1.proof.count + 1 },
+            timeline.regions.count, timeline.links.count,
+            timeline.activeFaults.reduce(0) { $0 + $1.proof.count + 1 },
         ]
         let caches = timeline.last?.caches.count ?? 0
         let rows =
@@ -94,7 +99,9 @@ public struct TopScreen: Sendable {
     }
 
     /// The rows between the header and the footer.
-    var bodyRows: Range<Int> { 3..<max(self.size.rows, Self.sizeMin.rows) - (self.isStatic ? 0 : 2) }
+    var bodyRows: Range<Int> {
+        3..<max(self.size.rows, Self.sizeMin.rows) - (self.isStatic ? 0 : 2)
+    }
 
     private func drawTooSmallNotice(_ frame: inout ScreenBuffer) {
         let (min, size) = (Self.sizeMin, self.size)
@@ -112,14 +119,21 @@ public struct TopScreen: Sendable {
         let right = self.size.columns - 1
         var end = frame.draw(self.timeline.title, .bold, row: 0, at: 1)
         if let sample = self.timeline.last {
-            end = frame.draw("up \(TopNumberFormat.formatDuration(self.now))", .dim, row: 0, at: end + 3)
+            end = frame.draw(
+                "up \(TopNumberFormat.formatDuration(self.now))",
+                .dim,
+                row: 0,
+                at: end + 3
+            )
             let count = sample.conflicts.map(TopNumberFormat.formatCount) ?? "–"
             let style: ScreenStyle = (sample.conflicts ?? 0) > 0 ? .warning : .dim
             let noun = sample.conflicts == 1 ? "conflict" : "conflicts"
             end = frame.draw("\(count) \(noun)", style, row: 0, at: end + 3)
         }
         let keys = self.isStatic ? "" : self.page == .help ? "Esc back" : "? help   q quit"
-        let text = [self.formatTimeOfDay(self.now), keys].filter { !$0.isEmpty }.joined(separator: "   ")
+        let text = [self.formatTimeOfDay(self.now), keys].filter { !$0.isEmpty }.joined(
+            separator: "   "
+        )
         frame.draw(text, .dim, row: 0, at: end + 3, width: right - end - 3, .right)
     }
 
@@ -134,7 +148,7 @@ public struct TopScreen: Sendable {
 
     private var headline: (String, ScreenStyle) {
         guard let last = self.timeline.last,
-            let sentence = ClusterHeadline(self.timeline, now: self.now)
+            let sentence = ClusterStatusSummary(self.timeline, now: self.now)
         else { return ("Waiting for data from the cluster.", .warning) }
         let ago = TopNumberFormat.formatDuration(self.now - min(last.at, self.now))
         switch self.connection {
@@ -155,7 +169,9 @@ public struct TopScreen: Sendable {
 
     /// Formats a timeline time as `14:03:12`.
     func formatTimeOfDay(_ time: UInt64) -> String {
-        guard let began = self.timeline.beganAtMilliseconds else { return TopNumberFormat.formatDuration(time) }
+        guard let began = self.timeline.beganAtMilliseconds else {
+            return TopNumberFormat.formatDuration(time)
+        }
         return TimeOfDayFormat.format(milliseconds: began + time / 1_000, timeZone: self.timeZone)
     }
 }

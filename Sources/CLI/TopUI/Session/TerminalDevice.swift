@@ -19,8 +19,10 @@ import Glibc
 
     /// Configures the terminal, and on later calls redoes only what a shell may have undone.
     func enterFullScreen() {
-        if self.restorer == nil { self.restorer = TerminalRestorer.start(self.modes, on: self.loop) }
-        self.modes.enableCbreak(on: STDIN_FILENO)
+        if self.restorer == nil {
+            self.restorer = TerminalRestorer.start(self.modes, on: self.loop)
+        }
+        self.modes.disableLineBuffering(on: STDIN_FILENO)
         self.renderer.invalidate()
         if !self.isEntered { _ = self.write(TerminalModes.enterText) }
         self.isEntered = true

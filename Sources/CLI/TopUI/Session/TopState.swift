@@ -4,7 +4,7 @@ public import JSON
 
 /// The state machine of `atoll top`, which handles keys and cluster events and returns effects.
 public struct TopState: Sendable {
-    public enum Effect: Equatable, Sendable {
+    public enum RequestedAction: Equatable, Sendable {
         case quit
         case redraw
         /// A control API request, with the number of its action.
@@ -63,7 +63,7 @@ public struct TopState: Sendable {
 
     // MARK: Keys
 
-    public mutating func handleKey(_ key: KeyPress) -> Effect? {
+    public mutating func handleKey(_ key: KeyPress) -> RequestedAction? {
         switch key {
         case .interrupt: return .quit
         case .escape:
@@ -79,13 +79,13 @@ public struct TopState: Sendable {
         case .pageDown: self.moveSelection(by: 10)
         case .left: self.moveHorizontally(by: -1)
         case .right: self.moveHorizontally(by: 1)
-        case .tab: self.switchList(by: 1)
-        case .backTab: self.switchList(by: -1)
+        case .tab: self.moveSelectionBetweenLists(by: 1)
+        case .backTab: self.moveSelectionBetweenLists(by: -1)
         }
         return nil
     }
 
-    private mutating func handleActionKey(_ character: Character) -> Effect? {
+    private mutating func handleActionKey(_ character: Character) -> RequestedAction? {
         let (timeline, selection) = (self.screen.timeline, self.screen.selection)
         // A key may inject a fault only while its target is visible.
         guard self.screen.page == .cluster else {
@@ -98,20 +98,32 @@ public struct TopState: Sendable {
         }
         let name = selection.displayName(in: timeline)
         switch character {
-        case "H": return self.startAction("heal all", route: SupervisorAPI.heal, request: HealRequest())
+        case "H":
+            return self.startAction("heal all", route: SupervisorAPI.heal, request: HealRequest())
         case "h":
             guard let fault = selection.latestActiveFault(in: timeline) else {
                 return self.rejectAction("heal \(name)", reason: "no active fault affects it")
             }
-            return self.startAction("heal \(fault.id)", route: SupervisorAPI.heal, request: .init { $0.id = fault.id })
+            return self.startAction(
+                "heal \(fault.id)",
+                route: SupervisorAPI.heal,
+                request: .init { $0.id = fault.id }
+            )
         default:
             guard let key = FaultHotkey(rawValue: character) else {
                 return self.rejectAction(String(character), reason: "no such key; ? shows all")
             }
             guard let spec = key.makeFaultSpec(for: selection, in: timeline) else {
-                return self.rejectAction("\(key.word) \(name)", reason: "not available for this selection")
+                return self.rejectAction(
+                    "\(key.word) \(name)",
+                    reason: "not available for this selection"
+                )
             }
-            return self.startAction("\(key.word) \(name)", route: SupervisorAPI.injectFault, request: FaultRequest(spec))
+            return self.startAction(
+                "\(key.word) \(name)",
+                route: SupervisorAPI.injectFault,
+                request: FaultRequest(spec)
+            )
         }
     }
 
@@ -119,9 +131,11 @@ public struct TopState: Sendable {
         _ text: String,
         route: Route<Request, Response>,
         request: Request
-    ) -> Effect? {
+    ) -> RequestedAction? {
         // A key that is held down sends only one request.
-        if let action = self.screen.action, action.state == .pending, action.text == text { return nil }
+        if let action = self.screen.action, action.state == .pending, action.text == text {
+            return nil
+        }
         self.actionNumber += 1
         self.screen.action = HotkeyAction(text: text, requestedAt: self.screen.now)
         let body = JSONValue(encoding: request)
@@ -133,9 +147,13 @@ public struct TopState: Sendable {
         )
     }
 
-    private mutating func rejectAction(_ text: String, reason: String) -> Effect? {
+    private mutating func rejectAction(_ text: String, reason: String) -> RequestedAction? {
         self.actionNumber += 1
-        self.screen.action = HotkeyAction(text: text, requestedAt: self.screen.now, state: .rejected(reason))
+        self.screen.action = HotkeyAction(
+            text: text,
+            requestedAt: self.screen.now,
+            state: .rejected(reason)
+        )
         return nil
     }
 
@@ -163,7 +181,7 @@ public struct TopState: Sendable {
         self.screen.selection = all[max(0, min(index + step, all.count - 1))]
     }
 
-    private mutating func switchList(by step: Int) {
+    private mutating func moveSelectionBetweenLists(by step: Int) {
         let lists = self.lists
         guard let index = lists.firstIndex(where: { $0.contains(self.selectedRow) }) else {
             return self.resetSelection()
@@ -174,7 +192,9 @@ public struct TopState: Sendable {
     /// Moves the selection between a region and its nodes.
     private mutating func moveHorizontally(by step: Int) {
         guard case .region(let region) = self.selectedRow else { return }
-        let choices = [self.selectedRow] + self.screen.timeline.nodes(of: region).map { ScreenSelection.node($0) }
+        let choices =
+            [self.selectedRow]
+            + self.screen.timeline.nodes(of: region).map { ScreenSelection.node($0) }
         guard let index = choices.firstIndex(of: self.screen.selection) else { return }
         self.screen.selection = choices[max(0, min(index + step, choices.count - 1))]
     }

@@ -45,11 +45,11 @@ import JSON
             self.resumeAfterSuspend()
         }
         try self.loop.onSignal(SIGCONT) { self.resumeAfterSuspend() }
-        let input = try self.loop.onInput(STDIN_FILENO) { self.readKeys() }
+        let input = try self.loop.onReadable(STDIN_FILENO) { self.readKeys() }
         self.terminal.enterFullScreen()
         self.subscribeToTimeline()
         let timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: Self.interval) {
-            self.tick()
+            self.handleRefreshTimer()
         }
         await withCheckedContinuation { self.end = $0 }
         timer.cancel()
@@ -79,11 +79,12 @@ import JSON
 
     // MARK: Drawing
 
-    private func tick() {
+    private func handleRefreshTimer() {
         let now = self.loop.now
         let quiet = now - min(self.lastSampleAt, now)
         self.state.advanceClock(sinceUpdate: quiet / 1_000)
-        if self.state.screen.connection == .live, quiet > Self.silentAfter + 2 * self.sampleInterval {
+        if self.state.screen.connection == .live, quiet > Self.silentAfter + 2 * self.sampleInterval
+        {
             self.state.connectionChanged(to: .silent)
         }
         self.draw()
@@ -117,7 +118,10 @@ import JSON
             }
             tcp.onClose = { _ in self.scheduleReconnect() }
             let target = "/v1/film/live?every=\(Self.interval / 1_000_000)"
-            tcp.write(HTTPRequestBuilder.controlRequest("GET", target, host: "127.0.0.1:\(port)").serialize())
+            tcp.write(
+                HTTPRequestBuilder.controlRequest("GET", target, host: "127.0.0.1:\(port)")
+                    .serialize()
+            )
         }
     }
 
@@ -176,8 +180,13 @@ import JSON
         MainLoop.startTask {
             switch await self.http.send(request) {
             case .success(let response):
-                self.state.handleResponse(to: action, status: response.status, body: response.json ?? .null)
-            case .failure(let failure): self.state.handleFailure(of: action, reason: failure.description)
+                self.state.handleResponse(
+                    to: action,
+                    status: response.status,
+                    body: response.json ?? .null
+                )
+            case .failure(let failure):
+                self.state.handleFailure(of: action, reason: failure.description)
             }
             self.draw()
         }

@@ -6,7 +6,8 @@ public import Primitives
 extension ControlPlane {
     func planArchiveOperation(_ operation: ArchiveOperation) throws(ServiceError) -> OperationPlan {
         switch operation {
-        case .setArchive(let known, let archive): return try self.setArchive(archive, of: try self.requireTable(matching: known))
+        case .setArchive(let known, let archive):
+            return try self.planArchiveUpdate(archive, of: try self.requireTable(matching: known))
         case .list:
             let tables = self.catalog.tables.compactMap { table in
                 let id = { table.resourceID(in: self.regionName).text }
@@ -22,7 +23,10 @@ extension ControlPlane {
             }
             return .respond(.tableChanged(self.description(of: present)))
         case .endLoad(let known, let placing):
-            return try self.finishLoad(of: try self.requireTable(matching: known), placementVersion: placing)
+            return try self.planBulkLoadCompletion(
+                of: try self.requireTable(matching: known),
+                placementVersion: placing
+            )
         case .abandonLoad(let known):
             let table = try self.requireTable(matching: known)
             // A table that already serves clients must not be deleted.
@@ -39,7 +43,8 @@ extension ControlPlane {
         return table
     }
 
-    private func setArchive(_ archive: TableArchive?, of table: TableRecord) throws(ServiceError)
+    private func planArchiveUpdate(_ archive: TableArchive?, of table: TableRecord)
+        throws(ServiceError)
         -> OperationPlan
     {
         guard table.options.archive != archive else { return .respond(.acknowledged) }
@@ -51,7 +56,8 @@ extension ControlPlane {
         return self.proposeChange(table, to: next, response: .acknowledged)
     }
 
-    private func finishLoad(of table: TableRecord, placementVersion placing: UInt64?) throws(ServiceError) -> OperationPlan
+    private func planBulkLoadCompletion(of table: TableRecord, placementVersion placing: UInt64?)
+        throws(ServiceError) -> OperationPlan
     {
         guard table.isBeingLoaded else { return .respond(.acknowledged) }
         guard placing == nil || placing == self.catalog.placementVersion(of: table.id) else {

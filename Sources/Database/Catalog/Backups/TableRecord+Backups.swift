@@ -11,7 +11,7 @@ extension TableRecord {
 
     /// Whether the table's deletion in `region` must wait until its last change is in the backup
     /// store.
-    public func awaitsArchive(in region: RegionID) -> Bool {
+    public func isDeletionAwaitingBackup(in region: RegionID) -> Bool {
         guard self.options.archive?.isContinuous == true else { return false }
         return self.status == .deleting || self.global?.status(of: region) == .deleting
     }
@@ -41,10 +41,13 @@ extension TableOptions {
 
     mutating func decodeBackupState(from reader: inout ByteReader) throws(DecodingError) {
         if try reader.readBool() {
-            self.archive = TableArchive(id: try reader.readVarint(), isContinuous: try reader.readBool())
+            self.archive = TableArchive(
+                id: try reader.readVarint(),
+                isContinuous: try reader.readBool()
+            )
         }
         guard try reader.readBool() else { return }
-        var load = TableLoadJob(job: try reader.readString(), restore: nil)
+        var load = RestoreOrImportJob(job: try reader.readString(), restore: nil)
         if try reader.readBool() {
             load.restore = RestoreSummary(
                 backup: try reader.readBool() ? try reader.readString() : nil,

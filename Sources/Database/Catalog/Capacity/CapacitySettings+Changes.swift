@@ -27,8 +27,11 @@ extension CapacitySettings {
     /// Applies a capacity change and billing mode in a region whose capacity was `before`.
     ///
     /// A change of read capacity applies to all replicas and clears their overrides.
-    mutating func applyChange(_ requested: CapacityChange, mode: BillingMode, after before: EffectiveCapacity)
-    {
+    mutating func applyChange(
+        _ requested: CapacityChange,
+        mode: BillingMode,
+        after before: EffectiveCapacity
+    ) {
         if mode != before.mode {
             self.throughput = .none
             self.onDemand = nil
@@ -52,7 +55,11 @@ extension CapacitySettings {
     }
 
     /// Keeps warm throughput at or above `before`, because it never decreases.
-    mutating func preserveWarmThroughput(_ before: WarmThroughput, mode: BillingMode, in region: RegionID) {
+    mutating func preserveWarmThroughput(
+        _ before: WarmThroughput,
+        mode: BillingMode,
+        in region: RegionID
+    ) {
         let warm = self.desiredCapacity(mode, in: region).warm
         if warm.raised(toAtLeast: before) != warm { self.warm = warm.raised(toAtLeast: before) }
     }
@@ -61,10 +68,15 @@ extension CapacitySettings {
     ///
     /// An empty override is kept if it records past decreases.
     subscript(override region: RegionID) -> ReadCapacityOverride {
-        get { self.state.overrides.first { $0.region == region } ?? ReadCapacityOverride(region: region) }
+        get {
+            self.state.overrides.first { $0.region == region }
+                ?? ReadCapacityOverride(region: region)
+        }
         set {
             self.state.overrides.removeAll { $0.region == region }
-            if newValue != ReadCapacityOverride(region: region) { self.state.overrides.append(newValue) }
+            if newValue != ReadCapacityOverride(region: region) {
+                self.state.overrides.append(newValue)
+            }
             self.state.overrides.sort { $0.region < $1.region }
         }
     }

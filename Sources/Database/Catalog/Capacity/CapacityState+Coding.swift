@@ -21,7 +21,8 @@ extension CapacityState {
             self.overrides.append(try ReadCapacityOverride(decoding: &reader))
         }
         self.former = try reader.readBool() ? try EffectiveCapacity(decoding: &reader) : nil
-        self.insights = try reader.readBool() ? try ContributorInsightsState(decoding: &reader) : nil
+        self.insights =
+            try reader.readBool() ? try ContributorInsightsState(decoding: &reader) : nil
         for _ in 0..<(try reader.readCount()) {
             self.scaling.append(try ScalingSettings(decoding: &reader))
         }

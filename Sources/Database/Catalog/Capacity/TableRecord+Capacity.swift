@@ -4,14 +4,17 @@ public import Primitives
 
 /// The capacities of a table and of its global indexes.
 extension TableRecord {
-    /// Returns the effective capacity of the table or global index `tableOrIndexID` in the record's own region.
+    /// Returns the effective capacity of the table or global index `id` in the record's own region.
     public func capacity(of id: TableID, in region: RegionID) -> EffectiveCapacity? {
-        self.capacityOwner(id).map { self[$0].effectiveCapacity(self.settings.billingMode, in: region) }
+        self.tableOrIndex(withID: id).map {
+            self[$0].effectiveCapacity(self.settings.billingMode, in: region)
+        }
     }
 
     /// The names of the rules of Contributor Insights; none while those are off.
     public func insightsRuleNames(of id: TableID) -> [String] {
-        guard let holder = self.capacityOwner(id), let insights = self[holder].state.insights,
+        guard let holder = self.tableOrIndex(withID: id),
+            let insights = self[holder].state.insights,
             let enabledAt = insights.enabledAt
         else { return [] }
         let index = self.indexRecord(for: holder)
@@ -30,36 +33,38 @@ extension TableRecord {
     /// The table, or the global index at a position, as the owner of a capacity.
     ///
     /// A vector index is metered in bytes and has no capacity.
-    enum CapacityOwner: Equatable {
+    enum TableOrIndex: Equatable {
         case table
         case index(Int)
     }
 
-    var capacityOwners: [CapacityOwner] {
+    var capacityOwners: [TableOrIndex] {
         let indexes = self.options.globals
         return [.table] + indexes.indices.filter { !indexes[$0].isVector }.map { .index($0) }
     }
 
-    private func capacityOwner(_ id: TableID) -> CapacityOwner? {
+    private func tableOrIndex(withID id: TableID) -> TableOrIndex? {
         guard id != self.id else { return .table }
         return self.options.globals.firstIndex { $0.id == id && !$0.isVector }.map { .index($0) }
     }
 
-    /// Returns the named index, or the table if `indexRecord` is nil.
-    func capacityOwner(named index: String?) -> CapacityOwner? {
+    /// Returns the named index, or the table if `index` is nil.
+    func tableOrIndex(named index: String?) -> TableOrIndex? {
         guard let index else { return .table }
         return self.options.globals.firstIndex { $0.name == index && !$0.isVector }.map {
             .index($0)
         }
     }
 
-    func indexRecord(for holder: CapacityOwner) -> IndexRecord? {
+    func indexRecord(for holder: TableOrIndex) -> IndexRecord? {
         if case .index(let position) = holder { self.options.globals[position] } else { nil }
     }
 
-    func tableOrIndexID(of holder: CapacityOwner) -> TableID { self.indexRecord(for: holder)?.id ?? self.id }
+    func tableOrIndexID(of holder: TableOrIndex) -> TableID {
+        self.indexRecord(for: holder)?.id ?? self.id
+    }
 
-    subscript(holder: CapacityOwner) -> CapacitySettings {
+    subscript(holder: TableOrIndex) -> CapacitySettings {
         get {
             let index = self.indexRecord(for: holder)
             var state = index?.capacity ?? self.options.capacity
@@ -111,7 +116,9 @@ extension TableRecord {
     /// completes.
     mutating func keepPreviousCapacity(of old: TableRecord, in region: RegionID) {
         for holder in self.capacityOwners where self[holder].state.former == nil {
-            guard let before = old.capacity(of: self.tableOrIndexID(of: holder), in: region) else { continue }
+            guard let before = old.capacity(of: self.tableOrIndexID(of: holder), in: region) else {
+                continue
+            }
             var wanted = self[holder].desiredCapacity(self.settings.billingMode, in: region)
             wanted.maxima = before.maxima
             if wanted != before { self[holder].state.former = before }

@@ -7,7 +7,9 @@ import Primitives
 /// The limits apply only where capacity is enforced, to avoid surprising rejections elsewhere.
 extension ControlPlane {
     /// Returns the capacity of a table or index in this region after pending changes complete.
-    func desiredCapacity(_ holder: TableRecord.CapacityOwner, of table: TableRecord) -> EffectiveCapacity {
+    func desiredCapacity(_ holder: TableRecord.TableOrIndex, of table: TableRecord)
+        -> EffectiveCapacity
+    {
         table[holder].desiredCapacity(table.settings.billingMode, in: self.catalog.region)
     }
 
@@ -20,7 +22,9 @@ extension ControlPlane {
         let mode = next.settings.billingMode
         for holder in table.capacityOwners {
             let index = table.indexRecord(for: holder)?.name
-            let (asked, before) = (request.capacityChange(of: index), self.desiredCapacity(holder, of: table))
+            let (asked, before) = (
+                request.capacityChange(of: index), self.desiredCapacity(holder, of: table)
+            )
             var provision = table[holder]
             provision.applyChange(asked, mode: mode, after: before)
             if let warm = asked.warm {

@@ -86,7 +86,9 @@ extension ControlPlane {
     ///
     /// During an update DynamoDB shows the old units, unless the mode changes: findings 60 and 452
     /// of ack-api-quirks.
-    private func describeCapacity(of table: TableRecord, owner holder: TableRecord.CapacityOwner) -> DescribedCapacity {
+    private func describeCapacity(of table: TableRecord, owner holder: TableRecord.TableOrIndex)
+        -> DescribedCapacity
+    {
         let wanted = self.desiredCapacity(holder, of: table)
         let serving = table[holder].state.former ?? wanted
         var dates = table[holder].state.dates

@@ -12,8 +12,10 @@ extension ControlPlane {
     ) throws(ServiceError) {
         try self.requireIndexThroughput(of: table, in: request)
         try self.changeIndexes(of: &next, from: table, by: request)
-        if let error = next.wantedIndexes.vectorConflictError(in: next.schema, next.settings.billingMode)
-        {
+        if let error = next.wantedIndexes.vectorConflictError(
+            in: next.schema,
+            next.settings.billingMode
+        ) {
             throw error
         }
         guard request.onDemand == nil || next.settings.billingMode == .payPerRequest else {
@@ -97,7 +99,8 @@ extension ControlPlane {
         of table: TableRecord,
         verb: String
     ) -> ServiceError {
-        table.options.localIndex(named: name) == nil && table.options.globalIndex(named: name) == nil
+        table.options.localIndex(named: name) == nil
+            && table.options.globalIndex(named: name) == nil
             ? .indexNotFound(name, table: table.name)
             : .validation("Cannot \(verb) an index that is not a GlobalSecondaryIndex: \(name)")
     }
@@ -109,7 +112,8 @@ extension ControlPlane {
         onlineChanges online: Int
     ) throws(ServiceError) {
         let options = table.options
-        guard options.globalIndex(named: index.name) == nil, options.localIndex(named: index.name) == nil
+        guard options.globalIndex(named: index.name) == nil,
+            options.localIndex(named: index.name) == nil
         else { throw .validation("Attempting to create an index which already exists") }
         guard online == 1 else { throw .tooManyIndexChanges }
         let count = options.globals.count { !$0.isVector }
@@ -121,7 +125,8 @@ extension ControlPlane {
             )
         }
         let known = table.schema.attributes + options.indexKeyAttributes
-        for attribute in index.definition.definedAttributes where known.hasTypeConflict(with: attribute) {
+        for attribute in index.definition.definedAttributes
+        where known.hasTypeConflict(with: attribute) {
             throw .invalidParameter(
                 "The type of attribute \(String(decoding: attribute.name, as: UTF8.self)) "
                     + "differs from that of another key"
@@ -138,7 +143,11 @@ extension ControlPlane {
                     + index.name
             throw .invalidParameter(text)
         }
-        try AccountLimits().checkThroughput(index.throughput, in: self.regionName, index: index.name)
+        try AccountLimits().checkThroughput(
+            index.throughput,
+            in: self.regionName,
+            index: index.name
+        )
     }
 }
 

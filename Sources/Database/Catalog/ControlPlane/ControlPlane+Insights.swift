@@ -5,8 +5,13 @@ import Primitives
 ///
 /// Rules and texts are those of findings 89 to 95, 116 and 340 to 343 of ack-api-quirks.
 extension ControlPlane {
-    func describeInsights(of table: TableRecord, owner holder: TableRecord.CapacityOwner) -> InsightsDescription {
-        var description = InsightsDescription(table: table.name, index: table.indexRecord(for: holder)?.name)
+    func describeInsights(of table: TableRecord, owner holder: TableRecord.TableOrIndex)
+        -> InsightsDescription
+    {
+        var description = InsightsDescription(
+            table: table.name,
+            index: table.indexRecord(for: holder)?.name
+        )
         guard let insights = table[holder].state.insights else { return description }
         description.isEnabled = insights.enabledAt != nil
         description.isChanging =
@@ -21,7 +26,7 @@ extension ControlPlane {
     /// Enables Contributor Insights in `mode`, or disables them if it is nil.
     func updateInsights(
         of table: inout TableRecord,
-        owner holder: TableRecord.CapacityOwner,
+        owner holder: TableRecord.TableOrIndex,
         to mode: InsightsMode?
     ) throws(ServiceError) -> OperationResponse {
         guard table.indexRecord(for: holder)?.isQueryable != false else {
@@ -48,10 +53,15 @@ extension ControlPlane {
         let path = { (insights: InsightsDescription) in
             insights.table + (insights.index.map { "/" + $0 } ?? "")
         }
-        let all = tables.flatMap { table in table.capacityOwners.map { self.describeInsights(of: table, owner: $0) } }
-            .filter { ($0.isEnabled || $0.isChanging) && path($0) > request.after ?? "" }
-            .sorted { path($0) < path($1) }
+        let all = tables.flatMap { table in
+            table.capacityOwners.map { self.describeInsights(of: table, owner: $0) }
+        }
+        .filter { ($0.isEnabled || $0.isChanging) && path($0) > request.after ?? "" }
+        .sorted { path($0) < path($1) }
         let page = Array(all.prefix(request.limit))
-        return .contributorInsightsPage(page, next: page.count < all.count ? page.last.map(path) : nil)
+        return .contributorInsightsPage(
+            page,
+            next: page.count < all.count ? page.last.map(path) : nil
+        )
     }
 }

@@ -30,7 +30,9 @@ extension ControlPlane {
                 )
             }
             if let region = KMSKeyARN.region(of: stream), region != self.regionName {
-                throw .invalidParameter("The Kinesis data stream must be in \(self.regionName): \(stream)")
+                throw .invalidParameter(
+                    "The Kinesis data stream must be in \(self.regionName): \(stream)"
+                )
             }
             let destination = KinesisDestination(
                 stream,
@@ -41,7 +43,12 @@ extension ControlPlane {
             table.options.kinesis.removeAll { $0.stream == stream }
             table.options.kinesis = table.options.kinesis.suffix(Self.formerDestinationsMax)
             table.options.kinesis.append(destination)
-            return .kinesisDestinationChanged(destination, table: table.name, .enabling, destination.precision)
+            return .kinesisDestinationChanged(
+                destination,
+                table: table.name,
+                .enabling,
+                destination.precision
+            )
         case .update(let precision):
             guard let index, var destination = known, destination.isOn, let precision,
                 precision != destination.precision

@@ -4,7 +4,9 @@ import Primitives
 
 /// Decides operations on tags, policies, time to live and insights.
 extension ControlPlane {
-    func planOptionOperation(_ operation: TableOptionOperation) throws(ServiceError) -> OperationPlan {
+    func planOptionOperation(_ operation: TableOptionOperation) throws(ServiceError)
+        -> OperationPlan
+    {
         switch operation {
         case .listInsights(let request): return .respond(try self.listInsights(request))
         case .getPolicy(let resource): return try self.getPolicy(of: resource)
@@ -22,7 +24,12 @@ extension ControlPlane {
             return .respond(.timeToLive(table.options.timeToLive))
         case .describeInsights(_, let index):
             return .respond(
-                .contributorInsights(self.describeInsights(of: table, owner: table.capacityOwner(named: index) ?? .table))
+                .contributorInsights(
+                    self.describeInsights(
+                        of: table,
+                        owner: table.tableOrIndex(named: index) ?? .table
+                    )
+                )
             )
         case .describeAutoScaling:
             return .respond(.autoScalingDescription(self.description(of: table), table.autoScaling))
@@ -35,7 +42,9 @@ extension ControlPlane {
         }
     }
 
-    private func requireTargetTable(of operation: TableOptionOperation) throws(ServiceError) -> TableRecord {
+    private func requireTargetTable(of operation: TableOptionOperation) throws(ServiceError)
+        -> TableRecord
+    {
         switch operation {
         case .tag(let resource, _), .untag(let resource, _), .listTags(let resource, _):
             return try self.resolveTagTarget(resource)
@@ -72,10 +81,11 @@ extension ControlPlane {
         return table
     }
 
-    private func requireTable(named name: String, withIndex index: String?) throws(ServiceError) -> TableRecord
+    private func requireTable(named name: String, withIndex index: String?) throws(ServiceError)
+        -> TableRecord
     {
         let table = try self.table(named: name)
-        if let index, table.capacityOwner(named: index) == nil {
+        if let index, table.tableOrIndex(named: index) == nil {
             throw ServiceError(.resourceNotFound, "Index: \(index) not found for table: \(name)")
         }
         return table
@@ -86,7 +96,8 @@ extension ControlPlane {
         resource.region == self.regionName && resource.partition == "aws"
     }
 
-    private func resolveTagTarget(_ resource: DynamoResourceARN) throws(ServiceError) -> TableRecord {
+    private func resolveTagTarget(_ resource: DynamoResourceARN) throws(ServiceError) -> TableRecord
+    {
         guard resource.account == EmulatedAccount.id else { throw .otherAccount }
         guard self.isInThisRegion(resource) else {
             throw .validation(
@@ -137,13 +148,17 @@ extension ControlPlane {
             table.options[keyPath: resource.tags].removeAll { keys.contains($0.key) }
             return .done
         case .updateTimeToLive(_, let attribute, let isEnabled):
-            table.options.timeToLive = try self.updatedTimeToLive(attribute: attribute, isEnabled: isEnabled, of: table)
+            table.options.timeToLive = try self.updatedTimeToLive(
+                attribute: attribute,
+                isEnabled: isEnabled,
+                of: table
+            )
             table.options.timeToLiveChangedAt = self.wall
             return .timeToLiveChanged(attribute: attribute, isEnabled: isEnabled)
         case .changeKinesis(let change, _, let stream):
             return try self.changeKinesisDestination(of: &table, change, stream: stream)
         case .updateInsights(_, let index, let mode):
-            let holder = table.capacityOwner(named: index) ?? .table
+            let holder = table.tableOrIndex(named: index) ?? .table
             return try self.updateInsights(of: &table, owner: holder, to: mode)
         case .setAutoScaling(_, let notes):
             table.autoScaling = notes
@@ -165,7 +180,8 @@ extension ControlPlane {
         let since = table.options.timeToLiveChangedAt.map {
             self.wall.nanoseconds &- $0.nanoseconds
         }
-        let isRecent = since.map { $0 < self.reconciler.time.scaledDuration(of: .timeToLiveChanges) } ?? false
+        let isRecent =
+            since.map { $0 < self.reconciler.time.scaledDuration(of: .timeToLiveChanges) } ?? false
         let isOff = present == nil || present?.status == .disabled
         let isSwitched = isEnabled == isOff
         let isInFlight = present?.status == .enabling || present?.status == .disabling

@@ -20,7 +20,7 @@ extension ControlPlane {
                 try self.setTableClass(of: &table, in: region, to: tableClass)
             }
             for reads in settings.reads {
-                if let holder = table.capacityOwner(named: reads.index) {
+                if let holder = table.tableOrIndex(named: reads.index) {
                     try self.changeReadCapacity(of: &table, owner: holder, in: region, to: reads)
                 } else if !isNew {
                     // DynamoDB accepts an unknown index only when it creates a replica.
@@ -109,13 +109,15 @@ extension ControlPlane {
     /// Overrides a replica's read capacity; the table's own value removes the override.
     private func changeReadCapacity(
         of table: inout TableRecord,
-        owner holder: TableRecord.CapacityOwner,
+        owner holder: TableRecord.TableOrIndex,
         in region: RegionID,
         to reads: ReplicaReadCapacity
     ) throws(ServiceError) {
         let (mode, name) = (table.settings.billingMode, self.layout.name(of: region))
         guard reads.units == nil || mode == .provisioned else { throw .throughputOnDemand }
-        guard reads.unitsMax == nil || mode == .payPerRequest else { throw .onDemandLimitOnProvisioned }
+        guard reads.unitsMax == nil || mode == .payPerRequest else {
+            throw .onDemandLimitOnProvisioned
+        }
         var provision = table[holder]
         let present = provision.desiredCapacity(mode, in: region)
         var override = provision[override: region]
@@ -133,7 +135,11 @@ extension ControlPlane {
         }
         if let limit = reads.unitsMax {
             if self.limitsChanges {
-                try self.checkQuota(OnDemandThroughput(readUnitsMax: limit), of: reads.index, in: name)
+                try self.checkQuota(
+                    OnDemandThroughput(readUnitsMax: limit),
+                    of: reads.index,
+                    in: name
+                )
             }
             override.unitsMax = limit == provision.onDemand?.readUnitsMax ?? -1 ? nil : limit
         }

@@ -4,7 +4,7 @@ import Primitives
 /// Decides operations on the resource policies of tables and streams.
 extension ControlPlane {
     func getPolicy(of resource: DynamoResourceARN) throws(ServiceError) -> OperationPlan {
-        let (table, stream) = try self.owner(ofPolicy: resource)
+        let (table, stream) = try self.resolvePolicyTarget(resource)
         guard let policy = table.options[policyOf: stream] else {
             throw .policyNotFound(resource.arn)
         }
@@ -15,11 +15,16 @@ extension ControlPlane {
     func setPolicy(of resource: DynamoResourceARN, to text: String?, expecting expected: String?)
         throws(ServiceError) -> OperationPlan
     {
-        let (table, stream) = try self.owner(ofPolicy: resource)
+        let (table, stream) = try self.resolvePolicyTarget(resource)
         let present = table.options[policyOf: stream]
         let name = resource.streamLabel.map { "stream \($0)" } ?? "table \(table.name)"
         guard text != nil || present != nil else {
-            try Self.checkPolicyRevision(expected, against: nil, of: name, absence: "but \(name) has no associated policy.")
+            try Self.checkPolicyRevision(
+                expected,
+                against: nil,
+                of: name,
+                absence: "but \(name) has no associated policy."
+            )
             return .respond(.resourcePolicy(revision: nil))
         }
         // The stream of a deleted table has no table status to wait for.
@@ -43,7 +48,7 @@ extension ControlPlane {
     }
 
     /// Returns the table that stores a resource's policy, and when its stream was enabled.
-    private func owner(ofPolicy resource: DynamoResourceARN) throws(ServiceError)
+    private func resolvePolicyTarget(_ resource: DynamoResourceARN) throws(ServiceError)
         -> (TableRecord, stream: WallTime?)
     {
         guard resource.account == EmulatedAccount.id else {
@@ -55,7 +60,9 @@ extension ControlPlane {
         guard self.isInThisRegion(resource) else {
             throw .invalidParameter("Invalid resource Arn: \(resource.arn)")
         }
-        guard resource.subresource != nil else { return (try self.table(named: resource.table), nil) }
+        guard resource.subresource != nil else {
+            return (try self.table(named: resource.table), nil)
+        }
         let keptFor = self.reconciler.streamRetention
         for table in self.catalog.liveOrDeletedTables(named: resource.table) {
             if let stream = table.findStream(resource, at: self.wall, retention: keptFor) {

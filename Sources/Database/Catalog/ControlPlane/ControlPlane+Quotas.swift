@@ -12,14 +12,26 @@ extension ControlPlane {
             let wanted = self.desiredCapacity(holder, of: next)
             let index = next.indexRecord(for: holder)?.name
             let present = table.flatMap { table in
-                table.capacityOwner(named: index).map { self.desiredCapacity($0, of: table) }
+                table.tableOrIndex(named: index).map { self.desiredCapacity($0, of: table) }
             }
             if wanted.maxima != present?.maxima { try self.checkQuota(wanted.maxima, of: index) }
             if wanted.warm != present?.warm { try self.checkQuota(wanted.warm, of: index) }
         }
         let limits = AccountLimits()
-        try self.checkAccountCapacity("Read", units: \.readUnits, limit: limits.accountReadUnits, of: next, from: table)
-        try self.checkAccountCapacity("Write", units: \.writeUnits, limit: limits.accountWriteUnits, of: next, from: table)
+        try self.checkAccountCapacity(
+            "Read",
+            units: \.readUnits,
+            limit: limits.accountReadUnits,
+            of: next,
+            from: table
+        )
+        try self.checkAccountCapacity(
+            "Write",
+            units: \.writeUnits,
+            limit: limits.accountWriteUnits,
+            of: next,
+            from: table
+        )
     }
 
     /// Rejects on-demand limits above the quota of a region, by default this one.
@@ -44,11 +56,16 @@ extension ControlPlane {
             ("Write", warm.writeUnits, limits.tableWriteUnits),
         ] where units > max {
             let target = index.map { "index \($0)" } ?? "table"
-            throw self.quotaError(for: "\(kind)UnitsPerSecond for WarmThroughput for \(target)", kind: kind)
+            throw self.quotaError(
+                for: "\(kind)UnitsPerSecond for WarmThroughput for \(target)",
+                kind: kind
+            )
         }
     }
 
-    private func quotaError(for what: String, kind: String, in region: String? = nil) -> ServiceError {
+    private func quotaError(for what: String, kind: String, in region: String? = nil)
+        -> ServiceError
+    {
         ServiceError(
             .limitExceeded,
             "Subscriber limit exceeded: Requested \(what) exceeds TableMax\(kind)CapacityUnits of "
@@ -64,7 +81,9 @@ extension ControlPlane {
         from table: TableRecord?
     ) throws(ServiceError) {
         func totalUnits(_ table: TableRecord) -> UInt64 {
-            table.capacityOwners.reduce(0) { $0 + self.desiredCapacity($1, of: table).provisioned[keyPath: units] }
+            table.capacityOwners.reduce(0) {
+                $0 + self.desiredCapacity($1, of: table).provisioned[keyPath: units]
+            }
         }
         let (present, requested) = (table.map(totalUnits) ?? 0, totalUnits(next))
         guard requested > present else { return }

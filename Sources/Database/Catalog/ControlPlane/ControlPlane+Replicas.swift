@@ -10,7 +10,8 @@ extension ControlPlane {
         _ update: ReplicaUpdate
     ) throws(ServiceError) -> RegionID? {
         let isOfSettings = update == .update(region: self.regionName) && table.isGlobal
-        let region = isOfSettings ? self.catalog.region : try self.resolveRemoteRegion(named: update.region)
+        let region =
+            isOfSettings ? self.catalog.region : try self.resolveRemoteRegion(named: update.region)
         let own = self.catalog.region
         let id = GlobalTableID(region: own, table: table.id, createdAt: table.createdAt)
         var global = table.global ?? GlobalTableState(id)
@@ -27,13 +28,13 @@ extension ControlPlane {
             return region
         case .delete:
             guard isMember, let replica = global[region] else {
-                throw .replicaUnknown(update.region, of: table)
+                throw .replicaNotFound(update.region, of: table)
             }
             guard !replica.isProtected else { throw .protectedTable }
             global.setStatus(of: region, to: .deleting)
             table.global = global
         case .update:
-            guard isMember else { throw .replicaUnknown(update.region, of: table) }
+            guard isMember else { throw .replicaNotFound(update.region, of: table) }
         }
         return nil
     }
@@ -58,7 +59,8 @@ extension ControlPlane {
     /// Requires on-demand or auto-scaled write capacity, because replicated writes consume it too.
     func checkWriteAutoScaling(_ table: TableRecord) throws(ServiceError) {
         guard table.settings.billingMode == .provisioned else { return }
-        for holder in table.capacityOwners where table.indexRecord(for: holder)?.status != .deleting {
+        for holder in table.capacityOwners where table.indexRecord(for: holder)?.status != .deleting
+        {
             let scaling = table[holder].state.scaling
             guard scaling.contains(where: { $0.isWrite && $0.region == self.regionName }) else {
                 throw .validation(
@@ -88,7 +90,7 @@ extension ServiceError {
         )
     }
 
-    fileprivate static func replicaUnknown(_ region: String, of table: TableRecord) -> ServiceError
+    fileprivate static func replicaNotFound(_ region: String, of table: TableRecord) -> ServiceError
     {
         guard table.isGlobal else {
             return .validation(

@@ -12,7 +12,10 @@ extension ControlPlane {
         var streams: [StreamSummary] = []
         for record in self.catalog.deletedTables + self.catalog.tables
         where request.table == nil || record.name == request.table {
-            for stream in record.readableStreams(at: self.wall, retention: self.reconciler.streamRetention) {
+            for stream in record.readableStreams(
+                at: self.wall,
+                retention: self.reconciler.streamRetention
+            ) {
                 streams.append(record.summary(ofStream: stream.enabledAt, in: self.regionName))
             }
         }
@@ -45,7 +48,7 @@ extension TableRecord {
         self.options.formerStreams.map(\.stream) + (self.settings.stream.map { [$0] } ?? [])
     }
 
-    /// Returns the readable streams: those disabled within `keptFor`, then the enabled one.
+    /// Returns the readable streams: those disabled within `retention`, then the enabled one.
     public func readableStreams(at now: WallTime, retention: Nanoseconds) -> [StreamDescription] {
         // Hide shards that exist only for a Kinesis export.
         let former = self.disabledStreams(at: now, retention: retention).filter {

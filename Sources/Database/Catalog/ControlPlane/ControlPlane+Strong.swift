@@ -36,7 +36,9 @@ extension ControlPlane {
         }
         try self.checkMRSCEligibility(table, hasItems: hasItems)
         // A new ID keeps messages about the table's former replicas from affecting it.
-        var global = GlobalTableState(GlobalTableID(region: own, table: table.id, createdAt: self.wall))
+        var global = GlobalTableState(
+            GlobalTableID(region: own, table: table.id, createdAt: self.wall)
+        )
         global.strong = MRSCRegions(voters: [own] + others, hasWitness: request.witness != nil)
         for region in others { global.addRegion(region, backfillSource: own, at: self.wall) }
         table.global = global
@@ -48,10 +50,14 @@ extension ControlPlane {
             throw .unsupportedWithMRSC("Local secondary indexes are not supported")
         }
         guard table.options.timeToLive == nil else { throw .strongTimeToLive }
-        guard !hasItems else { throw .unsupportedWithMRSC("Tables that contain items are not supported") }
+        guard !hasItems else {
+            throw .unsupportedWithMRSC("Tables that contain items are not supported")
+        }
         try self.checkWriteAutoScaling(table)
         guard self.catalog.raftGroups(of: table.id).allSatisfy({ $0.generation == 0 }) else {
-            throw .unsupportedWithMRSC("Tables whose partitions were split or merged are not supported")
+            throw .unsupportedWithMRSC(
+                "Tables whose partitions were split or merged are not supported"
+            )
         }
         guard self.catalog.tables.count(where: \.isStrong) < TableLimits.strongTablesMax else {
             throw ServiceError(
@@ -87,7 +93,9 @@ extension ControlPlane {
             }
             table.global?.setStatus(of: witness, to: .deleting)
         }
-        guard table.global?.isOnlyRemainingReplica(self.catalog.region) == true else { throw .strongReplicaAlone }
+        guard table.global?.isOnlyRemainingReplica(self.catalog.region) == true else {
+            throw .strongReplicaAlone
+        }
     }
 }
 

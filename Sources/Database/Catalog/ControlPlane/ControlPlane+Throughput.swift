@@ -52,7 +52,9 @@ extension ControlPlane {
         mode: BillingMode,
         change requested: CapacityChange
     ) throws(ServiceError) {
-        let (throughput, onDemand, warm) = (requested.throughput, requested.onDemand, requested.warm)
+        let (throughput, onDemand, warm) = (
+            requested.throughput, requested.onDemand, requested.warm
+        )
         if mode == .payPerRequest {
             guard throughput == nil, onDemand != nil || warm != nil else {
                 throw .invalidParameter(
@@ -67,7 +69,9 @@ extension ControlPlane {
             )
         }
         if let throughput {
-            let present = table.capacityOwner(named: index.name).map { self.desiredCapacity($0, of: table) }
+            let present = table.tableOrIndex(named: index.name).map {
+                self.desiredCapacity($0, of: table)
+            }
             guard throughput != present?.provisioned else {
                 throw .throughputUnchanged(
                     throughput,

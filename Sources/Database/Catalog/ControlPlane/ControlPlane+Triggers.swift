@@ -10,15 +10,24 @@ extension ControlPlane {
         case .get(let id):
             let (table, index) = try self.findTrigger(id: id)
             let trigger = table.options.triggers[index]
-            return .respond(.triggerDescription(trigger.description(in: self.regionName, table: table)))
+            return .respond(
+                .triggerDescription(trigger.description(in: self.regionName, table: table))
+            )
         case .list(let source, let function, let after, let limit):
-            return .respond(self.listTriggers(source: source, function: function, after: after, limit: limit))
+            return .respond(
+                self.listTriggers(source: source, function: function, after: after, limit: limit)
+            )
         case .update(let id, let changes):
             let (table, index) = try self.findTrigger(id: id)
             var next = table
             try next.options.triggers[index].settings.apply(changes, in: self.regionName)
             next.options.triggers[index].modifiedAt = self.wall
-            return self.proposeTriggerChange(table, to: next, trigger: next.options.triggers[index], state: .updating)
+            return self.proposeTriggerChange(
+                table,
+                to: next,
+                trigger: next.options.triggers[index],
+                state: .updating
+            )
         case .delete(let id):
             let (table, index) = try self.findTrigger(id: id)
             var next = table
@@ -86,7 +95,9 @@ extension ControlPlane {
 
     private func findTrigger(id: ResourceID) throws(ServiceError) -> (TableRecord, Int) {
         for table in self.triggeringTables {
-            let index = table.options.triggers.firstIndex { self.triggerID(of: $0, in: table) == id }
+            let index = table.options.triggers.firstIndex {
+                self.triggerID(of: $0, in: table) == id
+            }
             if let index { return (table, index) }
         }
         throw .noTrigger
@@ -99,7 +110,8 @@ extension ControlPlane {
             throw ServiceError(.triggerNotFound, text)
         }
         let (table, index) = try self.findTrigger(id: id)
-        guard table.options.triggers[index].description(in: self.regionName, table: table).arn == arn
+        guard
+            table.options.triggers[index].description(in: self.regionName, table: table).arn == arn
         else { throw .noTrigger }
         return (table, index)
     }
@@ -108,7 +120,8 @@ extension ControlPlane {
     /// delivered.
     private var triggeringTables: [TableRecord] {
         func hasTriggers(_ table: TableRecord) -> Bool { !table.options.triggers.isEmpty }
-        return self.catalog.deletedTables.filter(hasTriggers) + self.catalog.tables.filter(hasTriggers)
+        return self.catalog.deletedTables.filter(hasTriggers)
+            + self.catalog.tables.filter(hasTriggers)
     }
 
     private func triggerID(of trigger: Trigger, in table: TableRecord) -> ResourceID {

@@ -54,7 +54,11 @@ public struct ControlPlane {
     ///
     /// `free` lists the regions that confirmed that a new replica's name is free. `hasItems` is
     /// whether a table that is to become strong is known to contain items.
-    public func planOperation(_ operation: TableOperation, nameFreeIn free: [RegionID] = [], hasItems: Bool = false)
+    public func planOperation(
+        _ operation: TableOperation,
+        nameFreeIn free: [RegionID] = [],
+        hasItems: Bool = false
+    )
         throws(ServiceError) -> OperationPlan
     {
         switch operation {
@@ -64,7 +68,9 @@ public struct ControlPlane {
         case .delete(let name): return try self.deleteTable(try self.table(named: name))
         case .update(let request):
             let table = try self.table(named: request.table)
-            if let update = request.disassociation { return try self.planDisassociation(update, of: table) }
+            if let update = request.disassociation {
+                return try self.planDisassociation(update, of: table)
+            }
             return try self.updateTable(table, by: request, nameFreeIn: free, hasItems: hasItems)
         case .option(let option): return try self.planOptionOperation(option)
         case .trigger(let trigger): return try self.planTriggerOperation(trigger)
@@ -88,11 +94,16 @@ public struct ControlPlane {
         if let stream = table.settings.stream, next.settings.stream != stream {
             next.options.retireStream(stream, at: self.wall)
         }
-        let timestamped = next.timestampingChanges(from: table, by: self.catalog.region, at: self.wall)
+        let timestamped = next.withChangeTimestamps(
+            from: table,
+            by: self.catalog.region,
+            at: self.wall
+        )
         return .propose(.changeTable(timestamped), table: table.name, response: response)
     }
 
-    func createTable(_ request: CreateTableRequest, load: TableLoadJob? = nil) throws(ServiceError)
+    func createTable(_ request: CreateTableRequest, load: RestoreOrImportJob? = nil)
+        throws(ServiceError)
         -> OperationPlan
     {
         if let present = self.catalog.table(named: request.table) {
@@ -137,7 +148,9 @@ public struct ControlPlane {
     private func deleteTable(_ table: TableRecord) throws(ServiceError) -> OperationPlan {
         guard !table.settings.isDeletionProtected else { throw .protectedTable }
         let status = self.description(of: table).status
-        guard table.isServing(in: self.catalog.region) else { throw .tableInUse(table.name, status) }
+        guard table.isServing(in: self.catalog.region) else {
+            throw .tableInUse(table.name, status)
+        }
         guard table.options.globals.allSatisfy({ $0.status == .active }) else {
             throw .indexesInUse
         }
@@ -162,7 +175,10 @@ public struct ControlPlane {
         hasItems: Bool
     ) throws(ServiceError) -> OperationPlan {
         let status = self.description(of: table).status
-        guard status == .active || status == .updating && self.isAllowedWhileUpdating(table, request: request) else {
+        guard
+            status == .active
+                || status == .updating && self.isAllowedWhileUpdating(table, request: request)
+        else {
             throw self.inUseError(for: table, status: status, request: request)
         }
         // Deletion protection stays changeable, so that the table can be deleted.
@@ -182,7 +198,9 @@ public struct ControlPlane {
                 return .dissolve(table.id)
             }
             try self.applyReplicaOverrides(of: &next, by: request)
-            if let region = added.first(where: { !free.contains($0) }) { return .checkNameIsFree(region) }
+            if let region = added.first(where: { !free.contains($0) }) {
+                return .checkNameIsFree(region)
+            }
         } else if update != nil {
             guard request.replicas.count == 1 || !isOfMembers else { throw .severalReplicas }
             var added: RegionID?
@@ -248,7 +266,9 @@ public struct ControlPlane {
                 throw .validation("Table has no stream to disable: TableName: \(table.name)")
             }
             guard !table.isGlobal || table.isStrong else {
-                throw .invalidParameter("Disabling Stream is not allowed for a Global Table replica.")
+                throw .invalidParameter(
+                    "Disabling Stream is not allowed for a Global Table replica."
+                )
             }
             settings.stream = nil
         }

@@ -13,7 +13,11 @@ import Primitives
 ///    its later writes in an anti-entropy repair.
 extension CatalogReconciler {
     /// Returns the next change of the local replica's disassociation, if one is due.
-    func reconcileDisassociation(of table: TableRecord, global: GlobalTableState, in catalog: Catalog)
+    func reconcileDisassociation(
+        of table: TableRecord,
+        global: GlobalTableState,
+        in catalog: Catalog
+    )
         -> CatalogCommand?
     {
         let phase = global[self.region]?.disassociation
@@ -31,12 +35,14 @@ extension CatalogReconciler {
             next.global?.updateReplica(in: self.region) { $0.disassociation = nil }
             return self.makeChangeCommand(from: table, to: next)
         }
-        guard table.status == .active, self.allReplicasAgree(on: table.id, global: global) else { return nil }
+        guard table.status == .active, self.allReplicasAgree(on: table.id, global: global) else {
+            return nil
+        }
         guard phase == .draining else {
             next.global?.updateReplica(in: self.region) { $0.disassociation = .draining }
             return self.makeChangeCommand(from: table, to: next)
         }
-        let drained = self.regionsWithProgress(.passedOn, of: table.id, global: global, in: catalog)
+        let drained = self.regionsThatReported(.passedOn, of: table.id, global: global, in: catalog)
         guard
             global.replicas.allSatisfy({ $0.region == self.region || drained.contains($0.region) })
         else { return nil }
@@ -50,7 +56,7 @@ extension CatalogReconciler {
     ///
     /// A later version elsewhere may add a replica, which must get the writes too.
     private func allReplicasAgree(on table: TableID, global: GlobalTableState) -> Bool {
-        let agreeing = self.confirmations.regions(withExactly: global.version, of: table)
+        let agreeing = self.confirmations.confirmingRegions(exactly: global.version, of: table)
         return global.replicas.allSatisfy {
             $0.status == .active && ($0.region == self.region || agreeing.contains($0.region))
         }
@@ -59,12 +65,14 @@ extension CatalogReconciler {
     /// Restores an accepted disassociation that another region's concurrent deletion overwrote.
     ///
     /// The disassociation wins because a deletion cannot be undone. Returns nil without a conflict.
-    func resumingDisassociation(of table: TableRecord, in merged: TableRecord) -> TableRecord? {
+    func restoringDisassociation(of table: TableRecord, in merged: TableRecord) -> TableRecord? {
         guard table.global?[self.region]?.disassociation != nil,
             merged.global?.status(of: self.region) == .deleting
         else { return nil }
         var next = merged
-        next.global?.updateReplica(in: self.region) { ($0.status, $0.disassociation) = (.active, .announced) }
+        next.global?.updateReplica(in: self.region) {
+            ($0.status, $0.disassociation) = (.active, .announced)
+        }
         next.global?.requestRepair()
         return next
     }

@@ -4,7 +4,8 @@ import Primitives
 
 /// Accepts or rejects a disassociation, or a change of the protection against one.
 extension ControlPlane {
-    func planDisassociation(_ update: DisassociationUpdate, of table: TableRecord) throws(ServiceError)
+    func planDisassociation(_ update: DisassociationUpdate, of table: TableRecord)
+        throws(ServiceError)
         -> OperationPlan
     {
         if case .start(let region) = update, region != self.regionName {

@@ -17,22 +17,27 @@ extension TableKMSKeyService {
             return .archive(.beginLoad(try self.resolvingKeys(in: request), load))
         case .update(let request): return .update(try self.resolvingKeys(in: request))
         case .option(.updateTimeToLive(let name, _, _)), .option(.updateInsights(let name, _, _)):
-            if let rejection = self.catalog.table(named: name).flatMap(self.keyAccessError) { throw rejection }
+            if let rejection = self.catalog.table(named: name).flatMap(self.keyAccessError) {
+                throw rejection
+            }
             return operation
         case .describe, .list, .delete, .option, .trigger, .listStreams, .archive: return operation
         }
     }
 
-    private func resolvingKeys(in request: CreateTableRequest) throws(ServiceError) -> CreateTableRequest
+    private func resolvingKeys(in request: CreateTableRequest) throws(ServiceError)
+        -> CreateTableRequest
     {
-        guard let name = request.encryption?.key, self.catalog.tablePosition(named: request.table) == nil
+        guard let name = request.encryption?.key,
+            self.catalog.tablePosition(named: request.table) == nil
         else { return request }
         var request = request
         request.encryption?.key = try self.resolveKey(named: name, in: self.region)
         return request
     }
 
-    private func resolvingKeys(in request: UpdateTableRequest) throws(ServiceError) -> UpdateTableRequest
+    private func resolvingKeys(in request: UpdateTableRequest) throws(ServiceError)
+        -> UpdateTableRequest
     {
         guard let table = self.catalog.table(named: request.table) else { return request }
         // Deletion protection stays changeable, so that the table can be deleted.
@@ -110,14 +115,20 @@ extension TableKMSKeyService {
     }
 
     /// Returns the ARN of a replica's key, which must be in its region; nil for the managed key.
-    private func resolveReplicaKey(named name: String, in region: String) throws(ServiceError) -> String? {
+    private func resolveReplicaKey(named name: String, in region: String) throws(ServiceError)
+        -> String?
+    {
         guard let key = try self.resolveKey(named: name, in: region) else { return nil }
         let arn = KMSKeyARN.makeARN(key, in: region)
-        guard KMSKeyARN.region(of: arn) == region else { throw self.makeKMSError(.wrongRegion(arn), in: region) }
+        guard KMSKeyARN.region(of: arn) == region else {
+            throw self.makeKMSError(.wrongRegion(arn), in: region)
+        }
         return arn
     }
 
-    private func isKnownKey(_ key: String?) -> Bool { key.map(self.keyStates.keys.contains) ?? false }
+    private func isKnownKey(_ key: String?) -> Bool {
+        key.map(self.keyStates.keys.contains) ?? false
+    }
 
     /// Returns the identifier that a table stores for a usable key, or nil for the AWS managed key.
     ///
@@ -127,23 +138,34 @@ extension TableKMSKeyService {
             throw .invalidParameter("KMSMasterKeyId is longer than \(Self.nameBytesMax) bytes")
         }
         let arn = KMSKeyARN.makeARN(name, in: region)
-        let managed = [KMSKeyARN.awsManagedKeyARN(in: region), KMSKeyARN.makeARN(KMSKeyARN.managedAlias, in: region)]
+        let managed = [
+            KMSKeyARN.awsManagedKeyARN(in: region),
+            KMSKeyARN.makeARN(KMSKeyARN.managedAlias, in: region),
+        ]
         guard !managed.contains(arn) else { return nil }
         let key = self.keyStates.aliases[arn] ?? arn
         // A space separates the keys of replicas.
-        guard self.isKnownKey(key) || self.keyStates.isComplete || name.contains(" ") else { return name }
-        guard KMSKeyARN.region(of: key) == region else { throw self.makeKMSError(.wrongRegion(arn), in: region) }
+        guard self.isKnownKey(key) || self.keyStates.isComplete || name.contains(" ") else {
+            return name
+        }
+        guard KMSKeyARN.region(of: key) == region else {
+            throw self.makeKMSError(.wrongRegion(arn), in: region)
+        }
         guard self.isKnownKey(key) else { throw self.makeKMSError(.keyNotFound(arn), in: region) }
         try self.checkKeyUsable(key, in: region)
         return key
     }
 
     private func checkKeyUsable(_ key: String, in region: String) throws(ServiceError) {
-        if let loss = self.keyStates.activeOutage(of: key) { throw self.makeKMSError(loss.kmsError(for: key), in: region) }
+        if let loss = self.keyStates.activeOutage(of: key) {
+            throw self.makeKMSError(loss.kmsError(for: key), in: region)
+        }
     }
 
     private func makeKMSError(_ rejection: KMSKeyRejection, in region: String) -> ServiceError {
-        .validation(rejection.dynamoDBMessage(for: region == self.region ? nil : region, at: self.now))
+        .validation(
+            rejection.dynamoDBMessage(for: region == self.region ? nil : region, at: self.now)
+        )
     }
 }
 

@@ -55,12 +55,12 @@ public struct TableKMSKeyService {
         guard self.archivalSummary(of: table) == nil else { return .tableArchived(table.name) }
         guard let key = table.options.encryption?.customerKey(in: self.region),
             let loss = self.keyStates.activeOutage(of: key),
-            loss.passedDeadline(of: .keyCache, scale: self.time, at: self.now) != nil
+            loss.deadlineIfExpired(of: .keyCache, scale: self.time, at: self.now) != nil
         else { return nil }
         return .validation(loss.kmsError(for: key).dynamoDBMessage(at: self.now))
     }
 
-    func archivalSummary(of table: TableRecord) -> TableArchival? {
+    func archivalSummary(of table: TableRecord) -> TableArchivalRecord? {
         self.keyStates.archivals[self.region]?.first {
             $0.table == table.name && $0.tableID == table.resourceID(in: self.region).text
         }
@@ -86,7 +86,7 @@ public struct TableKMSKeyService {
         return found
     }
 
-    private func keyLoss(of table: TableRecord, in region: RegionID) -> KMSKeyOutage? {
+    private func kmsKeyOutage(of table: TableRecord, in region: RegionID) -> KMSKeyOutage? {
         guard !table.isWitness(in: region) else { return nil }
         let key = table.options.encryption?.customerKey(in: self.layout.name(of: region))
         return key.flatMap { self.keyStates.losses[$0] }
@@ -94,8 +94,10 @@ public struct TableKMSKeyService {
 
     /// Returns the time at which the loss of a table's key was detected.
     private func keyLossDetectedAt(_ table: TableRecord, in region: RegionID) -> WallTime? {
-        guard let loss = self.keyLoss(of: table, in: region), loss.until == nil else { return nil }
-        return loss.passedDeadline(of: .keyNotice, scale: self.time, at: self.now)
+        guard let loss = self.kmsKeyOutage(of: table, in: region), loss.until == nil else {
+            return nil
+        }
+        return loss.deadlineIfExpired(of: .keyNotice, scale: self.time, at: self.now)
     }
 
     // MARK: Descriptions
@@ -106,8 +108,10 @@ public struct TableKMSKeyService {
         description.keyInaccessibleSince = self.inaccessibleSince(table, in: self.catalog.region)
         description.archival = self.archivalSummary(of: table)
         for (index, replica) in description.replicas.enumerated() where replica.status == .active {
-            description.replicas[index].keyInaccessibleSince = self.layout.region(named: replica.region)
-                .flatMap { self.inaccessibleSince(table, in: $0) }
+            description.replicas[index].keyInaccessibleSince = self.layout.region(
+                named: replica.region
+            )
+            .flatMap { self.inaccessibleSince(table, in: $0) }
         }
     }
 
@@ -118,8 +122,9 @@ public struct TableKMSKeyService {
     private func inaccessibleSince(_ table: TableRecord, in region: RegionID) -> WallTime? {
         if let since = self.keyLossDetectedAt(table, in: region) { return since }
         guard let denied = table.global?[region]?.deniedSince,
-            let loss = self.keyLoss(of: table, in: region), let until = loss.until,
-            let since = loss.passedDeadline(of: .keyNotice, scale: self.time, at: denied), denied <= until
+            let loss = self.kmsKeyOutage(of: table, in: region), let until = loss.until,
+            let since = loss.deadlineIfExpired(of: .keyNotice, scale: self.time, at: denied),
+            denied <= until
         else { return nil }
         return since
     }

@@ -5,7 +5,7 @@ public import Primitives
 /// Applies the catalog's split and merge commands.
 extension Catalog {
     /// The Raft groups of a table or index that a command created or dropped.
-    public struct RepartitionEffect: Equatable, Sendable {
+    public struct RaftGroupChanges: Equatable, Sendable {
         public var table: TableID
         public var created: [PartitionID] = []
         public var dropped: [PartitionID] = []
@@ -34,14 +34,17 @@ extension Catalog {
     }
 
     /// Returns the serving and retired partitions of a table, which may hold undelivered writes.
-    public func partitionsWithWrites(of table: TableID) -> [PlacedPartition] {
+    public func servingAndRetiredPartitions(of table: TableID) -> [PlacedPartition] {
         self.raftGroups(of: table).filter { !self.lineage.isChildBeingCopied($0.id) }
     }
 
     /// The partitions that a table or index was placed with.
     public func initialPartitions(of home: TableID) -> ClosedRange<PartitionID> {
-        let first = self.map.firstInitialPartition(of: home) ?? self.retainedDeleted.map.firstInitialPartition(of: home)
-        let count = (self.liveOrDeletedTable(home) ?? self.findGlobalIndex(home)?.table)?.partitionCount
+        let first =
+            self.map.firstInitialPartition(of: home)
+            ?? self.retainedDeleted.map.firstInitialPartition(of: home)
+        let count = (self.liveOrDeletedTable(home) ?? self.findGlobalIndex(home)?.table)?
+            .partitionCount
         guard let first, let count else { preconditionFailure("a table that is not placed") }
         return first...PartitionID(first.number + UInt64(count) - 1)
     }
@@ -49,23 +52,27 @@ extension Catalog {
     // MARK: Commands
 
     /// Applies a command; a late or duplicate one has no effect.
-    mutating func apply(_ command: SplitMergeCommand) -> RepartitionEffect? {
+    mutating func apply(_ command: SplitMergeCommand) -> RaftGroupChanges? {
         switch command {
-        case .begin(let plan, let cause, let time): return self.beginRepartition(plan, cause: cause, at: time)
+        case .begin(let plan, let cause, let time):
+            return self.beginRepartition(plan, cause: cause, at: time)
         case .drain(let id): return self.advanceRepartition(id, from: .filling, to: .draining)
         case .close(let id): return self.advanceRepartition(id, from: .draining, to: .closing)
         case .finish(let id, let time):
-            return self.repartitionIndex(of: id, in: .closing).map { self.finishRepartition($0, at: time) }
+            return self.repartitionIndex(of: id, in: .closing).map {
+                self.finishRepartition($0, at: time)
+            }
         case .abandon(let id, let time):
             let position = self.lineage.inFlight.firstIndex { $0.id == id && $0.phase != .closing }
             return position.map { self.abandonRepartition($0, at: time) }
-        case .recordDelivery(let id, let delivery): return self.recordRetiredDelivery(of: id, status: delivery)
+        case .recordDelivery(let id, let delivery):
+            return self.recordRetiredPartitionProgress(of: id, status: delivery)
         case .forget(let id):
             guard let retired = self.lineage.retiredPartition(id) else { return nil }
             self.lineage.retired.removeAll { $0.id == id }
             self.map.removeInactivePartition(id)
             self.retainedDeleted.map.removeInactivePartition(id)
-            return RepartitionEffect(table: retired.table, dropped: [id])
+            return RaftGroupChanges(table: retired.table, dropped: [id])
         }
     }
 
@@ -84,23 +91,35 @@ extension Catalog {
         self.lineage.inFlight.firstIndex { $0.id == id && $0.phase == phase }
     }
 
-    private mutating func advanceRepartition(_ id: PartitionID, from: Repartition.Phase, to: Repartition.Phase)
-        -> RepartitionEffect?
+    private mutating func advanceRepartition(
+        _ id: PartitionID,
+        from: Repartition.Phase,
+        to: Repartition.Phase
+    )
+        -> RaftGroupChanges?
     {
         guard let position = self.repartitionIndex(of: id, in: from),
             self.isTableOrIndexActive(self.lineage.inFlight[position].table)
         else { return nil }
         self.lineage.inFlight[position].phase = to
-        return RepartitionEffect(table: self.lineage.inFlight[position].table)
+        return RaftGroupChanges(table: self.lineage.inFlight[position].table)
     }
 
-    private mutating func beginRepartition(_ plan: RepartitionPlan, cause: Repartition.Cause, at time: WallTime)
-        -> RepartitionEffect?
+    private mutating func beginRepartition(
+        _ plan: RepartitionPlan,
+        cause: Repartition.Cause,
+        at time: WallTime
+    )
+        -> RaftGroupChanges?
     {
         guard let (home, ranges) = try? self.childRanges(after: plan) else { return nil }
         let parents = plan.parents.compactMap { self.map.partition($0) }
         let generation = parents.reduce(0) { max($0, $1.generation) }
-        let children = self.addChildPartitions(of: home, ranges: ranges, generation: min(generation, .max - 1) + 1)
+        let children = self.addChildPartitions(
+            of: home,
+            ranges: ranges,
+            generation: min(generation, .max - 1) + 1
+        )
         let halves = ranges.count > 1 ? ranges : parents.map(\.range)
         self.lineage.inFlight.append(
             Repartition(
@@ -113,10 +132,11 @@ extension Catalog {
                 beganAt: time
             )
         )
-        return RepartitionEffect(table: home, created: children)
+        return RaftGroupChanges(table: home, created: children)
     }
 
-    private mutating func finishRepartition(_ position: Int, at time: WallTime) -> RepartitionEffect {
+    private mutating func finishRepartition(_ position: Int, at time: WallTime) -> RaftGroupChanges
+    {
         let repartition = self.lineage.endRepartition(position, as: .done, at: time)
         self.map.replaceParents(repartition.parents, with: repartition.children)
         for parent in repartition.parents.compactMap({ self.map.partition($0) }) {
@@ -129,26 +149,35 @@ extension Catalog {
                 )
             )
         }
-        return RepartitionEffect(table: repartition.table)
+        return RaftGroupChanges(table: repartition.table)
     }
 
-    private mutating func abandonRepartition(_ position: Int, at time: WallTime) -> RepartitionEffect {
+    private mutating func abandonRepartition(_ position: Int, at time: WallTime) -> RaftGroupChanges
+    {
         let repartition = self.lineage.endRepartition(position, as: .abandoned, at: time)
         for child in repartition.children { self.map.removeInactivePartition(child) }
-        return RepartitionEffect(table: repartition.table, dropped: repartition.children)
+        return RaftGroupChanges(table: repartition.table, dropped: repartition.children)
     }
 
-    private mutating func recordRetiredDelivery(of id: PartitionID, status delivery: RetiredPartitionProgress) -> RepartitionEffect? {
+    private mutating func recordRetiredPartitionProgress(
+        of id: PartitionID,
+        status delivery: RetiredPartitionProgress
+    ) -> RaftGroupChanges? {
         guard let position = self.lineage.retired.firstIndex(where: { $0.id == id }) else {
             return nil
         }
-        self.lineage.retired[position] = self.updatedRetiredPartition(self.lineage.retired[position], with: delivery)
-        return RepartitionEffect(table: self.lineage.retired[position].table)
+        self.lineage.retired[position] = self.updatedRetiredPartition(
+            self.lineage.retired[position],
+            with: delivery
+        )
+        return RaftGroupChanges(table: self.lineage.retired[position].table)
     }
 
     /// Merges delivery progress into a retired partition and drops triggers that no longer exist.
-    public func updatedRetiredPartition(_ retired: RetiredPartition, with delivery: RetiredPartitionProgress) -> RetiredPartition
-    {
+    public func updatedRetiredPartition(
+        _ retired: RetiredPartition,
+        with delivery: RetiredPartitionProgress
+    ) -> RetiredPartition {
         var next = retired
         if delivery.indexes { next.hasPendingIndexChanges = false }
         if delivery.regions { next.hasUnreplicatedChanges = false }
@@ -193,7 +222,8 @@ extension Catalog {
             else { throw .notAdjacent }
             ranges = [joined]
         }
-        guard self.lineage.retired.count(where: { $0.table == home }) < PartitionLineage.retiredMax else {
+        guard self.lineage.retired.count(where: { $0.table == home }) < PartitionLineage.retiredMax
+        else {
             throw .retired
         }
         guard self.lineage.inFlight.count < PartitionLineage.inFlightMax else { throw .busy }
@@ -210,7 +240,9 @@ extension Catalog {
 
     func checkLineageInvariants(_ broken: inout InvariantViolations) {
         let named = self.lineage.inFlight.flatMap(\.children) + self.lineage.retired.map(\.id)
-        let aside = (self.map.tables + self.retainedDeleted.map.tables).flatMap(\.inactive).map(\.id)
+        let aside = (self.map.tables + self.retainedDeleted.map.tables).flatMap(\.inactive).map(
+            \.id
+        )
         broken.expect(named.sorted() == aside.sorted(), "groups that neither serve nor are named")
         for parent in self.lineage.inFlight.flatMap(\.parents) {
             broken.expect(self.map.isServing(parent), "parent \(parent.number) does not serve")

@@ -18,8 +18,12 @@ extension PartitionLineage {
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        for _ in 0..<(try reader.readCount()) { self.inFlight.append(try Repartition(from: &reader)) }
-        for _ in 0..<(try reader.readCount()) { self.history.append(try Repartition(from: &reader)) }
+        for _ in 0..<(try reader.readCount()) {
+            self.inFlight.append(try Repartition(from: &reader))
+        }
+        for _ in 0..<(try reader.readCount()) {
+            self.history.append(try Repartition(from: &reader))
+        }
         for _ in 0..<(try reader.readCount()) {
             self.retired.append(
                 RetiredPartition(
@@ -133,7 +137,8 @@ extension ParentPartitionReport {
         let (kind, id) = (try reader.readU8(), try reader.readPartitionID())
         switch kind {
         case 1: self = .parent(id, of: try reader.readPartitionID(), try reader.readEnum())
-        case 2: self = .retired(id, try RetiredPartitionProgress(from: &reader), try reader.readEnum())
+        case 2:
+            self = .retired(id, try RetiredPartitionProgress(from: &reader), try reader.readEnum())
         default: throw DecodingError(offset: reader.offset)
         }
     }
@@ -161,7 +166,9 @@ extension ByteWriter {
         self.writePartitionID(partition)
     }
 
-    mutating func writeVarints(_ numbers: [UInt64]) { self.writeList(numbers) { $0.writeVarint($1) } }
+    mutating func writeVarints(_ numbers: [UInt64]) {
+        self.writeList(numbers) { $0.writeVarint($1) }
+    }
 }
 
 extension ByteReader {

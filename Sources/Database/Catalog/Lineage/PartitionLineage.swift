@@ -44,7 +44,9 @@ public struct PartitionLineage: Equatable, Sendable {
         self.retired.filter { $0.table == table && $0.id < id && $0.range.overlaps(range) }
     }
 
-    mutating func endRepartition(_ index: Int, as phase: Repartition.Phase, at time: WallTime) -> Repartition {
+    mutating func endRepartition(_ index: Int, as phase: Repartition.Phase, at time: WallTime)
+        -> Repartition
+    {
         var repartition = self.inFlight.remove(at: index)
         repartition.phase = phase
         repartition.endedAt = time

@@ -81,7 +81,9 @@ public struct RetiredPartition: Equatable, Sendable {
     public internal(set) var triggersDone: [UInt64] = []
 
     /// Whether its items are no longer needed.
-    public var isFullyDelivered: Bool { !self.hasPendingIndexChanges && !self.hasUnreplicatedChanges }
+    public var isFullyDelivered: Bool {
+        !self.hasPendingIndexChanges && !self.hasUnreplicatedChanges
+    }
 }
 
 /// The consumers to which a retired partition has delivered all its changes.

@@ -15,7 +15,7 @@ public enum ParentPartitionReport: Equatable, Sendable {
     }
 
     /// The readable data that a retired partition still holds.
-    public enum RetainedData: UInt8, Sendable {
+    public enum RetainedDataKind: UInt8, Sendable {
         case nothing
         /// Only its ledger of conflicts.
         case conflicts
@@ -24,7 +24,7 @@ public enum ParentPartitionReport: Equatable, Sendable {
     }
 
     case parent(PartitionID, of: PartitionID, Progress)
-    case retired(PartitionID, RetiredPartitionProgress, RetainedData)
+    case retired(PartitionID, RetiredPartitionProgress, RetainedDataKind)
 }
 
 /// Advances splits and merges on the catalog's leader.
@@ -72,12 +72,17 @@ public struct RepartitionReconciler {
     ) -> SplitMergeCommand? {
         switch report {
         case .parent(let parent, let id, let progress):
-            guard let repartition = catalog.lineage.activeRepartition(of: parent), repartition.id == id
+            guard let repartition = catalog.lineage.activeRepartition(of: parent),
+                repartition.id == id
             else { return nil }
             // A completed transfer is final, although a new leader of the parent restarts from its
             // persisted cursor.
             if self.parentStatus(of: parent, in: repartition)?.progress != .transferred {
-                self.statuses[parent] = ParentStatus(repartition: id, progress: progress, receivedAt: now)
+                self.statuses[parent] = ParentStatus(
+                    repartition: id,
+                    progress: progress,
+                    receivedAt: now
+                )
             }
             return self.nextCommand(for: repartition, now: now, wall: wall)
         case .retired(let id, let discharge, let remains):
@@ -85,18 +90,22 @@ public struct RepartitionReconciler {
             guard catalog.updatedRetiredPartition(retired, with: discharge) == retired else {
                 return .recordDelivery(id, discharge)
             }
-            return self.canRemoveRetired(retired, retaining: remains, now: now, wall: wall) ? .forget(id) : nil
+            return self.canRemoveRetired(retired, retaining: remains, now: now, wall: wall)
+                ? .forget(id) : nil
         }
     }
 
     /// Returns commands that abandon stalled repartitions.
-    public mutating func reconcile(_ catalog: Catalog, now: Instant, wall: WallTime) -> [SplitMergeCommand]
+    public mutating func reconcile(_ catalog: Catalog, now: Instant, wall: WallTime)
+        -> [SplitMergeCommand]
     {
         let lineage = catalog.lineage
         // This node received no reports while it was not the leader, so that gap is not a stall.
         let hasPaused = now.since(self.lastRound) > Self.stallTimeout / 4
         self.lastRound = now
-        self.statuses = self.statuses.filter { !hasPaused && lineage.activeRepartition(of: $0.key) != nil }
+        self.statuses = self.statuses.filter {
+            !hasPaused && lineage.activeRepartition(of: $0.key) != nil
+        }
         self.emptySince = self.emptySince.filter { lineage.retiredPartition($0.key) != nil }
         let draining = lineage.inFlight.filter { $0.phase == .draining }
         self.drainingSince = Dictionary(
@@ -108,16 +117,20 @@ public struct RepartitionReconciler {
                 return true
             }
             let children = repartition.children.compactMap { catalog.map.partition($0) }
-            return self.isStuck(repartition, now: now) || !catalog.isTableOrIndexActive(repartition.table)
+            return self.isStuck(repartition, now: now)
+                || !catalog.isTableOrIndexActive(repartition.table)
                 || children.contains(where: catalog.lacksInitialQuorum)
         }.map { .abandon($0.id, at: wall) }
     }
 
-    private func parentStatus(of parent: PartitionID, in repartition: Repartition) -> ParentStatus? {
+    private func parentStatus(of parent: PartitionID, in repartition: Repartition) -> ParentStatus?
+    {
         self.statuses[parent].flatMap { $0.repartition == repartition.id ? $0 : nil }
     }
 
-    private func nextCommand(for repartition: Repartition, now: Instant, wall: WallTime) -> SplitMergeCommand? {
+    private func nextCommand(for repartition: Repartition, now: Instant, wall: WallTime)
+        -> SplitMergeCommand?
+    {
         let statuses = repartition.parents.map { self.parentStatus(of: $0, in: repartition) }
         if repartition.phase == .closing {
             let isOver = statuses.allSatisfy { $0?.progress == .transferred }
@@ -126,7 +139,8 @@ public struct RepartitionReconciler {
         let isFilling = repartition.phase == .filling
         let awaited: ParentPartitionReport.Progress = isFilling ? .caughtUp : .drained
         let isReady = statuses.allSatisfy { status in
-            status.map { $0.progress == awaited && now.since($0.receivedAt) <= Self.reportLifetime } == true
+            status.map { $0.progress == awaited && now.since($0.receivedAt) <= Self.reportLifetime }
+                == true
         }
         guard isReady else { return nil }
         return isFilling ? .drain(repartition.id) : .close(repartition.id)
@@ -146,7 +160,7 @@ public struct RepartitionReconciler {
 
     private mutating func canRemoveRetired(
         _ retired: RetiredPartition,
-        retaining remains: ParentPartitionReport.RetainedData,
+        retaining remains: ParentPartitionReport.RetainedDataKind,
         now: Instant,
         wall: WallTime
     ) -> Bool {

@@ -11,7 +11,9 @@ extension Catalog {
     /// Returns the ID of the partition's replica on a node, or nil if it has none.
     public func replica(of id: PartitionID, on node: ReplicaID) -> ReplicaID? {
         guard id != .catalog else { return node }
-        return self.placement(of: id).flatMap { self.allReplicas(of: $0).first(where: node.isSameNodeIncarnation) }
+        return self.placement(of: id).flatMap {
+            self.allReplicas(of: $0).first(where: node.isSameNodeIncarnation)
+        }
     }
 
     /// Every group but the catalog's own, with the token at which the ring places it.
@@ -38,9 +40,12 @@ extension Catalog {
     /// changed.
     mutating func apply(_ command: RingCommand, at index: UInt64) -> [PartitionID] {
         switch command {
-        case .adoptLayout(let desired, let version): self.nodeList.applyDesiredNodes(desired, layoutVersion: version, at: index)
-        case .admit(let nodes): self.nodeList.changePhase(of: nodes, from: .joining, to: .filling, at: index)
-        case .revertToJoining(let nodes): self.nodeList.changePhase(of: nodes, from: .filling, to: .joining, at: index)
+        case .adoptLayout(let desired, let version):
+            self.nodeList.applyDesiredNodes(desired, layoutVersion: version, at: index)
+        case .admit(let nodes):
+            self.nodeList.changePhase(of: nodes, from: .joining, to: .filling, at: index)
+        case .revertToJoining(let nodes):
+            self.nodeList.changePhase(of: nodes, from: .filling, to: .joining, at: index)
         case .setMoveTarget(let id, let nodes, let since):
             self.setMoveTarget(of: id, to: nodes, since: since, at: index)
             return [id]
@@ -69,8 +74,12 @@ extension Catalog {
         return []
     }
 
-    private mutating func setMoveTarget(of id: PartitionID, to nodes: [NodeID], since: UInt64, at index: UInt64)
-    {
+    private mutating func setMoveTarget(
+        of id: PartitionID,
+        to nodes: [NodeID],
+        since: UInt64,
+        at index: UInt64
+    ) {
         guard let partition = self.placement(of: id), !self.nodeList.isBalanced,
             (self.moves[id]?.since ?? 0) == since,
             since > 0 || self.moves.inFlight.count < RebalanceLimits.movesMax,
@@ -79,7 +88,13 @@ extension Catalog {
             nodes.allSatisfy({ self.nodeList.isOnRing($0) || partition.isReplicated(on: $0) })
         else { return }
         let target = nodes.map(self.currentReplica)
-        self.moves.setTarget(of: id, from: partition.replicas, to: target, since: index, self.bug)
+        self.moves.startOrRetargetMove(
+            of: id,
+            from: partition.replicas,
+            to: target,
+            since: index,
+            self.bug
+        )
     }
 
     private mutating func setReplicas(of id: PartitionID, to replicas: [ReplicaID]) {
@@ -102,7 +117,10 @@ extension Catalog {
             let holders = self.placement(of: move.partition).map(self.allReplicas) ?? []
             broken.expect(move.target.allSatisfy(holders.contains), "\(name) aims at nobody's")
             broken.expect(Set(holders.map(\.node)).count == holders.count, "\(name) has twins")
-            broken.expect(holders.allSatisfy(self.isOnCurrentDisk), "\(name) names a lost disk")
+            broken.expect(
+                holders.allSatisfy(self.isOnCurrentNodeIncarnation),
+                "\(name) names a lost disk"
+            )
         }
     }
 }

@@ -32,14 +32,16 @@ public struct PartitionMoves: Equatable, Sendable {
     }
 
     /// Begins a move, or gives it another target: `nodes`, each by its current incarnation.
-    mutating func setTarget(
+    mutating func startOrRetargetMove(
         of partition: PartitionID,
         from replicas: [ReplicaID],
         to nodes: [ReplicaID],
         since: UInt64,
         _ bug: InjectedBug?
     ) {
-        var move = self[partition] ?? PartitionMove(partition: partition, target: [], extraReplicas: [], since: 0)
+        var move =
+            self[partition]
+            ?? PartitionMove(partition: partition, target: [], extraReplicas: [], since: 0)
         self.lastTenure = self.lastTenure == .max ? 1 : self.lastTenure + 1
         for var guest in nodes
         where !(replicas + move.extraReplicas).contains(where: { $0.node == guest.node }) {
@@ -74,7 +76,9 @@ public struct PartitionMoves: Equatable, Sendable {
         for (position, move) in self.inFlight.enumerated() {
             self.inFlight[position].extraReplicas = withNewIncarnation(move.extraReplicas)
             self.inFlight[position].target = withNewIncarnation(move.target)
-            if move.target != self.inFlight[position].target { self.inFlight[position].since = index }
+            if move.target != self.inFlight[position].target {
+                self.inFlight[position].since = index
+            }
         }
     }
 
@@ -99,8 +103,12 @@ extension PartitionMoves {
         self.inFlight = try reader.readList { reader throws(DecodingError) in
             PartitionMove(
                 partition: try reader.readPartitionID(),
-                target: try reader.readList { reader throws(DecodingError) in try reader.readReplicaID() },
-                extraReplicas: try reader.readList { reader throws(DecodingError) in try reader.readReplicaID() },
+                target: try reader.readList { reader throws(DecodingError) in
+                    try reader.readReplicaID()
+                },
+                extraReplicas: try reader.readList { reader throws(DecodingError) in
+                    try reader.readReplicaID()
+                },
                 since: try reader.readVarint()
             )
         }

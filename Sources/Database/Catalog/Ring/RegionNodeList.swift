@@ -23,7 +23,7 @@ public struct RegionNodeList: Equatable, Sendable {
     }
 
     /// The state that a layout specifies for one node.
-    public struct DesiredNode: Equatable, Sendable {
+    public struct DesiredNodeState: Equatable, Sendable {
         public var member: RingMember
         public var state: ClusterLayout.DesiredState
 
@@ -48,7 +48,9 @@ public struct RegionNodeList: Equatable, Sendable {
     let replicationFactor: Int
 
     init(initialMembers: HashRing, replicationFactor: Int) {
-        self.entries = initialMembers.members.map { Entry(member: $0, phase: .settled, hasSettled: true) }
+        self.entries = initialMembers.members.map {
+            Entry(member: $0, phase: .settled, hasSettled: true)
+        }
         self.ring = initialMembers
         self.replicationFactor = replicationFactor
         self.updateRingAndVoters()
@@ -60,12 +62,19 @@ public struct RegionNodeList: Equatable, Sendable {
 
     /// The number of replicas per partition once all joining nodes have joined.
     var desiredReplicaCount: Int {
-        min(self.replicationFactor, self.entries.count { [.joining, .filling, .settled].contains($0.phase) })
+        min(
+            self.replicationFactor,
+            self.entries.count { [.joining, .filling, .settled].contains($0.phase) }
+        )
     }
 
     // MARK: Changes
 
-    mutating func applyDesiredNodes(_ desired: [DesiredNode], layoutVersion version: UInt64, at index: UInt64) {
+    mutating func applyDesiredNodes(
+        _ desired: [DesiredNodeState],
+        layoutVersion version: UInt64,
+        at index: UInt64
+    ) {
         guard version > self.layoutVersion else { return }
         self.layoutVersion = version
         // Ignore a layout that removes every node: the data has nowhere to go.
@@ -79,12 +88,15 @@ public struct RegionNodeList: Equatable, Sendable {
             self.entries.append(Entry(member: node.member, phase: .joining, hasSettled: false))
         }
         self.entries.sort { $0.node < $1.node }
-        for node in desired { self.updateEntry(for: node.member.node) { $0.applyDesiredState(node.state) } }
+        for node in desired {
+            self.updateEntry(for: node.member.node) { $0.applyDesiredState(node.state) }
+        }
         if self.entries != before { self.recordMembershipChange(at: index) }
     }
 
     /// Puts new nodes on the ring, or takes them off again.
-    mutating func changePhase(of nodes: [NodeID], from: NodePhase, to: NodePhase, at index: UInt64) {
+    mutating func changePhase(of nodes: [NodeID], from: NodePhase, to: NodePhase, at index: UInt64)
+    {
         let turning = nodes.filter { self[$0]?.phase == from }
         for node in turning { self.updateEntry(for: node) { $0.phase = to } }
         if !turning.isEmpty { self.recordMembershipChange(at: index) }
@@ -104,7 +116,9 @@ public struct RegionNodeList: Equatable, Sendable {
     }
 
     /// - Returns: false when the node is unknown, or has as late an incarnation already.
-    mutating func registerIncarnation(_ replica: ReplicaID, boot: UInt64, firstPlaced: PartitionID) -> Bool {
+    mutating func registerIncarnation(_ replica: ReplicaID, boot: UInt64, firstPlaced: PartitionID)
+        -> Bool
+    {
         guard let known = self[replica.node], known.incarnation < replica.incarnation else {
             return false
         }
@@ -128,7 +142,9 @@ public struct RegionNodeList: Equatable, Sendable {
     // MARK: Derived state
 
     private mutating func updateRingAndVoters() {
-        let members = self.eligibleMembers(atLeast: self.replicationFactor).sorted { $0.node < $1.node }
+        let members = self.eligibleMembers(atLeast: self.replicationFactor).sorted {
+            $0.node < $1.node
+        }
         if members != self.ring.members { self.ring = HashRing(members) }
         let candidates = self.eligibleMembers(atLeast: 3)
         var chosen: [RingMember] = []

@@ -6,7 +6,7 @@ public import Primitives
 /// Each names the state that it was based on, and has no effect if stale or duplicated.
 public enum RingCommand: Equatable, Sendable {
     /// Adopts the desired node states of a newer layout.
-    case adoptLayout([RegionNodeList.DesiredNode], layout: UInt64)
+    case adoptLayout([RegionNodeList.DesiredNodeState], layout: UInt64)
     /// Nodes that were joining hold the catalog, and come onto the ring.
     case admit([NodeID])
     /// Nodes that were being filled are silent, and go off the ring.
@@ -59,18 +59,28 @@ public enum RingCommand: Equatable, Sendable {
         switch try reader.readU8() {
         case 1:
             let desired = try reader.readList { reader throws(DecodingError) in
-                RegionNodeList.DesiredNode(try RingMember(decoding: &reader), try reader.readEnum())
+                RegionNodeList.DesiredNodeState(
+                    try RingMember(decoding: &reader),
+                    try reader.readEnum()
+                )
             }
             self = .adoptLayout(desired, layout: try reader.readVarint())
         case 2: self = .admit(try Self.decodeNodeIDs(from: &reader))
         case 3: self = .revertToJoining(try Self.decodeNodeIDs(from: &reader))
         case 4:
             let partition = try reader.readPartitionID()
-            self = .setMoveTarget(partition, at: try Self.decodeNodeIDs(from: &reader), since: try reader.readVarint())
+            self = .setMoveTarget(
+                partition,
+                at: try Self.decodeNodeIDs(from: &reader),
+                since: try reader.readVarint()
+            )
         case 5: self = .finishMove(try reader.readPartitionID(), since: try reader.readVarint())
         case 6:
             let shifts = try reader.readList { reader throws(DecodingError) in
-                LeaderBalancer.LeaderTransfer(try reader.readPartitionID(), to: NodeID(try reader.readU16()))
+                LeaderBalancer.LeaderTransfer(
+                    try reader.readPartitionID(),
+                    to: NodeID(try reader.readU16())
+                )
             }
             self = .preferLeaders(shifts)
         case 7: self = .finishRebalance(try reader.readVarint())
@@ -78,7 +88,9 @@ public enum RingCommand: Equatable, Sendable {
         }
     }
 
-    private static func decodeNodeIDs(from reader: inout ByteReader) throws(DecodingError) -> [NodeID] {
+    private static func decodeNodeIDs(from reader: inout ByteReader) throws(DecodingError)
+        -> [NodeID]
+    {
         try reader.readList { reader throws(DecodingError) in NodeID(try reader.readU16()) }
     }
 }

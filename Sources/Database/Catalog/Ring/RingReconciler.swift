@@ -24,7 +24,7 @@ public struct RingReconciler {
     public struct NodeLiveness {
         /// The nodes that respond and hold the catalog, including the leader.
         public var present: [NodeID]
-        /// The nodes that have been silent for longer than ``RingLimits/timeout``.
+        /// The nodes that have been silent for longer than ``RebalanceLimits/timeout``.
         public var absent: [NodeID]
         /// The catalog's voters, once they are committed.
         public var voters: [NodeID]?
@@ -51,7 +51,11 @@ public struct RingReconciler {
 
     /// The leader of a group works on a move, or has committed its target.
     public mutating func recordProgress(of move: PartitionMove, isDone: Bool, now: Instant) {
-        self.statuses[move.partition] = MoveStatus(since: move.since, isDone: isDone, receivedAt: now)
+        self.statuses[move.partition] = MoveStatus(
+            since: move.since,
+            isDone: isDone,
+            receivedAt: now
+        )
     }
 
     /// Whether there is anything to reconcile.
@@ -71,7 +75,8 @@ public struct RingReconciler {
         }
         self.syncMoveStatuses(with: catalog.moves, now: now)
         let commands =
-            Self.nextMembershipCommand(catalog, layout: layout, liveness: view).map { [$0] } ?? self.planRebalance(catalog, liveness: view, now: now)
+            Self.nextMembershipCommand(catalog, layout: layout, liveness: view).map { [$0] }
+            ?? self.planRebalance(catalog, liveness: view, now: now)
         if !commands.isEmpty { self.proposed = (catalog.version, now + RebalanceLimits.retry) }
         return commands
     }
@@ -96,18 +101,23 @@ public struct RingReconciler {
     ) -> RingCommand? {
         if layout.version > catalog.nodeList.layoutVersion {
             let members = layout.members.filter { $0.region == catalog.region }
-            return .adoptLayout(members.map { .init($0.ringMember, $0.state) }, layout: layout.version)
+            return .adoptLayout(
+                members.map { .init($0.ringMember, $0.state) },
+                layout: layout.version
+            )
         }
         let entries = catalog.nodeList.entries
         let silent = entries.filter { $0.phase == .filling && view.absent.contains($0.node) }
         guard silent.isEmpty else { return .revertToJoining(silent.map(\.node)) }
         let ready = entries.filter { $0.phase == .joining && view.present.contains($0.node) }
-        return ready.isEmpty || Self.awaitsJoiningNodes(catalog, liveness: view) ? nil : .admit(ready.map(\.node))
+        return ready.isEmpty || Self.awaitsJoiningNodes(catalog, liveness: view)
+            ? nil : .admit(ready.map(\.node))
     }
 
     /// Whether to wait for more joining nodes, because admitting them separately would move data
     /// twice.
-    private static func awaitsJoiningNodes(_ catalog: Catalog, liveness view: NodeLiveness) -> Bool {
+    private static func awaitsJoiningNodes(_ catalog: Catalog, liveness view: NodeLiveness) -> Bool
+    {
         catalog.nodeList.entries.contains {
             $0.phase == .joining && !view.present.contains($0.node)
                 && !view.absent.contains($0.node)
@@ -116,7 +126,9 @@ public struct RingReconciler {
 
     // MARK: Partitions
 
-    private func planRebalance(_ catalog: Catalog, liveness view: NodeLiveness, now: Instant) -> [RingCommand] {
+    private func planRebalance(_ catalog: Catalog, liveness view: NodeLiveness, now: Instant)
+        -> [RingCommand]
+    {
         guard !catalog.nodeList.isBalanced else { return [] }
         var commands: [RingCommand] = []
         var room = RebalanceLimits.arrivalsMax
@@ -125,7 +137,11 @@ public struct RingReconciler {
             let isStuck = move.target.contains { view.absent.contains($0.node) }
             if status.isDone {
                 commands.append(.finishMove(move.partition, since: move.since))
-            } else if let other = Self.alternativeMoveTarget(of: move, catalog: catalog, liveness: view) {
+            } else if let other = Self.alternativeMoveTarget(
+                of: move,
+                catalog: catalog,
+                liveness: view
+            ) {
                 commands.append(.setMoveTarget(move.partition, at: other, since: move.since))
             } else if !isStuck, now.since(status.receivedAt) <= RebalanceLimits.timeout {
                 room -= max(1, move.arriving.count)
@@ -134,7 +150,12 @@ public struct RingReconciler {
         guard room > 0, !Self.awaitsJoiningNodes(catalog, liveness: view) else { return commands }
         let misplaced = catalog.misplacedPartitions
         for (partition, wanted) in misplaced where room > 0 && catalog.moves[partition.id] == nil {
-            let target = Self.chooseTargetNodes(for: partition, wanted: wanted, nodeList: catalog.nodeList, liveness: view)
+            let target = Self.chooseTargetNodes(
+                for: partition,
+                wanted: wanted,
+                nodeList: catalog.nodeList,
+                liveness: view
+            )
             let arrivals = target.count { !partition.isReplicated(on: $0) }
             guard arrivals > 0 || target.count < partition.replicas.count,
                 arrivals <= room || room == RebalanceLimits.arrivalsMax
@@ -152,7 +173,11 @@ public struct RingReconciler {
     }
 
     /// Where a move is to go instead, if it waits for a node that it can do without.
-    private static func alternativeMoveTarget(of move: PartitionMove, catalog: Catalog, liveness view: NodeLiveness) -> [NodeID]? {
+    private static func alternativeMoveTarget(
+        of move: PartitionMove,
+        catalog: Catalog,
+        liveness view: NodeLiveness
+    ) -> [NodeID]? {
         let unavailable = move.target.map(\.node).filter {
             view.absent.contains($0) || !catalog.nodeList.isOnRing($0)
         }
@@ -161,7 +186,12 @@ public struct RingReconciler {
         else { return nil }
         let token = PartitionMap.placementToken(table: home, range: partition.range)
         let wanted = catalog.ring.replicas(for: token, count: catalog.nodeList.replicationFactor)
-        let other = Self.chooseTargetNodes(for: partition, wanted: wanted, nodeList: catalog.nodeList, liveness: view)
+        let other = Self.chooseTargetNodes(
+            for: partition,
+            wanted: wanted,
+            nodeList: catalog.nodeList,
+            liveness: view
+        )
         return unavailable.allSatisfy(other.contains) ? nil : other
     }
 

@@ -11,7 +11,7 @@ public enum Capacity {
     /// A write takes a unit for each KB of the larger of the old and the new item.
     public static func writeHalfUnits(bytes: Int) -> Int { max(1, (bytes + 1023) / 1024) * 2 }
 
-    public static func consumedIfRequested(
+    public static func consumedCapacityIfRequested(
         _ requested: ReturnConsumedCapacity,
         table: String,
         halfUnits: Int

@@ -19,7 +19,9 @@ public struct Encryption: Equatable, Sendable {
     /// Returns the key ARN that a region reports, which is another region's if it has none of its
     /// own.
     public func keyARN(in region: String) -> String {
-        guard let key, key != KMSKeyARN.managedAlias else { return KMSKeyARN.awsManagedKeyARN(in: region) }
+        guard let key, key != KMSKeyARN.managedAlias else {
+            return KMSKeyARN.awsManagedKeyARN(in: region)
+        }
         return self.customerKey(in: region) ?? KMSKeyARN.makeARN(self.keys.first ?? key, in: region)
     }
 

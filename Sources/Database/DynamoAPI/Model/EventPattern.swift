@@ -15,7 +15,9 @@ public struct EventPattern: Equatable, Sendable {
         self.members = members
     }
 
-    public func matches(_ event: AttributeMap) -> Bool { Self.matchesObject(pattern: self.members, event: event) }
+    public func matches(_ event: AttributeMap) -> Bool {
+        Self.matchesObject(pattern: self.members, event: event)
+    }
 
     private static let orKey = Array("$or".utf8)
 
@@ -31,9 +33,11 @@ public struct EventPattern: Equatable, Sendable {
         }
     }
 
-    private static func matchesValue(pattern wanted: AttributeValue, value: AttributeValue?) -> Bool {
+    private static func matchesValue(pattern wanted: AttributeValue, value: AttributeValue?) -> Bool
+    {
         switch (wanted, value) {
-        case (.map(let pattern), .map(let members)): self.matchesObject(pattern: pattern, event: members)
+        case (.map(let pattern), .map(let members)):
+            self.matchesObject(pattern: pattern, event: members)
         case (.map(let pattern), .list(let elements)):
             elements.contains { self.matchesValue(pattern: .map(pattern), value: $0) }
         case (.map(let pattern), nil):
@@ -51,7 +55,7 @@ public struct EventPattern: Equatable, Sendable {
         guard case .map(let rule) = rule else { return rule == value }
         guard let (name, operand) = rule.entries.first else { return false }
         switch (String(decoding: name, as: UTF8.self), operand, value) {
-        case ("exists", .bool(let exists), _): return exists == self.isLeaf(value)
+        case ("exists", .bool(let exists), _): return exists == self.isLeafValue(value)
         case ("prefix", .string(let prefix), .string(let text)?): return text.starts(with: prefix)
         case ("suffix", .string(let suffix), .string(let text)?):
             return text.reversed().starts(with: suffix.reversed())
@@ -62,13 +66,13 @@ public struct EventPattern: Equatable, Sendable {
         case ("anything-but", let other, let value?): return !self.matchesRule(other, value: value)
         case ("numeric", .list(let bounds), .number(let number)?):
             return stride(from: 0, to: bounds.count - 1, by: 2).allSatisfy {
-                self.satisfies(number, relation: bounds[$0], bound: bounds[$0 + 1])
+                self.matchesNumericBound(number, relation: bounds[$0], bound: bounds[$0 + 1])
             }
         default: return false
         }
     }
 
-    private static func isLeaf(_ value: AttributeValue?) -> Bool {
+    private static func isLeafValue(_ value: AttributeValue?) -> Bool {
         switch value {
         case nil, .map: false
         default: true
@@ -79,7 +83,7 @@ public struct EventPattern: Equatable, Sendable {
         String(decoding: text, as: UTF8.self).lowercased()
     }
 
-    private static func satisfies(
+    private static func matchesNumericBound(
         _ number: DecimalNumber,
         relation: AttributeValue,
         bound: AttributeValue

@@ -7,7 +7,7 @@ public enum FunctionEvent: Equatable, Sendable {
     /// Changes for a Kinesis data stream.
     case exported([StreamedChange], KinesisDestination.Precision)
     /// A batch that another function failed to process.
-    case abandoned(AbandonedBatch)
+    case abandoned(DiscardedTriggerBatch)
 }
 
 /// A trigger's tumbling window, across whose batches the function carries state.
@@ -28,7 +28,7 @@ public struct TumblingWindow: Equatable, Sendable {
 }
 
 /// A batch of changes that a trigger discarded.
-public struct AbandonedBatch: Equatable, Sendable {
+public struct DiscardedTriggerBatch: Equatable, Sendable {
     public enum Reason: UInt8, Equatable, Sendable { case retriesExhausted, tooOld }
 
     public var reason: Reason

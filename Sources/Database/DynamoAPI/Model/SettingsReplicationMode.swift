@@ -17,7 +17,10 @@ extension APIEnums {
 
 extension ValidatedRequestJSON {
     var settingsReplication: SettingsReplicationMode? {
-        self.enumValue(named: "GlobalTableSettingsReplicationMode", of: APIEnums.settingsReplication)
+        self.enumValue(
+            named: "GlobalTableSettingsReplicationMode",
+            of: APIEnums.settingsReplication
+        )
     }
 }
 

@@ -4,7 +4,7 @@ import Primitives
 
 extension StreamedChange {
     /// Returns the record that filters match: the same members and values that a function receives.
-    public func filterRecord(sourceARN: String) -> AttributeMap {
+    public func recordForFilterMatching(sourceARN: String) -> AttributeMap {
         var change: AttributeMap = [
             "ApproximateCreationDateTime": .number(DecimalNumber(self.at.epochSecond)),
             "Keys": Self.withTypeTags(self.key.unpacked()),

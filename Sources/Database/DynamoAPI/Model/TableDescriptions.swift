@@ -109,7 +109,7 @@ public struct TableDescription: Equatable, Sendable {
     public var encryption: Encryption?
     /// The time at which the table's KMS key was found inaccessible.
     public var keyInaccessibleSince: WallTime?
-    public var archival: TableArchival?
+    public var archival: TableArchivalRecord?
     /// The source of a restore that is in progress.
     public var restore: RestoreSummary?
 

@@ -35,7 +35,8 @@ public struct TableKeys: Sendable {
             .flatMap { table[$0]?.array ?? [] }
             .map { (name: $0["IndexName"]?.string ?? "", keys: parseKeySchema(of: $0)) }
         let tree = ValidatedRequestJSON(checked: table)
-        guard let vectors = try? VectorIndexRequest.parseDefinitions(in: tree, for: self.schema) else {
+        guard let vectors = try? VectorIndexRequest.parseDefinitions(in: tree, for: self.schema)
+        else {
             return nil
         }
         self.vectorIndexes = vectors

@@ -24,7 +24,10 @@ public enum OperationRegistry {
             ]
         ),
         OperationGroup("transactions", [.transactGetItems, .transactWriteItems]),
-        OperationGroup("PartiQL", [.executeStatement, .batchExecuteStatement, .executeTransaction]),
+        OperationGroup(
+            "PartiQL",
+            [.executeStatement, .batchExecuteStatement, .executeTransaction]
+        ),
         OperationGroup("vectors", [.searchVectors]),
         OperationGroup(
             "tables",
@@ -35,7 +38,10 @@ public enum OperationRegistry {
                 .getResourcePolicy, .deleteResourcePolicy,
             ]
         ),
-        OperationGroup("global tables", [.describeTableReplicaAutoScaling, .updateTableReplicaAutoScaling]),
+        OperationGroup(
+            "global tables",
+            [.describeTableReplicaAutoScaling, .updateTableReplicaAutoScaling]
+        ),
         OperationGroup(
             "global tables of 2017",
             [
@@ -146,7 +152,7 @@ public enum OperationDecoder {
         in bytes: [UInt8],
         at endpoint: ServiceEndpoint? = nil
     ) throws(ServiceError) -> Operation {
-        var arns = TableARNs()
+        var arns = RequestTableARNs()
         return try self.decode(operation, body: body, in: bytes, at: endpoint, arns: &arns)
     }
 
@@ -156,7 +162,7 @@ public enum OperationDecoder {
         body: Range<Int>,
         in bytes: [UInt8],
         at endpoint: ServiceEndpoint?,
-        arns: inout TableARNs
+        arns: inout RequestTableARNs
     ) throws(ServiceError) -> Operation {
         try bytes.withUnsafeBufferPointer { (buffer) throws(ServiceError) -> Operation in
             var reader = RequestReader(UnsafeBufferPointer(rebasing: buffer[body]), at: endpoint)
@@ -179,7 +185,8 @@ extension ServiceError {
                 "The header X-Amz-Target names no operation; \(hint)"
             )
         }
-        guard !OperationRegistry.all.contains(where: { $0.isSupervisorOnly && $0.target == text }) else {
+        guard !OperationRegistry.all.contains(where: { $0.isSupervisorOnly && $0.target == text })
+        else {
             return ServiceError(
                 .unknownOperation,
                 "\(name) is served at the cluster's endpoint, not at a node's own port; \(hint)"

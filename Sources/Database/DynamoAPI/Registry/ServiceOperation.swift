@@ -52,7 +52,8 @@ public final class ServiceOperation: Sendable {
     private let reading: RequestDecoder
 
     typealias RequestDecoder = @Sendable (inout RequestReader) throws(ServiceError) -> Operation
-    typealias RequestTreeDecoder = @Sendable (ValidatedRequestJSON) throws(ServiceError) -> Operation
+    typealias RequestTreeDecoder =
+        @Sendable (ValidatedRequestJSON) throws(ServiceError) -> Operation
 
     /// Defines an operation whose requests are decoded in a streaming pass, without a tree.
     init(
@@ -79,8 +80,8 @@ public final class ServiceOperation: Sendable {
 
     /// An operation whose requests are checked against a shape before they are read.
     ///
-    /// `members` are written as in ``APIShapeDefinitions``; the service's messages name a whole request by
-    /// its `shape`.
+    /// `members` are written as in ``APIShapeDefinitions``; the service's messages name a whole
+    /// request by its `shape`.
     convenience init(
         _ name: String,
         _ note: String,
@@ -93,9 +94,19 @@ public final class ServiceOperation: Sendable {
         of api: API = .dynamoDB,
         reading: @escaping RequestTreeDecoder
     ) {
-        let shape = APIShapeDefinitions.parseStructure(named: shape ?? name + "Input", members: members)
+        let shape = APIShapeDefinitions.parseStructure(
+            named: shape ?? name + "Input",
+            members: members
+        )
         let namesTable = api == .dynamoDB && !isTableOptional && shape.hasMember("TableName")
-        self.init(name, note, accessKind, isPartial: isPartial, isSupervisorOnly: isSupervisorOnly, of: api) {
+        self.init(
+            name,
+            note,
+            accessKind,
+            isPartial: isPartial,
+            isSupervisorOnly: isSupervisorOnly,
+            of: api
+        ) {
             (reader) throws(ServiceError) in
             try reading(try ValidatedRequestJSON(&reader, shape, namesTable: namesTable))
         }

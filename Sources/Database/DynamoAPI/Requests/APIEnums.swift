@@ -38,7 +38,7 @@ enum APIEnums {
         ("INDEXES", .indexes), ("TOTAL", .total), ("NONE", .none),
     ])
     static let collectionMetrics = EnumNameTable<Bool>([("SIZE", true), ("NONE", false)])
-    static let select = EnumNameTable<Select>([
+    static let select = EnumNameTable<SelectMode>([
         ("SPECIFIC_ATTRIBUTES", .specificAttributes), ("COUNT", .count),
         ("ALL_ATTRIBUTES", .allAttributes),
         ("ALL_PROJECTED_ATTRIBUTES", .allProjectedAttributes),

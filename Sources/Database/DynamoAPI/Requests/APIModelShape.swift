@@ -46,14 +46,14 @@ extension APIModelShape {
 
 extension APIModelShape {
     /// The position of a value, which determines DynamoDB's message for a wrong type.
-    enum ValuePosition {
+    enum JSONValueContext {
         /// A whole request or a list's element.
         case element
         case member
     }
 
     /// Rejects JSON that does not have this type; a null member counts as absent.
-    func checkTypes(_ value: JSONValue, _ position: ValuePosition) throws(ServiceError) {
+    func checkTypes(_ value: JSONValue, _ position: JSONValueContext) throws(ServiceError) {
         switch self {
         case .anything: return
         case .text, .choice:
@@ -85,7 +85,9 @@ extension APIModelShape {
         }
     }
 
-    private static func typeMismatchError(_ expected: ExpectedJSONType, _ value: JSONValue) -> ServiceError {
+    private static func typeMismatchError(_ expected: ExpectedJSONType, _ value: JSONValue)
+        -> ServiceError
+    {
         let found: ActualJSONType =
             switch value {
             case .null: .null
@@ -103,7 +105,11 @@ extension APIModelShape {
 
 extension APIModelShape {
     /// Records the constraint violations of a correctly typed value.
-    func checkConstraints(_ value: JSONValue, at path: String, _ constraints: inout ConstraintValidator) {
+    func checkConstraints(
+        _ value: JSONValue,
+        at path: String,
+        _ constraints: inout ConstraintValidator
+    ) {
         switch self {
         case .anything, .boolean: return
         case .text(let rule):
@@ -128,7 +134,12 @@ extension APIModelShape {
             constraints.checkRange(number, in: range, at: path)
         case .list(let element, let counts):
             guard let elements = value.array else { return }
-            constraints.checkLength(elements.count, of: self.formatForError(value), in: counts, at: path)
+            constraints.checkLength(
+                elements.count,
+                of: self.formatForError(value),
+                in: counts,
+                at: path
+            )
             for (index, value) in elements.enumerated() {
                 element.checkConstraints(value, at: "\(path).\(index + 1).member", &constraints)
             }
@@ -137,7 +148,9 @@ extension APIModelShape {
                 let position = path.isEmpty ? member.path : path + "." + member.path
                 let present = value[member.name].flatMap { $0 == .null ? nil : $0 }
                 if member.isRequired { constraints.checkNotNull(present != nil, at: position) }
-                if let present { member.shape.checkConstraints(present, at: position, &constraints) }
+                if let present {
+                    member.shape.checkConstraints(present, at: position, &constraints)
+                }
             }
         }
     }
@@ -154,7 +167,8 @@ extension APIModelShape {
             return "[\(elements.joined(separator: ", "))]"
         case .structure(let name, let members):
             let parts = members.map { member in
-                member.path + "=" + (value[member.name].map { member.shape.formatForError($0) } ?? "null")
+                member.path + "="
+                    + (value[member.name].map { member.shape.formatForError($0) } ?? "null")
             }
             return "\(name)(\(parts.joined(separator: ", ")))"
         }

@@ -8,7 +8,7 @@ import JSON
 ///
 /// Member and enumeration order match the error messages recorded by dynalite's tests,
 /// nubo-db/dynamodb-conformance and ack-api-quirks (October 2026). Table names, tags and table
-/// classes have custom messages and are checked elsewhere. ``ValidatedRequestJSON`` handles `InternedTable` and
+/// classes have their own checks and messages. ``ValidatedRequestJSON`` handles `TableName` and
 /// `ResourceArn`.
 enum APIShapeDefinitions {
     /// The structure definitions, with members separated by newlines or commas.
@@ -220,7 +220,9 @@ enum APIShapeDefinitions {
         default: break
         }
         if let pattern = TextPattern.named[word] {
-            return .text(APIModelShape.StringConstraints(length: bounds ?? 0...Int.max, pattern: pattern))
+            return .text(
+                APIModelShape.StringConstraints(length: bounds ?? 0...Int.max, pattern: pattern)
+            )
         }
         if word.first == "[" {
             return .list(self.parseShape(word.dropFirst().dropLast()), bounds ?? 0...Int.max)

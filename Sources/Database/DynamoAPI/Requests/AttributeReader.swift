@@ -31,7 +31,10 @@ struct AttributeReader {
         of: "com.amazonaws.dynamodb.v20120810.AttributeValue"
     )
 
-    private mutating func recordViolation(_ problem: String, _ layer: AttributeViolation.ValidationStage = .content) {
+    private mutating func recordViolation(
+        _ problem: String,
+        _ layer: AttributeViolation.ValidationStage = .content
+    ) {
         if self.problem == nil { self.problem = AttributeViolation(text: problem, layer: layer) }
         self.isDiscarding = true
     }
@@ -59,7 +62,7 @@ struct AttributeReader {
     }
 
     /// Resets the reader for the next value.
-    mutating func clear() {
+    mutating func resetForNextValue() {
         self.problem = nil
         self.isDiscarding = false
         self.writer.reset()
@@ -96,16 +99,18 @@ struct AttributeReader {
             }
             if seen != 0, reader.json.endTypeTaggedValue() { return }
         } else {
-            guard try reader.hasNonNullValue() else { return self.recordViolation(Self.emptyValue, .shape) }
+            guard try reader.hasNonNullValue() else {
+                return self.recordViolation(Self.emptyValue, .shape)
+            }
             try reader.beginObject(
                 isMember ? .fieldStructure("AttributeValue") : .valueStructure("AttributeValue")
             )
         }
-        try self.readTypeMembers(&reader, seen: &seen)
+        try self.readRemainingTypeKeys(&reader, seen: &seen)
     }
 
     /// Reads the remaining members of an attribute value.
-    private mutating func readTypeMembers(
+    private mutating func readRemainingTypeKeys(
         _ reader: inout RequestReader,
         seen: inout UInt16
     ) throws(ServiceError) {
@@ -137,7 +142,9 @@ struct AttributeReader {
         }
     }
 
-    private func attributeType(forCode code: JSONStringSpan, in reader: RequestReader) -> AttributeType? {
+    private func attributeType(forCode code: JSONStringSpan, in reader: RequestReader)
+        -> AttributeType?
+    {
         reader.json.withBytes(of: code) { bytes in
             switch bytes.count {
             case 1: Self.attributeType(forLetter: bytes[0])
@@ -179,7 +186,9 @@ struct AttributeReader {
             if try reader.readBool() {
                 if !self.isDiscarding { self.writer.writeNull() }
             } else {
-                self.recordViolation(Self.invalid + "Null attribute value types must have the value of true")
+                self.recordViolation(
+                    Self.invalid + "Null attribute value types must have the value of true"
+                )
             }
         case .list: try self.readList(&reader)
         case .map: try self.readMap(&reader)
@@ -187,7 +196,9 @@ struct AttributeReader {
         }
     }
 
-    private mutating func parseNumber(_ text: JSONStringSpan, _ reader: RequestReader) -> DecimalNumber? {
+    private mutating func parseNumber(_ text: JSONStringSpan, _ reader: RequestReader)
+        -> DecimalNumber?
+    {
         do throws(NumberError) {
             return try reader.json.withBytes(of: text) { (bytes) throws(NumberError) in
                 try DecimalNumber(text: bytes)
@@ -232,7 +243,9 @@ struct AttributeReader {
         }
     }
 
-    private mutating func openContainer(_ body: (inout PackedValueWriter) throws(ValueError) -> Void) {
+    private mutating func openContainer(
+        _ body: (inout PackedValueWriter) throws(ValueError) -> Void
+    ) {
         guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try body(&self.writer)
@@ -263,7 +276,9 @@ struct AttributeReader {
         do throws(ValueError) {
             try self.writer.endSet()
         } catch {
-            self.recordViolation(self.invalidSetMessage(error, type: type, start: start, reader: reader))
+            self.recordViolation(
+                self.invalidSetMessage(error, type: type, start: start, reader: reader)
+            )
         }
     }
 
@@ -313,7 +328,9 @@ struct AttributeReader {
             let list = members.map { "\"\($0)\"" }.joined(separator: ", ")
             return Self.invalid + "Input collection [\(list)] contains duplicates."
         }
-        let list = Self.membersUpToFirstDuplicate(members).map { "\"\($0)\"" }.joined(separator: ",")
+        let list = Self.membersUpToFirstDuplicate(members).map { "\"\($0)\"" }.joined(
+            separator: ","
+        )
         return Self.invalid + "Input collection [\(list)]of type BS contains duplicates."
     }
 

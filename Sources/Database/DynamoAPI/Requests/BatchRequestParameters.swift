@@ -51,13 +51,16 @@ struct BatchRequestParameters {
     func checkConstraints(
         _ operation: String,
         _ constraints: inout ConstraintValidator
-    ) throws(ServiceError) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
+    ) throws(ServiceError) -> (ReturnConsumedCapacity, returnsSizes: Bool) {
         if self.tables?.isEmpty == true {
             guard operation == "BatchGetItem" else {
                 throw .validation("The requestItems parameter is required for \(operation)")
             }
             var constraints = ConstraintValidator()
-            constraints.addViolation(member: "RequestItems", ConstraintValidator.lengthAtLeast + "1")
+            constraints.addViolation(
+                member: "RequestItems",
+                ConstraintValidator.lengthAtLeast + "1"
+            )
             try constraints.throwIfViolated()
         }
         let options = self.options.validatedOptions(&constraints)

@@ -17,7 +17,7 @@ struct ConstraintValidator {
     static let valueAtLeast = "Member must have value greater than or equal to "
     static let valueAtMost = "Member must have value less than or equal to "
 
-    /// Records that `value` at `memberPath` violates a rule; nil is shown as `null`.
+    /// Records that `value` at `path` violates a rule; nil is shown as `null`.
     mutating func addViolation(_ value: String?, at path: String, _ rule: String) {
         let shown = value.map { "'\($0)'" } ?? "null"
         self.appendViolation("Value \(shown) at '\(path)' failed to satisfy constraint: \(rule)")

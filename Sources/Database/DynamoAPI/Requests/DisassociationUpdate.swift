@@ -12,7 +12,9 @@ public enum DisassociationUpdate: Equatable, Sendable {
         if let action = updates.lazy.compactMap({ $0.structure(named: "Disassociate") }).first {
             guard changes.count == 1, updates.count == 1,
                 !["Create", "Update", "Delete"].contains(where: updates[0].hasMember)
-            else { throw .invalidParameter("Disassociate must be the only operation in the request") }
+            else {
+                throw .invalidParameter("Disassociate must be the only operation in the request")
+            }
             self = .start(region: action.string(named: "RegionName") ?? "")
         } else if let isEnabled = tree.bool(named: "DisassociationProtectionEnabled") {
             guard changes.count == 1 else {

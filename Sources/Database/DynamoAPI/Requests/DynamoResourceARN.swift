@@ -35,7 +35,10 @@ extension DynamoResourceARN {
     /// Reads `ResourceArn` for a policy operation, which has its own message for other services'
     /// ARNs.
     init(policyOf tree: ValidatedRequestJSON) throws(ServiceError) {
-        try self.init(arn: tree.string(named: "ResourceArn") ?? "", rejection: "Invalid resource Arn")
+        try self.init(
+            arn: tree.string(named: "ResourceArn") ?? "",
+            rejection: "Invalid resource Arn"
+        )
     }
 
     init(
@@ -50,7 +53,8 @@ extension DynamoResourceARN {
             parts.count == 6
             ? parts[5].split(separator: "/", omittingEmptySubsequences: false) : []
         guard parts.count == 6, parts[2] == "dynamodb", path.count >= 2, path[0] == "table",
-            TableNameParser.hasValidCharacters(String(path[1])), path.count < 3 || path[2] != "backup"
+            TableNameParser.hasValidCharacters(String(path[1])),
+            path.count < 3 || path[2] != "backup"
         else { throw .invalidParameter("\(rejection): \(arn)") }
         guard path.count == 2 || path[2] == "stream" else {
             throw .invalidParameter(

@@ -32,7 +32,9 @@ extension JSONValue {
         case .object(let members):
             var map = AttributeMap()
             for member in members {
-                guard let value = member.value.toAttributeValue(depth: depth + 1) else { return nil }
+                guard let value = member.value.toAttributeValue(depth: depth + 1) else {
+                    return nil
+                }
                 map[Array(member.name.utf8)] = value
             }
             return .map(map)

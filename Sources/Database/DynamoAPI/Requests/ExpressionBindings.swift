@@ -75,7 +75,9 @@ enum ExpressionBindingsReader {
             }
             names.append(NameBinding(placeholder: placeholder, name: name))
         }
-        guard !self.hasDuplicate(names.map(\.placeholder)) else { throw reader.duplicateMemberError() }
+        guard !self.hasDuplicate(names.map(\.placeholder)) else {
+            throw reader.duplicateMemberError()
+        }
         return names
     }
 
@@ -93,10 +95,12 @@ enum ExpressionBindingsReader {
                 values.append(ValueBinding(placeholder: placeholder, value: value))
             } else if let violation = attributes.problem {
                 problem = problem ?? violation.makeError(of: placeholder, reader.style)
-                attributes.clear()
+                attributes.resetForNextValue()
             }
         }
-        guard !self.hasDuplicate(values.map(\.placeholder)) else { throw reader.duplicateMemberError() }
+        guard !self.hasDuplicate(values.map(\.placeholder)) else {
+            throw reader.duplicateMemberError()
+        }
         if reader.json.offset - start > self.valuesBytesMax {
             problem = reader.style.makeError("ExpressionAttributeValues exceeds max size")
         }

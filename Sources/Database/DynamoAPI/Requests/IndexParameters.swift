@@ -35,7 +35,9 @@ struct KeySchemaElement {
 
     static func parseAll(_ tree: ValidatedRequestJSON) -> [KeySchemaElement] {
         (tree.structures(named: "KeySchema") ?? []).compactMap { tree in
-            guard let name = tree.string(named: "AttributeName"), let type = tree.string(named: "KeyType") else {
+            guard let name = tree.string(named: "AttributeName"),
+                let type = tree.string(named: "KeyType")
+            else {
                 return nil
             }
             return KeySchemaElement(name: name, isPartitionKey: type == "HASH")
@@ -43,7 +45,9 @@ struct KeySchemaElement {
     }
 
     /// Rejects key attributes that have no definition.
-    static func checkDefined(_ keys: [KeySchemaElement], in definitions: [KeyAttributeDefinition]) throws(ServiceError) {
+    static func checkDefined(_ keys: [KeySchemaElement], in definitions: [KeyAttributeDefinition])
+        throws(ServiceError)
+    {
         let isDefined = keys.allSatisfy { key in
             definitions.contains { $0.name.utf8.elementsEqual(key.name.utf8) }
         }
@@ -148,7 +152,9 @@ struct IndexParameters {
             }
             return .include(sorted)
         case ("INCLUDE"?, nil):
-            throw .invalidParameter("ProjectionType is INCLUDE, but NonKeyAttributes is not specified")
+            throw .invalidParameter(
+                "ProjectionType is INCLUDE, but NonKeyAttributes is not specified"
+            )
         case (let type?, nil): return type == "ALL" ? .all : .keysOnly
         case (let type?, _?):
             throw .invalidParameter("ProjectionType is \(type), but NonKeyAttributes is specified")
@@ -156,9 +162,15 @@ struct IndexParameters {
     }
 
     /// Returns the validated index definition.
-    func validatedDefinition(_ definitions: [KeyAttributeDefinition]) throws(ServiceError) -> IndexDefinition {
+    func validatedDefinition(_ definitions: [KeyAttributeDefinition]) throws(ServiceError)
+        -> IndexDefinition
+    {
         let keys = try KeySchemaElement.makeIndexKeys(self.keys, definitions)
-        return IndexDefinition(name: self.name, keys: keys, projection: try self.validatedProjection())
+        return IndexDefinition(
+            name: self.name,
+            keys: keys,
+            projection: try self.validatedProjection()
+        )
     }
 }
 
@@ -282,7 +294,8 @@ struct IndexListParameters {
 
     init(_ tree: ValidatedRequestJSON) {
         let members = ["LocalSecondaryIndexes", "GlobalSecondaryIndexes"]
-        let lists = members.map { name in tree.structures(named: name)?.map { IndexParameters($0) } }
+        let lists = members.map { name in tree.structures(named: name)?.map { IndexParameters($0) }
+        }
         self.locals = lists[0] ?? []
         self.globals = lists[1] ?? []
         self.emptyList = zip(members, lists).first { $0.1?.isEmpty == true }?.0
@@ -319,7 +332,9 @@ struct IndexListParameters {
             request.locals.append(try Self.makeLocalIndex(index, request.schema, definitions))
         }
         for index in self.globals {
-            request.globals.append(try Self.makeGlobalIndex(index, request.billingMode, definitions))
+            request.globals.append(
+                try Self.makeGlobalIndex(index, request.billingMode, definitions)
+            )
         }
         request.globals += vectors.map { IndexRecord(definition: $0) }
         let all = request.locals + request.globals.map(\.definition)
@@ -327,7 +342,9 @@ struct IndexListParameters {
         for index in all where !names.insert(index.name).inserted {
             throw .invalidParameter("Duplicate index name: \(index.name)")
         }
-        if let error = all.vectorConflictError(in: request.schema, request.billingMode) { throw error }
+        if let error = all.vectorConflictError(in: request.schema, request.billingMode) {
+            throw error
+        }
         try all.checkProjections()
     }
 
@@ -363,7 +380,9 @@ struct IndexListParameters {
         try KeySchemaElement.checkSecondIsSortKey(index.keys)
         let keys = try KeySchemaElement.makeIndexKeys(index.keys, definitions)
         guard keys.sort.count == 1 else {
-            throw .invalidParameter("Index KeySchema does not have a range key for index: \(index.name)")
+            throw .invalidParameter(
+                "Index KeySchema does not have a range key for index: \(index.name)"
+            )
         }
         guard keys.partition[0] == table.partitionKey else {
             let own = String(decoding: keys.partition[0].name, as: UTF8.self)
@@ -373,6 +392,10 @@ struct IndexListParameters {
                     + "index: \(index.name). index hash key: \(own), table hash key: \(hash)"
             )
         }
-        return IndexDefinition(name: index.name, keys: keys, projection: try index.validatedProjection())
+        return IndexDefinition(
+            name: index.name,
+            keys: keys,
+            projection: try index.validatedProjection()
+        )
     }
 }

@@ -37,7 +37,9 @@ struct IndexUpdateParameters {
     var createsIndexes: Bool { (self.entries ?? []).contains { $0.hasMember("Create") } }
 
     /// Validates the updates; a new index's key attributes must be defined in this request.
-    func validatedUpdates(_ definitions: [KeyAttributeDefinition]?) throws(ServiceError) -> [IndexUpdate] {
+    func validatedUpdates(_ definitions: [KeyAttributeDefinition]?) throws(ServiceError)
+        -> [IndexUpdate]
+    {
         guard self.entries?.isEmpty != true else {
             throw .invalidParameter("List of GlobalSecondaryIndexUpdates is empty")
         }
@@ -56,7 +58,8 @@ struct IndexUpdateParameters {
         var updates: [IndexUpdate] = []
         for update in all {
             switch update {
-            case .create(let index): updates.append(.create(try Self.makeIndexRecord(index, definitions)))
+            case .create(let index):
+                updates.append(.create(try Self.makeIndexRecord(index, definitions)))
             case .update(let index, let capacity):
                 try Self.checkCapacity(capacity, of: index)
                 updates.append(
@@ -80,9 +83,13 @@ struct IndexUpdateParameters {
     private static func parseUpdate(_ entry: ValidatedRequestJSON) throws(ServiceError) -> Update {
         var found: [Update] = []
         if let update = entry.structure(named: "Update") {
-            found.append(.update(update.string(named: "IndexName") ?? "", CapacityParameters(update)))
+            found.append(
+                .update(update.string(named: "IndexName") ?? "", CapacityParameters(update))
+            )
         }
-        if let create = entry.structure(named: "Create") { found.append(.create(IndexParameters(create))) }
+        if let create = entry.structure(named: "Create") {
+            found.append(.create(IndexParameters(create)))
+        }
         if let delete = entry.structure(named: "Delete") {
             found.append(.delete(delete.string(named: "IndexName") ?? ""))
         }
@@ -119,7 +126,9 @@ struct IndexUpdateParameters {
         _ definitions: [KeyAttributeDefinition]?
     ) throws(ServiceError) -> IndexRecord {
         guard let definitions, !definitions.isEmpty else {
-            throw .invalidParameter("AttributeDefinitions is not specified for index: " + index.name)
+            throw .invalidParameter(
+                "AttributeDefinitions is not specified for index: " + index.name
+            )
         }
         let definition = try index.validatedDefinition(definitions)
         try index.capacity.checkOnDemandLimits(of: "index : \(index.name)", canClear: false)

@@ -5,22 +5,22 @@ import HTTP
 /// Validation across request members, with DynamoDB's order of checks and its messages.
 extension ItemParameters {
     /// The validated table name and enumeration values of a read.
-    struct ValidatedRead {
+    struct ValidatedReadOptions {
         var table = ""
         var consumedCapacity: ReturnConsumedCapacity = .none
-        var select: Select?
+        var select: SelectMode?
     }
 
     // MARK: Reads
 
     /// Checks each member of a GetItem, Query or Scan against the model.
-    func checkRead(
+    func validateReadRequest(
         requiresKey: Bool = false,
         isQuery: Bool = false
-    ) throws(ServiceError) -> ValidatedRead {
+    ) throws(ServiceError) -> ValidatedReadOptions {
         try ConstraintValidator.checkTableNameNotEmpty(self.table)
         var constraints = ConstraintValidator()
-        var checked = ValidatedRead()
+        var checked = ValidatedReadOptions()
         checked.consumedCapacity =
             constraints.parseEnum(
                 self.consumedCapacity,
@@ -54,7 +54,10 @@ extension ItemParameters {
         }
         constraints.checkRange(self.totalSegments, in: 1...Int.max, at: "totalSegments")
         if let count = self.totalSegments, count > 1_000_000 {
-            constraints.addViolation(member: "TotalSegments", ConstraintValidator.valueAtMost + "1000000")
+            constraints.addViolation(
+                member: "TotalSegments",
+                ConstraintValidator.valueAtMost + "1000000"
+            )
         }
         constraints.checkRange(self.segment, in: 0...999_999, at: "segment")
         checked.table = self.table ?? ""
@@ -135,7 +138,7 @@ extension ItemParameters {
     }
 
     /// Checks that `Select` is compatible with the projection.
-    func checkSelect(_ select: Select?) throws(ServiceError) {
+    func checkSelect(_ select: SelectMode?) throws(ServiceError) {
         let projection: String? =
             if self.projection != nil { "ProjectionExpression" } else {
                 self.legacy?.attributesToGet == nil ? nil : "AttributesToGet"
@@ -143,7 +146,7 @@ extension ItemParameters {
         let wanted: String
         switch select {
         case .specificAttributes where projection == nil:
-            throw .singleViolation(
+            throw .singleValidationError(
                 "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
                     + "SPECIFIC_ATTRIBUTES"
             )
@@ -153,11 +156,13 @@ extension ItemParameters {
         case .count: wanted = "only the Count"
         }
         if let projection {
-            throw .singleViolation("Cannot specify the \(projection) when choosing to get \(wanted)")
+            throw .singleValidationError(
+                "Cannot specify the \(projection) when choosing to get \(wanted)"
+            )
         }
         if select == .allProjectedAttributes, self.index == nil {
             // DynamoDB uses this message for Scan too.
-            throw .singleViolation(
+            throw .singleValidationError(
                 "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName"
             )
         }

@@ -43,7 +43,8 @@ enum ItemParameter: UInt8, CaseIterable {
         if json.stringEquals(text, "Key") { return .key }
         if json.stringEquals(text, "Item") { return .item }
         guard text.range.count < self.byLength.count else { return nil }
-        for candidate in self.byLength[text.range.count] where json.stringEquals(text, candidate.name) {
+        for candidate in self.byLength[text.range.count]
+        where json.stringEquals(text, candidate.name) {
             return candidate
         }
         return nil
@@ -243,7 +244,8 @@ struct ItemParameters {
         return (item, attributes.problem)
     }
 
-    static func readAttributeNames(_ reader: inout RequestReader) throws(ServiceError) -> [[UInt8]] {
+    static func readAttributeNames(_ reader: inout RequestReader) throws(ServiceError) -> [[UInt8]]
+    {
         var names: [[UInt8]] = []
         try reader.beginArray(.list)
         while try reader.nextElement() { names.append(try reader.readStringBytes()) }

@@ -29,7 +29,7 @@ extension OperationResponse {
         _ status: KinesisDestination.Status,
         _ precision: KinesisDestination.Precision?
     ) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.writeMember("TableName", table)
             writer.writeMember("StreamArn", destination.stream)
             writer.writeMember("DestinationStatus", status.name)

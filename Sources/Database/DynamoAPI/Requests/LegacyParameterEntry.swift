@@ -33,7 +33,9 @@ struct LegacyParameterEntry {
             try entry.readMembers(&reader, shape)
             found.append(entry)
         }
-        guard !ExpressionBindingsReader.hasDuplicate(found.map(\.attribute)) else { throw reader.duplicateMemberError() }
+        guard !ExpressionBindingsReader.hasDuplicate(found.map(\.attribute)) else {
+            throw reader.duplicateMemberError()
+        }
         return found
     }
 
@@ -102,13 +104,16 @@ struct LegacyParameterEntry {
     }
 
     /// The condition of an entry of `KeyConditions`, `QueryFilter` or `ScanFilter`.
-    func validatedCondition(_ style: ValidationErrorFormat) throws(ServiceError) -> LegacyCondition {
+    func validatedCondition(_ style: ValidationErrorFormat) throws(ServiceError) -> LegacyCondition
+    {
         if let problem = self.problem { throw problem.makeError(style) }
         return try self.makeCondition(self.list ?? [], style)
     }
 
     /// The condition of an entry of `Expected`.
-    func validatedExpectation(_ style: ValidationErrorFormat) throws(ServiceError) -> LegacyCondition {
+    func validatedExpectedCondition(_ style: ValidationErrorFormat) throws(ServiceError)
+        -> LegacyCondition
+    {
         let attribute = String(decoding: self.attribute, as: UTF8.self)
         func attributeError(_ message: String) -> ServiceError {
             style.makeError("\(AttributeReader.invalid)\(message) for Attribute: \(attribute)")
@@ -170,7 +175,10 @@ struct LegacyParameterEntry {
 
 /// Updates.
 extension LegacyParameterEntry {
-    static func checkUpdateActions(_ entries: [LegacyParameterEntry]?, _ constraints: inout ConstraintValidator) {
+    static func checkUpdateActions(
+        _ entries: [LegacyParameterEntry]?,
+        _ constraints: inout ConstraintValidator
+    ) {
         for entry in entries ?? [] {
             let name = String(decoding: entry.attribute, as: UTF8.self)
             _ = constraints.parseEnum(

@@ -12,14 +12,24 @@ final class LegacyParameters {
     private(set) var filter: [LegacyParameterEntry]?
     private(set) var attributesToGet: [[UInt8]]?
 
-    func readParameter(_ parameter: ItemParameter, _ reader: inout RequestReader) throws(ServiceError) {
+    func readParameter(_ parameter: ItemParameter, _ reader: inout RequestReader)
+        throws(ServiceError)
+    {
         switch parameter {
         case .expected:
-            self.expected = try LegacyParameterEntry.readEntries(&reader, shape: "ExpectedAttributeValue")
+            self.expected = try LegacyParameterEntry.readEntries(
+                &reader,
+                shape: "ExpectedAttributeValue"
+            )
         case .attributeUpdates:
-            self.attributeUpdates = try LegacyParameterEntry.readEntries(&reader, shape: "AttributeValueUpdate")
-        case .keyConditions: self.keyConditions = try LegacyParameterEntry.readEntries(&reader, shape: "Condition")
-        case .queryFilter, .scanFilter: self.filter = try LegacyParameterEntry.readEntries(&reader, shape: "Condition")
+            self.attributeUpdates = try LegacyParameterEntry.readEntries(
+                &reader,
+                shape: "AttributeValueUpdate"
+            )
+        case .keyConditions:
+            self.keyConditions = try LegacyParameterEntry.readEntries(&reader, shape: "Condition")
+        case .queryFilter, .scanFilter:
+            self.filter = try LegacyParameterEntry.readEntries(&reader, shape: "Condition")
         case .conditionalOperator: self.conditionalOperator = try reader.readString()
         case .attributesToGet: self.attributesToGet = try ItemParameters.readAttributeNames(&reader)
         default: preconditionFailure("not a legacy parameter")
@@ -43,7 +53,8 @@ final class LegacyParameters {
     func checkOperandCount(_ style: ValidationErrorFormat) throws(ServiceError) {
         guard self.conditionalOperator != nil else { return }
         switch self.expected?.count ?? self.filter?.count ?? 0 {
-        case 0: throw style.makeError("ConditionalOperator cannot be used without Filter or Expected")
+        case 0:
+            throw style.makeError("ConditionalOperator cannot be used without Filter or Expected")
         case 1:
             throw style.makeError(
                 "ConditionalOperator can only be used when Filter or Expected has two or more "
@@ -65,13 +76,23 @@ final class LegacyParameters {
 
     /// Validates `Expected` and `AttributeUpdates`.
     func checkWriteConstraints(_ constraints: inout ConstraintValidator) {
-        LegacyParameterEntry.checkOperators(self.expected, at: "expected", requiresOperator: false, &constraints)
+        LegacyParameterEntry.checkOperators(
+            self.expected,
+            at: "expected",
+            requiresOperator: false,
+            &constraints
+        )
         LegacyParameterEntry.checkUpdateActions(self.attributeUpdates, &constraints)
     }
 
     /// Validates the filter and `KeyConditions` of a read.
     func checkConditions(filterAt path: String, _ constraints: inout ConstraintValidator) {
-        LegacyParameterEntry.checkOperators(self.filter, at: path, requiresOperator: true, &constraints)
+        LegacyParameterEntry.checkOperators(
+            self.filter,
+            at: path,
+            requiresOperator: true,
+            &constraints
+        )
         LegacyParameterEntry.checkOperators(
             self.keyConditions,
             at: "keyConditions",
@@ -82,7 +103,9 @@ final class LegacyParameters {
 }
 
 extension ItemParameters {
-    private func combineConditions(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
+    private func combineConditions(_ conditions: [LegacyCondition]) throws(ServiceError)
+        -> LegacyConditions
+    {
         let isDisjunction = self.legacy?.conditionalOperator == "OR"
         let legacy = LegacyConditions(conditions, isDisjunction: isDisjunction)
         guard legacy.isWithinBounds else { throw self.tooManyConditions }
@@ -94,10 +117,10 @@ extension ItemParameters {
     }
 
     /// `Expected` as conditions; nil without it.
-    func checkedExpectations() throws(ServiceError) -> LegacyConditions? {
+    func checkedExpectedConditions() throws(ServiceError) -> LegacyConditions? {
         guard let entries = self.legacy?.expected else { return nil }
         var conditions: [LegacyCondition] = []
-        for entry in entries { conditions.append(try entry.validatedExpectation(self.style)) }
+        for entry in entries { conditions.append(try entry.validatedExpectedCondition(self.style)) }
         return try self.combineConditions(conditions)
     }
 
@@ -135,10 +158,10 @@ extension ItemParameters {
     func checkLegacyCombination() throws(ServiceError) {
         guard let legacy = self.legacy else { return }
         try legacy.checkOperandCount(self.style)
-        try Self.checkDistinct(legacy.attributesToGet, self.style)
+        try Self.checkDistinctAttributes(legacy.attributesToGet, self.style)
     }
 
-    static func checkDistinct(
+    static func checkDistinctAttributes(
         _ attributes: [[UInt8]]?,
         _ style: ValidationErrorFormat
     ) throws(ServiceError) {

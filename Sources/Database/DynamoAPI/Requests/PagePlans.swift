@@ -19,8 +19,15 @@ public struct QueryPlan: Sendable {
     private init(parsing request: QueryRequest) throws(ExpressionError) {
         var names = try ExpressionPlaceholders(request.bindings)
         self.request = request
-        self.filter = try names.parseCondition(request.filter, legacy: request.queryFilter, kind: .filter)
-        self.projection = try names.parseProjection(request.projection, legacy: request.attributesToGet)
+        self.filter = try names.parseCondition(
+            request.filter,
+            legacy: request.queryFilter,
+            kind: .filter
+        )
+        self.projection = try names.parseProjection(
+            request.projection,
+            legacy: request.attributesToGet
+        )
         if let text = request.keyCondition {
             self.keyCondition = try KeyConditionExpression(parsing: text, &names)
         } else {
@@ -46,8 +53,15 @@ public struct ScanPlan: Sendable {
     public init(_ request: ScanRequest) throws(ServiceError) {
         do throws(ExpressionError) {
             var names = try ExpressionPlaceholders(request.bindings)
-            self.filter = try names.parseCondition(request.filter, legacy: request.scanFilter, kind: .filter)
-            self.projection = try names.parseProjection(request.projection, legacy: request.attributesToGet)
+            self.filter = try names.parseCondition(
+                request.filter,
+                legacy: request.scanFilter,
+                kind: .filter
+            )
+            self.projection = try names.parseProjection(
+                request.projection,
+                legacy: request.attributesToGet
+            )
             try names.requireAllUsed()
         } catch {
             throw .validation(error.message)

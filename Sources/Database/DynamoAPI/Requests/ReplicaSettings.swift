@@ -38,7 +38,8 @@ public struct ReplicaReadCapacity: Equatable, Sendable {
 
 extension ReplicaSettings {
     /// Reads the settings of every region that `ReplicaUpdates` creates or updates.
-    static func parseAll(_ trees: [ValidatedRequestJSON]) throws(ServiceError) -> [ReplicaSettings] {
+    static func parseAll(_ trees: [ValidatedRequestJSON]) throws(ServiceError) -> [ReplicaSettings]
+    {
         var all: [ReplicaSettings] = []
         var positions: [String: Int] = [:]
         for tree in trees {
@@ -77,9 +78,15 @@ extension ReplicaSettings {
         }
     }
 
-    private mutating func addReadOverrides(_ tree: ValidatedRequestJSON, index: String?) throws(ServiceError) {
-        let units = tree.structure(named: "ProvisionedThroughputOverride")?.integer(named: "ReadCapacityUnits")
-        let limit = tree.structure(named: "OnDemandThroughputOverride")?.integer(named: "MaxReadRequestUnits")
+    private mutating func addReadOverrides(_ tree: ValidatedRequestJSON, index: String?)
+        throws(ServiceError)
+    {
+        let units = tree.structure(named: "ProvisionedThroughputOverride")?.integer(
+            named: "ReadCapacityUnits"
+        )
+        let limit = tree.structure(named: "OnDemandThroughputOverride")?.integer(
+            named: "MaxReadRequestUnits"
+        )
         if let limit, limit < 1, limit != -1 {
             let owner = index.map { "index : \($0)" } ?? "table"
             throw .invalidParameter(

@@ -10,7 +10,7 @@ struct RequestReader {
     /// The endpoint against which ARNs are checked, or nil if they were already checked.
     let endpoint: ServiceEndpoint?
     /// The table ARNs that have been read so far.
-    var arns = TableARNs()
+    var arns = RequestTableARNs()
 
     init(_ input: UnsafeBufferPointer<UInt8>, at endpoint: ServiceEndpoint? = nil) {
         self.json = JSONReader(input)
@@ -40,7 +40,9 @@ struct RequestReader {
     }
 
     /// The error for the next value, which is not what was expected.
-    mutating func typeMismatchError(_ expected: ExpectedJSONType) throws(ServiceError) -> ServiceError {
+    mutating func typeMismatchError(_ expected: ExpectedJSONType) throws(ServiceError)
+        -> ServiceError
+    {
         switch try self.peekKind() {
         case .object: return JSONTypeMismatch.makeError(expected: expected, found: .object)
         case .array:
@@ -54,14 +56,19 @@ struct RequestReader {
         case .number:
             do throws(JSONError) {
                 let isDecimal = try self.json.readNumber().isDecimal
-                return JSONTypeMismatch.makeError(expected: expected, found: isDecimal ? .decimal : .integer)
+                return JSONTypeMismatch.makeError(
+                    expected: expected,
+                    found: isDecimal ? .decimal : .integer
+                )
             } catch {
                 return ServiceError(error)
             }
         }
     }
 
-    mutating func readRawString(_ expected: ExpectedJSONType = .string) throws(ServiceError) -> JSONStringSpan {
+    mutating func readRawString(_ expected: ExpectedJSONType = .string) throws(ServiceError)
+        -> JSONStringSpan
+    {
         do throws(JSONError) {
             if let text = try self.json.readStringIfNext() { return text }
         } catch {
@@ -155,7 +162,9 @@ struct RequestReader {
     }
 
     mutating func expectEnd() throws(ServiceError) {
-        do throws(JSONError) { try self.json.expectEndOfInput() } catch { throw ServiceError(error) }
+        do throws(JSONError) { try self.json.expectEndOfInput() } catch {
+            throw ServiceError(error)
+        }
     }
 
     /// The error for a member that an object has twice.

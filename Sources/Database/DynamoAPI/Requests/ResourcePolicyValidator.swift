@@ -3,12 +3,17 @@ import JSON
 /// Checks the structure and the action names of a resource policy; the gateway evaluates it.
 enum ResourcePolicyValidator {
     /// Rejects a policy that DynamoDB rejects, and returns it without whitespace, as DynamoDB does.
-    static func validated(_ text: String, isForStream: Bool = false) throws(ServiceError) -> String {
+    static func validated(_ text: String, isForStream: Bool = false) throws(ServiceError) -> String
+    {
         guard text.utf8.count <= TableLimits.policyBytesMax else {
-            throw .invalidParameter("Maximum policy size of \(TableLimits.policyBytesMax) bytes exceeded")
+            throw .invalidParameter(
+                "Maximum policy size of \(TableLimits.policyBytesMax) bytes exceeded"
+            )
         }
         let policy = try? JSONValue(parsing: Array(text.utf8))
-        guard policy != .null else { throw self.invalidPolicyError("This text appears not to be a policy") }
+        guard policy != .null else {
+            throw self.invalidPolicyError("This text appears not to be a policy")
+        }
         guard let policy, let members = policy.members else {
             throw self.invalidPolicyError("This policy contains invalid Json")
         }
@@ -37,7 +42,9 @@ enum ResourcePolicyValidator {
         return String(decoding: policy.serialized(), as: UTF8.self)
     }
 
-    private static func checkActions(_ actions: [String], among valid: Set<String>) throws(ServiceError) {
+    private static func checkActions(_ actions: [String], among valid: Set<String>)
+        throws(ServiceError)
+    {
         guard actions.allSatisfy({ $0 == "*" || $0.lowercased().hasPrefix("dynamodb:") }) else {
             throw self.invalidPolicyError(
                 "Action field includes AWS services that are inconsistent with specified vendor"
@@ -59,10 +66,12 @@ enum ResourcePolicyValidator {
         TagResource UntagResource ListTagsOfResource
         """
 
-    private static let streamActions = Self.makeActionSet("DescribeStream GetRecords GetShardIterator")
+    private static let streamActions = Self.makeIAMActionSet(
+        "DescribeStream GetRecords GetShardIterator"
+    )
 
     /// The actions whose resource is an existing table or its index.
-    private static let tableActions = Self.makeActionSet(
+    private static let tableActions = Self.makeIAMActionSet(
         """
         GetItem PutItem UpdateItem DeleteItem BatchGetItem BatchWriteItem Query Scan SearchVectors
         ConditionCheckItem TransactGetItems TransactWriteItems
@@ -81,7 +90,7 @@ enum ResourcePolicyValidator {
     )
 
     /// Returns these actions and the common ones in lowercase, because IAM ignores case.
-    private static func makeActionSet(_ names: String) -> Set<String> {
+    private static func makeIAMActionSet(_ names: String) -> Set<String> {
         let all = "\(names) \(self.commonActions)".split(whereSeparator: \.isWhitespace)
         return Set(all.map { "dynamodb:" + $0.lowercased() })
     }

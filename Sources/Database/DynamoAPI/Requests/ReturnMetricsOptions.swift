@@ -24,7 +24,9 @@ struct ReturnMetricsOptions {
     }
 
     /// Parses the options, recording a violation for each invalid value.
-    func validatedOptions(_ constraints: inout ConstraintValidator) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
+    func validatedOptions(_ constraints: inout ConstraintValidator) -> (
+        ReturnConsumedCapacity, returnsSizes: Bool
+    ) {
         let consumed = constraints.parseEnum(
             self.consumedCapacity,
             of: APIEnums.consumedCapacity,

@@ -23,7 +23,9 @@ enum StreamIdentifiers {
     // MARK: Numbers
 
     /// Formats a sequence number as 21 digits, so that string order matches numeric order.
-    static func formatSequence(_ position: UInt64) -> String { "1" + self.zeroPadded(position, width: 20) }
+    static func formatSequence(_ position: UInt64) -> String {
+        "1" + self.zeroPadded(position, width: 20)
+    }
 
     static func parseSequence(_ text: String) -> UInt64? {
         guard text.utf8.count == 21, text.utf8.first == UInt8(ascii: "1"),

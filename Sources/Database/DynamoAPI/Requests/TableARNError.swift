@@ -59,18 +59,20 @@ enum TableARNError: String {
 
     /// The error that repeats the ARN after the invalid field.
     fileprivate func errorQuotingARN(_ arn: String) -> ServiceError {
-        .singleViolation("\(self.constraint) in '\(arn)'")
+        .singleValidationError("\(self.constraint) in '\(arn)'")
     }
 
-    /// The error that reports the ARN as the value of `InternedTable`.
+    /// The error that reports the ARN as the value of `TableName`.
     fileprivate func tableNameError(_ arn: String) -> ServiceError {
-        .singleViolation("Value '\(arn)' at 'tableName' failed to satisfy constraint: \(self.constraint)")
+        .singleValidationError(
+            "Value '\(arn)' at 'tableName' failed to satisfy constraint: \(self.constraint)"
+        )
     }
 }
 
 /// Each family of operations reports an invalid table ARN in its own words.
 extension TableNameParser {
-    /// Checks the `InternedTable` of a control plane operation, which looks at the account first.
+    /// Checks the `TableName` of a control plane operation, which looks at the account first.
     static func checkARN(_ text: String, in region: String?) throws(ServiceError) {
         guard let error = TableARNError(text, in: region) else { return }
         let parts = TableARNError.splitARN(text)
@@ -78,7 +80,7 @@ extension TableNameParser {
         throw error == .format ? error.tableNameError(text) : error.errorQuotingARN(text)
     }
 
-    /// Checks the `InternedTable` of an operation on items.
+    /// Checks the `TableName` of an operation on items.
     static func checkItemARN(_ text: String, in region: String?) throws(ServiceError) {
         guard let error = TableARNError(text, in: region) else { return }
         switch error {
@@ -95,7 +97,7 @@ extension TableNameParser {
         case .otherAccount: throw .otherAccount
         case .region: throw error.errorQuotingARN(text)
         default:
-            throw .singleViolation(
+            throw .singleValidationError(
                 "Value '{\(text)=[...]}' at 'requestItems' failed to satisfy constraint: Map keys "
                     + "must satisfy constraint: [Valid resource name or resource arn must be "
                     + "given. Valid resource arn format is \(TableARNError.form)]"

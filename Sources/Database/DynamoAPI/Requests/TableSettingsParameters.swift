@@ -95,7 +95,9 @@ struct TableSettingsParameters {
         case (true, nil):
             throw .invalidParameter("If stream is being enabled then UpdateViewType is required")
         case (false, _?):
-            throw .invalidParameter("If stream is being disabled, then UpdateViewType must not be specified")
+            throw .invalidParameter(
+                "If stream is being disabled, then UpdateViewType must not be specified"
+            )
         }
     }
 }

@@ -16,16 +16,19 @@ enum TextPattern: String, Sendable {
 
     func matches(_ text: String) -> Bool {
         let bytes = text.utf8
-        func consistsOf(_ alphabet: String) -> Bool { bytes.allSatisfy(alphabet.utf8.contains) }
+        func hasOnlyCharacters(_ alphabet: String) -> Bool {
+            bytes.allSatisfy(alphabet.utf8.contains)
+        }
         switch self {
         case .name: return TableNameParser.hasValidCharacters(text)
         case .bucket:
             return bytes.count >= 2 && TableNameParser.hasValidCharacters(text)
                 && !"_.-".utf8.contains { $0 == bytes.first || $0 == bytes.last }
-        case .account: return bytes.count == 12 && consistsOf("0123456789")
+        case .account: return bytes.count == 12 && hasOnlyCharacters("0123456789")
         case .token: return !bytes.isEmpty && !bytes.contains(UInt8(ascii: "$"))
-        case .page: return !bytes.isEmpty && bytes.count % 16 == 0 && consistsOf("0123456789abcdef")
-        case .delimiter: return bytes.count == 1 && consistsOf(",;:|\t ")
+        case .page:
+            return !bytes.isEmpty && bytes.count % 16 == 0 && hasOnlyCharacters("0123456789abcdef")
+        case .delimiter: return bytes.count == 1 && hasOnlyCharacters(",;:|\t ")
         case .header: return bytes.allSatisfy { 0x20...0x7E ~= $0 && $0 != 0x22 && $0 != 0x2C }
         }
     }

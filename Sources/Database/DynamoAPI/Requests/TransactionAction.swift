@@ -79,12 +79,15 @@ struct TransactionAction {
         ) ?? false
     }
 
-    func checkTable(in region: String?, _ constraints: inout ConstraintValidator) {
+    func checkTableNameOrARN(in region: String?, _ constraints: inout ConstraintValidator) {
         let text = self.parameters.table ?? ""
         if let error = TableARNError(text, in: region) {
             constraints.addViolation(text, at: self.errorPath(of: .tableName), error.constraint)
         } else {
-            constraints.checkName(TableNameParser.tableName(from: text), at: self.errorPath(of: .tableName))
+            constraints.checkName(
+                TableNameParser.tableName(from: text),
+                at: self.errorPath(of: .tableName)
+            )
         }
     }
 }

@@ -46,7 +46,7 @@ struct TransactionParameters {
                 try reader.beginArray(.list)
                 while try reader.nextElement() {
                     count += 1
-                    try self.readElement(&reader, at: count)
+                    try self.readTransactItem(&reader, at: count)
                 }
                 self.count = count
             } else if isWrite, reader.json.stringEquals(name, "ClientRequestToken") {
@@ -58,7 +58,7 @@ struct TransactionParameters {
         try reader.expectEnd()
     }
 
-    private mutating func readElement(
+    private mutating func readTransactItem(
         _ reader: inout RequestReader,
         at position: Int
     ) throws(ServiceError) {
@@ -76,7 +76,8 @@ struct TransactionParameters {
         } else {
             try reader.beginObject(.valueStructure("TransactWriteItem"))
             while let name = try reader.nextMember() {
-                guard let kind = self.kinds.first(where: { reader.json.stringEquals(name, $0.name) })
+                guard
+                    let kind = self.kinds.first(where: { reader.json.stringEquals(name, $0.name) })
                 else {
                     try reader.skipValue()
                     continue
@@ -117,7 +118,7 @@ struct TransactionParameters {
 
 extension TransactionParameters {
     /// Validates everything except values and expressions, throwing at the first stage that fails.
-    func checkConstraints() throws(ServiceError) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
+    func checkConstraints() throws(ServiceError) -> (ReturnConsumedCapacity, returnsSizes: Bool) {
         try self.checkRequiredMembers()
         try self.checkLengths()
         var constraints = ConstraintValidator()
@@ -128,7 +129,7 @@ extension TransactionParameters {
                 "TransactWriteRequest should contain Delete or Put or Update or ConditionCheck"
             )
         } else {
-            for action in self.actions { action.checkTable(in: self.region, &constraints) }
+            for action in self.actions { action.checkTableNameOrARN(in: self.region, &constraints) }
         }
         let options = self.options.validatedOptions(&constraints)
         try constraints.throwIfViolated()

@@ -28,7 +28,9 @@ enum TriggerParameters {
         for name in self.foreignMembers where tree.rawJSON(named: name)?.hasContent == true {
             throw .invalidTrigger("\(name) is not supported for a DynamoDB stream; remove it")
         }
-        if tree.structure(named: "DestinationConfig")?.rawJSON(named: "OnSuccess")?.hasContent == true {
+        if tree.structure(named: "DestinationConfig")?.rawJSON(named: "OnSuccess")?.hasContent
+            == true
+        {
             throw .invalidTrigger("OnSuccess is not supported for a mapping; use only OnFailure")
         }
     }
@@ -55,7 +57,9 @@ enum TriggerParameters {
         var changes: [TriggerChange] = []
         if let name = tree.string(named: "FunctionName") {
             changes.append(.function(try FunctionName.validated(name)))
-            if let text = FunctionName.qualifiedName(name) { changes.append(.qualifiedFunction(text)) }
+            if let text = FunctionName.qualifiedName(name) {
+                changes.append(.qualifiedFunction(text))
+            }
         }
         let numbers: [(String, (Int) -> TriggerChange)] = [
             ("BatchSize", { .batchSize($0) }),

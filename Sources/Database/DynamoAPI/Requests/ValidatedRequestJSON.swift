@@ -21,7 +21,9 @@ struct ValidatedRequestJSON {
 
     /// A whole number; a fraction is cut off, as in the service.
     func integer(named name: String) -> Int? {
-        self.member(named: name)?.numberText.map { RequestIntegerParser.integerPart(Array($0.utf8)) }
+        self.member(named: name)?.numberText.map {
+            RequestIntegerParser.integerPart(Array($0.utf8))
+        }
     }
 
     /// Returns a time given in epoch seconds, to the millisecond; the shape must have checked its
@@ -35,14 +37,17 @@ struct ValidatedRequestJSON {
         self.member(named: name).map { ValidatedRequestJSON(checked: $0) }
     }
 
-    func strings(named name: String) -> [String]? { self.member(named: name)?.array?.compactMap(\.string) }
+    func strings(named name: String) -> [String]? {
+        self.member(named: name)?.array?.compactMap(\.string)
+    }
 
     func structures(named name: String) -> [ValidatedRequestJSON]? {
         self.member(named: name)?.array?.map { ValidatedRequestJSON(checked: $0) }
     }
 
     /// Returns the enumeration value of a member that the shape has validated.
-    func enumValue<Choice: Sendable>(named name: String, of table: EnumNameTable<Choice>) -> Choice? {
+    func enumValue<Choice: Sendable>(named name: String, of table: EnumNameTable<Choice>) -> Choice?
+    {
         table[self.string(named: name)]
     }
 

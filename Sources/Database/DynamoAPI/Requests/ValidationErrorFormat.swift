@@ -17,7 +17,7 @@ enum ValidationErrorFormat: Sendable {
     case plain
 
     func makeError(_ message: String) -> ServiceError {
-        self == .counted ? .singleViolation(message) : .validation(message)
+        self == .counted ? .singleValidationError(message) : .validation(message)
     }
 }
 

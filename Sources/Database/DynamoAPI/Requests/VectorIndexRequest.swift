@@ -16,14 +16,16 @@ public struct VectorIndexRequest: Equatable, Sendable {
     /// The request's `AttributeDefinitions`.
     private let definitions: [KeyAttribute]
 
-    init(_ tree: ValidatedRequestJSON, _ definitions: [KeyAttributeDefinition]) throws(ServiceError) {
+    init(_ tree: ValidatedRequestJSON, _ definitions: [KeyAttributeDefinition]) throws(ServiceError)
+    {
         let index = IndexParameters(tree)
         self.name = index.name
         self.attribute = Array(
             (tree.structure(named: "VectorAttribute")?.string(named: "AttributeName") ?? "").utf8
         )
         self.dimensions = tree.integer(named: "Dimensions") ?? 0
-        self.distance = tree.enumValue(named: "DistanceFunction", of: VectorDistance.names) ?? .cosine
+        self.distance =
+            tree.enumValue(named: "DistanceFunction", of: VectorDistance.names) ?? .cosine
         self.schema = (tree.structures(named: "SearchSchema") ?? []).map {
             SearchSchemaElement(
                 name: Array(($0.string(named: "AttributeName") ?? "").utf8),
@@ -80,10 +82,13 @@ public struct VectorIndexRequest: Equatable, Sendable {
     }
 
     /// Reads the `VectorIndexes` of a CreateTable request or of a table's description.
-    static func parseDefinitions(in tree: ValidatedRequestJSON, for table: KeySchema) throws(ServiceError)
+    static func parseDefinitions(in tree: ValidatedRequestJSON, for table: KeySchema)
+        throws(ServiceError)
         -> [IndexDefinition]
     {
-        let (entries, attributes) = (tree.structures(named: "VectorIndexes") ?? [], KeyAttributeDefinition.parseAll(tree))
+        let (entries, attributes) = (
+            tree.structures(named: "VectorIndexes") ?? [], KeyAttributeDefinition.parseAll(tree)
+        )
         guard entries.count <= TableLimits.vectorIndexesMax else { throw .tooManyVectorIndexes }
         return try entries.map { (entry) throws(ServiceError) in
             try VectorIndexRequest(entry, attributes ?? []).makeDefinition(for: table)
@@ -91,7 +96,8 @@ public struct VectorIndexRequest: Equatable, Sendable {
     }
 
     /// Reads one entry of `VectorIndexUpdates`.
-    static func parseUpdate(_ entry: ValidatedRequestJSON, _ definitions: [KeyAttributeDefinition]) throws(ServiceError)
+    static func parseUpdate(_ entry: ValidatedRequestJSON, _ definitions: [KeyAttributeDefinition])
+        throws(ServiceError)
         -> IndexUpdate
     {
         switch (entry.structure(named: "Create"), entry.structure(named: "Delete")) {
@@ -102,7 +108,9 @@ public struct VectorIndexRequest: Equatable, Sendable {
                 "One of VectorIndexUpdate.Create, VectorIndexUpdate.Delete must not be null"
             )
         case (_?, _?):
-            throw .invalidParameter("Only one vector index action is allowed per VectorIndexUpdate object")
+            throw .invalidParameter(
+                "Only one vector index action is allowed per VectorIndexUpdate object"
+            )
         }
     }
 }

@@ -13,13 +13,13 @@ extension JSONWriter {
         }
     }
 
-    public mutating func member(_ name: StaticString, _ item: Item) {
+    public mutating func writeItemMember(_ name: StaticString, _ item: Item) {
         self.writeName(name)
         self.writeItem(item)
     }
 
     /// Writes an item as DynamoDB does for Kinesis, with Base64 applied twice to binary values.
-    mutating func kinesisMember(_ name: StaticString, _ item: Item) {
+    mutating func writeKinesisItemMember(_ name: StaticString, _ item: Item) {
         self.writeName(name)
         self.appendCommaIfNeeded()
         item.bytes.withUnsafeBytes { bytes in
@@ -33,7 +33,9 @@ extension JSONWriter {
     public mutating func writeAttributeValue(_ value: PackedValue) {
         self.appendCommaIfNeeded()
         value.bytes.withUnsafeBytes { bytes in
-            var walker = UncheckedPackedValueReader(UnsafeRawBufferPointer(rebasing: bytes[value.range]))
+            var walker = UncheckedPackedValueReader(
+                UnsafeRawBufferPointer(rebasing: bytes[value.range])
+            )
             self.writePackedValue(&walker)
         }
     }
@@ -68,7 +70,10 @@ extension JSONWriter {
             self.writeLiteral("\"}")
         case .binary:
             self.writeLiteral("{\"B\":\"")
-            self.binary(walker.readLengthPrefixed(), twice: walker.encodesBinariesTwice)
+            self.writeBinaryValue(
+                walker.readLengthPrefixed(),
+                base64Twice: walker.encodesBinariesTwice
+            )
             self.writeLiteral("\"}")
         case .list:
             self.writeLiteral("{\"L\":[")
@@ -92,13 +97,15 @@ extension JSONWriter {
         case .binarySet:
             self.writeLiteral("{\"BS\":[")
             let twice = walker.encodesBinariesTwice
-            self.writeSetMembers(&walker) { writer, member in writer.binary(member, twice: twice) }
+            self.writeSetMembers(&walker) { writer, member in
+                writer.writeBinaryValue(member, base64Twice: twice)
+            }
         }
     }
 
     @inline(never)
-    private mutating func binary(_ bytes: UnsafeRawBufferPointer, twice: Bool) {
-        guard twice else { return self.writeBase64(bytes) }
+    private mutating func writeBinaryValue(_ bytes: UnsafeRawBufferPointer, base64Twice: Bool) {
+        guard base64Twice else { return self.writeBase64(bytes) }
         self.writeRawBytes(Base64.encoded(Base64.encoded(Array(bytes))))
     }
 
@@ -143,7 +150,9 @@ private struct UncheckedPackedValueReader {
     init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
     mutating func readTag() -> Tag {
-        guard let tag = Tag(rawValue: self.readByte()) else { preconditionFailure("no packed value") }
+        guard let tag = Tag(rawValue: self.readByte()) else {
+            preconditionFailure("no packed value")
+        }
         return tag
     }
 
@@ -170,9 +179,13 @@ private struct UncheckedPackedValueReader {
     /// Skips the byte length of a container.
     mutating func skipLength() { _ = self.readVarint() }
 
-    mutating func readLengthPrefixed() -> UnsafeRawBufferPointer { self.readBytes(self.readVarint()) }
+    mutating func readLengthPrefixed() -> UnsafeRawBufferPointer {
+        self.readBytes(self.readVarint())
+    }
 
-    mutating func readNumberBytes() -> UnsafeRawBufferPointer { self.readBytes(Int(self.readByte())) }
+    mutating func readNumberBytes() -> UnsafeRawBufferPointer {
+        self.readBytes(Int(self.readByte()))
+    }
 
     private mutating func readBytes(_ count: Int) -> UnsafeRawBufferPointer {
         precondition(count <= self.bytes.count - self.offset)

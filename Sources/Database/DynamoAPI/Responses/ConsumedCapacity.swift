@@ -21,10 +21,10 @@ public struct ConsumedCapacity: Equatable, Sendable {
     }
 
     /// The fields are boxed because every response has room for them and few fill it.
-    private var fields: Boxed<Fields>
+    private var fields: HeapBox<Fields>
 
     public init(table: String, halfUnits: Int, reportsTableShare: Bool = false) {
-        self.fields = Boxed(
+        self.fields = HeapBox(
             Fields(table: table, halfUnits: halfUnits, reportsTableShare: reportsTableShare)
         )
     }

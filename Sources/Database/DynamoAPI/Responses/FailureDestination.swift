@@ -32,7 +32,7 @@ public struct FailureDestination: Equatable, Sendable {
 
     /// Returns the HTTP request that delivers a batch's record to the service at `host`.
     public func makeHTTPRequest(
-        _ batch: AbandonedBatch,
+        _ batch: DiscardedTriggerBatch,
         from source: StreamSummary,
         host: String
     ) -> [UInt8] {
@@ -71,12 +71,13 @@ public struct FailureDestination: Equatable, Sendable {
     }
 }
 
-extension AbandonedBatch {
+extension DiscardedTriggerBatch {
     /// `aws/lambda/MAPPING/SHARD/YYYY/MM/DD/YYYY-MM-DDTHH.MM.SS-UUID`, as Lambda names it.
     fileprivate var objectKey: String {
         let time = TimestampFormat.formatStreamLabel(self.discardedAt).prefix { $0 != "." }
         let day = String(time.prefix { $0 != "T" }.map { $0 == "-" ? "/" : $0 })
-        return "aws/lambda/\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/\(day)/"
+        return
+            "aws/lambda/\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/\(day)/"
             + "\(String(time.map { $0 == ":" ? "." : $0 }))-\(self.requestID.text)"
     }
 }

@@ -44,7 +44,10 @@ extension JSONWriter {
     }
 
     /// Writes the record of a discarded batch, which locates its changes in the stream.
-    fileprivate mutating func writeAbandonedBatch(_ batch: AbandonedBatch, source: StreamSummary) {
+    fileprivate mutating func writeAbandonedBatch(
+        _ batch: DiscardedTriggerBatch,
+        source: StreamSummary
+    ) {
         self.beginObject("requestContext")
         self.writeMember("requestId", batch.requestID.text)
         self.writeMember("functionArn", batch.function.functionARN(in: source.region))
@@ -66,7 +69,10 @@ extension JSONWriter {
         self.writeMember("timestamp", TimestampFormat.formatStreamLabel(batch.discardedAt) + "Z")
         self.beginObject("DDBStreamBatchInfo")
         self.writeMember("shardId", StreamIdentifiers.formatShard(batch.shard))
-        self.writeMember("startSequenceNumber", StreamIdentifiers.formatSequence(batch.first.sequence))
+        self.writeMember(
+            "startSequenceNumber",
+            StreamIdentifiers.formatSequence(batch.first.sequence)
+        )
         self.writeMember("endSequenceNumber", StreamIdentifiers.formatSequence(batch.last.sequence))
         self.writeMember("approximateArrivalOfFirstRecord", batch.first.at.secondLabel)
         self.writeMember("approximateArrivalOfLastRecord", batch.last.at.secondLabel)
@@ -79,18 +85,21 @@ extension JSONWriter {
     }
 }
 
-extension AbandonedBatch {
+extension DiscardedTriggerBatch {
     /// An ID that is unique per batch and stays the same if a new leader discards the batch again.
     var requestID: ResourceID {
         ResourceID(
-            of: "\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/\(self.first.sequence)"
+            of:
+                "\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/\(self.first.sequence)"
         )
     }
 }
 
 extension WallTime {
     /// The time in ISO 8601, rounded down to the second.
-    fileprivate var secondLabel: String { TimestampFormat.formatStreamLabel(self).prefix { $0 != "." } + "Z" }
+    fileprivate var secondLabel: String {
+        TimestampFormat.formatStreamLabel(self).prefix { $0 != "." } + "Z"
+    }
 }
 
 extension FunctionResponse {
@@ -138,7 +147,9 @@ extension FunctionResponse {
         let failures = value["batchItemFailures"]?.array ?? []
         self = .done(
             // A missing or invalid identifier is treated as one that matches no record.
-            failures: failures.map { $0["itemIdentifier"]?.string.flatMap(StreamIdentifiers.parseSequence) },
+            failures: failures.map {
+                $0["itemIdentifier"]?.string.flatMap(StreamIdentifiers.parseSequence)
+            },
             state: value["state"].flatMap { $0 == .null ? nil : $0.serialized() }
         )
     }

@@ -71,13 +71,22 @@ extension JSONWriter {
         self.endObject()
     }
 
-    mutating func writeProvisionedThroughput(_ throughput: ProvisionedThroughput, _ dates: ThroughputChangeHistory) {
+    mutating func writeProvisionedThroughput(
+        _ throughput: ProvisionedThroughput,
+        _ dates: ThroughputChangeHistory
+    ) {
         self.beginObject("ProvisionedThroughput")
         if let time = dates.increasedAt {
-            self.writeMember("LastIncreaseDateTime", number: TimestampFormat.formatEpochSeconds(time))
+            self.writeMember(
+                "LastIncreaseDateTime",
+                number: TimestampFormat.formatEpochSeconds(time)
+            )
         }
         if let time = dates.decreasedAt {
-            self.writeMember("LastDecreaseDateTime", number: TimestampFormat.formatEpochSeconds(time))
+            self.writeMember(
+                "LastDecreaseDateTime",
+                number: TimestampFormat.formatEpochSeconds(time)
+            )
         }
         self.writeMember("NumberOfDecreasesToday", dates.decreases)
         self.writeMember("ReadCapacityUnits", throughput.readUnits)
@@ -107,7 +116,10 @@ extension JSONWriter {
         self.writeMember("SSEType", "KMS")
         self.writeMember("KMSMasterKeyArn", encryption.keyARN(in: table.region))
         if let since = table.keyInaccessibleSince {
-            self.writeMember("InaccessibleEncryptionDateTime", number: TimestampFormat.formatEpochSeconds(since))
+            self.writeMember(
+                "InaccessibleEncryptionDateTime",
+                number: TimestampFormat.formatEpochSeconds(since)
+            )
         }
         self.endObject()
     }

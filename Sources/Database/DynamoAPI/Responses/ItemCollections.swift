@@ -29,9 +29,11 @@ extension JSONWriter {
     /// size.
     mutating func writeCollectionSize(_ collection: ItemCollectionSize) {
         self.beginObject()
-        self.member("ItemCollectionKey", collection.key)
+        self.writeItemMember("ItemCollectionKey", collection.key)
         let gigabytes = collection.bytes >> 30
-        self.writeArray("SizeEstimateRangeGB", [gigabytes, gigabytes + 1]) { $0.writeNumber("\($1).0") }
+        self.writeArray("SizeEstimateRangeGB", [gigabytes, gigabytes + 1]) {
+            $0.writeNumber("\($1).0")
+        }
         self.endObject()
     }
 

@@ -33,7 +33,9 @@ extension ServiceError {
                 "Aggregated size of all range keys has exceeded the size limit of \(limit) bytes"
             )
         case .tooLong(_, isSortKey: false, let limit):
-            return .invalidParameter("Size of hashkey has exceeded the maximum size limit of\(limit) bytes")
+            return .invalidParameter(
+                "Size of hashkey has exceeded the maximum size limit of\(limit) bytes"
+            )
         }
     }
 
@@ -48,7 +50,8 @@ extension ServiceError {
             guard let index else { return self.invalidKey(error) }
             let violation = IndexKeyError(index: index, keyError: error)
             return .invalidIndexKey(violation, isComputed: false, isUpdate: false)
-        case .typeMismatch, .tooLong: return .validation("\(invalid): \(self.invalidKey(error).message)")
+        case .typeMismatch, .tooLong:
+            return .validation("\(invalid): \(self.invalidKey(error).message)")
         }
     }
 
@@ -60,7 +63,9 @@ extension ServiceError {
         "The provided starting key is outside query boundaries based on provided conditions"
     )
 
-    private static func utf8String(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+    private static func utf8String(_ bytes: [UInt8]) -> String {
+        String(decoding: bytes, as: UTF8.self)
+    }
 
     /// Returns the error for an invalid index key value, either supplied or computed by an update.
     public static func invalidIndexKey(_ violation: IndexKeyError, isComputed: Bool, isUpdate: Bool)
@@ -95,7 +100,8 @@ extension ServiceError {
                 : "A value specified for a secondary index key is not supported."
             let location =
                 isUpdate
-                ? "" : " IndexName: \(violation.index), IndexKey: \(Self.utf8String(attribute.name))"
+                ? ""
+                : " IndexName: \(violation.index), IndexKey: \(Self.utf8String(attribute.name))"
             return .validation(
                 "One or more parameter values are not valid. \(value) The AttributeValue for a key "
                     + "attribute cannot contain an empty \(kind) value.\(location)"

@@ -88,9 +88,9 @@ public enum KinesisPutRecordsCodec {
             change.at.nanoseconds / (isFine ? 1_000 : 1_000_000)
         )
         writer.writeTimestampPrecision(precision)
-        writer.kinesisMember("Keys", change.key)
-        if let current = change.current { writer.kinesisMember("NewImage", current) }
-        if let former = change.former { writer.kinesisMember("OldImage", former) }
+        writer.writeKinesisItemMember("Keys", change.key)
+        if let current = change.current { writer.writeKinesisItemMember("NewImage", current) }
+        if let former = change.former { writer.writeKinesisItemMember("OldImage", former) }
         writer.writeMember("SizeBytes", change.size)
         writer.endObject()
         writer.writeMember("eventSource", "aws:dynamodb")
@@ -109,7 +109,8 @@ public enum KinesisPutRecordsCodec {
         else {
             let text = String(decoding: body.prefix(300), as: UTF8.self)
             let message = json?["message"] ?? json?["Message"]
-            let isFinal = status == 413 || self.isRecordError(type: json?["__type"], message: message)
+            let isFinal =
+                status == 413 || self.isRecordError(type: json?["__type"], message: message)
             let reason = "Kinesis returned HTTP \(status): \(text)"
             return isFinal ? .rejected(reason) : .failed(reason)
         }

@@ -80,7 +80,7 @@ public enum ResponseEncoder {
             writer.writeObjectArray("CancellationReasons", error.reasons) { writer, reason in
                 writer.writeMember("Code", reason.code.rawValue)
                 if let message = reason.message { writer.writeMember("Message", message) }
-                if let item = reason.item { writer.member("Item", item) }
+                if let item = reason.item { writer.writeItemMember("Item", item) }
             }
         }
         if !error.throttles.isEmpty {
@@ -98,7 +98,7 @@ public enum ResponseEncoder {
             writer.writeName(error.kind.spellsMessageWithCapital ? "Message" : "message")
             writer.writeString(error.message)
         }
-        if let item = error.item { writer.member("Item", item) }
+        if let item = error.item { writer.writeItemMember("Item", item) }
         writer.endObject()
         return writer.bytes
     }

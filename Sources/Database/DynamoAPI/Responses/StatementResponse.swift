@@ -67,13 +67,15 @@ extension JSONWriter {
         case .page(let page):
             self.writeArray("Items", page.items) { $0.writeItem($1) }
             if let next = page.next { self.writeMember("NextToken", next.token) }
-            if let key = page.lastEvaluatedKey { self.member("LastEvaluatedKey", key) }
+            if let key = page.lastEvaluatedKey { self.writeItemMember("LastEvaluatedKey", key) }
             self.writeConsumedCapacity(page.consumed)
         case .batch(let results, let consumed):
             self.writeObjectArray("Responses", results) { $0.writeStatementResult($1) }
             self.writeConsumedCapacities(consumed)
         case .items(let items, let consumed):
-            self.writeTransactGetResponse(TransactGetItemsResponse(items: items, consumed: consumed))
+            self.writeTransactGetResponse(
+                TransactGetItemsResponse(items: items, consumed: consumed)
+            )
         }
     }
 
@@ -82,10 +84,10 @@ extension JSONWriter {
             self.beginObject("Error")
             self.writeMember("Code", error.kind.statementCode)
             self.writeMember("Message", error.message)
-            if let item = error.item { self.member("Item", item) }
+            if let item = error.item { self.writeItemMember("Item", item) }
             self.endObject()
         }
         if let table = result.table { self.writeMember("TableName", table) }
-        if let item = result.item { self.member("Item", item) }
+        if let item = result.item { self.writeItemMember("Item", item) }
     }
 }

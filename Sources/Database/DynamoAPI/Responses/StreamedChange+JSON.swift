@@ -13,10 +13,13 @@ extension JSONWriter {
             self.beginObject("StreamDescription")
             self.writeStreamDetails(details)
             self.endObject()
-        case .iterator(let iterator): self.writeMember("ShardIterator", StreamIdentifiers.formatIterator(iterator))
+        case .iterator(let iterator):
+            self.writeMember("ShardIterator", StreamIdentifiers.formatIterator(iterator))
         case .records(let records, let next):
             self.writeObjectArray("Records", records) { $0.writeStreamRecord($1) }
-            if let next { self.writeMember("NextShardIterator", StreamIdentifiers.formatIterator(next)) }
+            if let next {
+                self.writeMember("NextShardIterator", StreamIdentifiers.formatIterator(next))
+            }
         }
     }
 
@@ -30,7 +33,10 @@ extension JSONWriter {
         self.writeStreamSummary(details.summary)
         self.writeMember("StreamStatus", details.status.name)
         self.writeMember("StreamViewType", details.view.name)
-        self.writeMember("CreationRequestDateTime", number: TimestampFormat.formatEpochSeconds(details.summary.enabledAt))
+        self.writeMember(
+            "CreationRequestDateTime",
+            number: TimestampFormat.formatEpochSeconds(details.summary.enabledAt)
+        )
         self.writeKeySchema(details.schema.attributes, partitionKeys: 1)
         self.writeObjectArray("Shards", details.shards) { writer, shard in
             writer.writeMember("ShardId", StreamIdentifiers.formatShard(shard.name))
@@ -38,7 +44,10 @@ extension JSONWriter {
                 writer.writeMember("ParentShardId", StreamIdentifiers.formatShard(parent))
             }
             writer.beginObject("SequenceNumberRange")
-            writer.writeMember("StartingSequenceNumber", StreamIdentifiers.formatSequence(shard.first))
+            writer.writeMember(
+                "StartingSequenceNumber",
+                StreamIdentifiers.formatSequence(shard.first)
+            )
             if let last = shard.last {
                 writer.writeMember("EndingSequenceNumber", StreamIdentifiers.formatSequence(last))
             }
@@ -59,16 +68,19 @@ extension JSONWriter {
         self.beginObject("dynamodb")
         // Rounded down to the second, as documented.
         self.writeMember("ApproximateCreationDateTime", Int(change.at.nanoseconds / 1_000_000_000))
-        self.member("Keys", change.key)
-        if let current = change.current { self.member("NewImage", current) }
-        if let former = change.former { self.member("OldImage", former) }
+        self.writeItemMember("Keys", change.key)
+        if let current = change.current { self.writeItemMember("NewImage", current) }
+        if let former = change.former { self.writeItemMember("OldImage", former) }
         self.writeMember("SequenceNumber", StreamIdentifiers.formatSequence(change.sequence))
         self.writeMember("SizeBytes", change.size)
         self.writeMember("StreamViewType", change.view.name)
         self.endObject()
         if change.isExpiry {
             self.beginObject("userIdentity")
-            self.writeMember(source == nil ? "PrincipalId" : "principalId", "dynamodb.amazonaws.com")
+            self.writeMember(
+                source == nil ? "PrincipalId" : "principalId",
+                "dynamodb.amazonaws.com"
+            )
             self.writeMember(source == nil ? "Type" : "type", "Service")
             self.endObject()
         }

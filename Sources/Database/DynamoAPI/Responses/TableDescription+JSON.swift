@@ -24,7 +24,10 @@ extension JSONWriter {
             self.writeMember("TableStatus", APIEnums.tableStatus.name(of: table.status))
         }
         if hasDefinition {
-            self.writeMember("CreationDateTime", number: TimestampFormat.formatEpochSeconds(table.createdAt))
+            self.writeMember(
+                "CreationDateTime",
+                number: TimestampFormat.formatEpochSeconds(table.createdAt)
+            )
         }
         self.writeMember("ItemCount", table.itemCount)
         self.writeMember("TableSizeBytes", table.sizeBytes)
@@ -91,7 +94,10 @@ extension JSONWriter {
         self.beginObject("BillingModeSummary")
         self.writeMember("BillingMode", APIEnums.billingMode.name(of: table.billingMode))
         if let since = table.payPerRequestSince {
-            self.writeMember("LastUpdateToPayPerRequestDateTime", number: TimestampFormat.formatEpochSeconds(since))
+            self.writeMember(
+                "LastUpdateToPayPerRequestDateTime",
+                number: TimestampFormat.formatEpochSeconds(since)
+            )
         }
         self.endObject()
     }
@@ -103,7 +109,9 @@ extension JSONWriter {
     ) {
         self.beginObject(name)
         self.writeMember("TableClass", APIEnums.tableClass.name(of: tableClass))
-        if let time { self.writeMember("LastUpdateDateTime", number: TimestampFormat.formatEpochSeconds(time)) }
+        if let time {
+            self.writeMember("LastUpdateDateTime", number: TimestampFormat.formatEpochSeconds(time))
+        }
         self.endObject()
     }
 
@@ -111,14 +119,20 @@ extension JSONWriter {
         self.beginObject("RestoreSummary")
         if let backup = restore.backup { self.writeMember("SourceBackupArn", backup) }
         if let table = restore.table { self.writeMember("SourceTableArn", table) }
-        self.writeMember("RestoreDateTime", number: TimestampFormat.formatEpochSeconds(restore.restoreTime))
+        self.writeMember(
+            "RestoreDateTime",
+            number: TimestampFormat.formatEpochSeconds(restore.restoreTime)
+        )
         self.writeMember("RestoreInProgress", true)
         self.endObject()
     }
 
-    private mutating func writeArchivalSummary(_ archival: TableArchival) {
+    private mutating func writeArchivalSummary(_ archival: TableArchivalRecord) {
         self.beginObject("ArchivalSummary")
-        self.writeMember("ArchivalDateTime", number: TimestampFormat.formatEpochSeconds(archival.beganAt))
+        self.writeMember(
+            "ArchivalDateTime",
+            number: TimestampFormat.formatEpochSeconds(archival.beganAt)
+        )
         self.writeMember("ArchivalReason", TableDescription.keyInaccessibleStatus)
         if let backup = archival.backup { self.writeMember("ArchivalBackupArn", backup) }
         self.endObject()
@@ -132,15 +146,23 @@ extension JSONWriter {
     }
 
     /// Writes the replicas, which exclude the responding region.
-    private mutating func writeReplicas(_ replicas: [ReplicaDescription], of table: TableDescription) {
+    private mutating func writeReplicas(
+        _ replicas: [ReplicaDescription],
+        of table: TableDescription
+    ) {
         self.writeMember("GlobalTableVersion", Self.globalTableVersion)
         self.writeObjectArray("Replicas", replicas) { writer, replica in
             writer.writeMember("RegionName", replica.region)
             if let mode = table.settingsReplication { writer.writeReplicationMode(mode) }
             if let since = replica.keyInaccessibleSince ?? replica.deniedSince {
-                let status = replica.keyInaccessibleSince == nil ? Self.denied : TableDescription.keyInaccessibleStatus
+                let status =
+                    replica.keyInaccessibleSince == nil
+                    ? Self.denied : TableDescription.keyInaccessibleStatus
                 writer.writeMember("ReplicaStatus", status)
-                writer.writeMember("ReplicaInaccessibleDateTime", number: TimestampFormat.formatEpochSeconds(since))
+                writer.writeMember(
+                    "ReplicaInaccessibleDateTime",
+                    number: TimestampFormat.formatEpochSeconds(since)
+                )
             } else {
                 writer.writeMember("ReplicaStatus", APIEnums.replicaStatus.name(of: replica.status))
             }
@@ -165,7 +187,11 @@ extension JSONWriter {
 
     private mutating func writeOverrides(of replica: ReplicaDescription) {
         if let tableClass = replica.tableClass {
-            self.writeTableClass(tableClass, as: "ReplicaTableClassSummary", since: replica.classChangedAt)
+            self.writeTableClass(
+                tableClass,
+                as: "ReplicaTableClassSummary",
+                since: replica.classChangedAt
+            )
         }
         for reads in replica.reads where reads.index == nil { self.writeReadOverrides(reads) }
         let isWarm = replica.status != .creating
@@ -173,7 +199,9 @@ extension JSONWriter {
         guard !replica.indexes.isEmpty else { return }
         self.writeObjectArray("GlobalSecondaryIndexes", replica.indexes) { writer, index in
             writer.writeMember("IndexName", index.name)
-            for reads in replica.reads where reads.index == index.name { writer.writeReadOverrides(reads) }
+            for reads in replica.reads where reads.index == index.name {
+                writer.writeReadOverrides(reads)
+            }
             writer.writeWarmThroughput(index.warm, isSet: isWarm)
         }
     }

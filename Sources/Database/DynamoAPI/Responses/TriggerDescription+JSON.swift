@@ -14,7 +14,10 @@ extension JSONWriter {
         self.writeStartingPosition(trigger.start)
         self.writeMember("State", description.state.name)
         self.writeMember("StateTransitionReason", "User action")
-        self.writeMember("LastModified", number: TimestampFormat.formatEpochSeconds(trigger.modifiedAt))
+        self.writeMember(
+            "LastModified",
+            number: TimestampFormat.formatEpochSeconds(trigger.modifiedAt)
+        )
         self.writeMember("BatchSize", settings.batchSize)
         self.writeMember("MaximumBatchingWindowInSeconds", settings.batchWindow)
         self.writeMember("ParallelizationFactor", settings.parallelization)
@@ -51,7 +54,10 @@ extension JSONWriter {
         case .latest: self.writeMember("StartingPosition", "LATEST")
         case .time(let time):
             self.writeMember("StartingPosition", "AT_TIMESTAMP")
-            self.writeMember("StartingPositionTimestamp", number: TimestampFormat.formatEpochSeconds(time))
+            self.writeMember(
+                "StartingPositionTimestamp",
+                number: TimestampFormat.formatEpochSeconds(time)
+            )
         }
     }
 }

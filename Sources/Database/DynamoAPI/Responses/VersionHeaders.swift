@@ -26,24 +26,39 @@ public enum VersionHeaders {
         out.reserveCapacity(160)
         self.appendTimestampHeader("\r\nx-atoll-stamp: ", version.timestamp, to: &out)
         self.appendWriteIDHeader("\r\nx-atoll-write: ", version.write, to: &out)
-        self.appendTimestampHeader("\r\nx-atoll-previous-stamp: ", version.previousTimestamp, to: &out)
+        self.appendTimestampHeader(
+            "\r\nx-atoll-previous-stamp: ",
+            version.previousTimestamp,
+            to: &out
+        )
         self.appendWriteIDHeader("\r\nx-atoll-previous-write: ", version.previousWrite, to: &out)
         return out
     }
 
     /// Returns the header lines for a response; transaction responses carry their own versions.
-    public static func encodeHeaders(for response: OperationResponse, version: ItemVersionInfo?) -> [UInt8] {
-        if case .transactGetItems(let result) = response { return self.encodeTransactionHeader(result.versions) }
-        if case .transactWriteItems(let result) = response { return self.encodeTransactionHeader(result.versions) }
+    public static func encodeHeaders(for response: OperationResponse, version: ItemVersionInfo?)
+        -> [UInt8]
+    {
+        if case .transactGetItems(let result) = response {
+            return self.encodeTransactionHeader(result.versions)
+        }
+        if case .transactWriteItems(let result) = response {
+            return self.encodeTransactionHeader(result.versions)
+        }
         return self.encodeHeaders(for: version)
     }
 
     public static func encodeHeaders(for error: ServiceError) -> [UInt8] {
         let versions = error.reasons.map(\.version)
-        return versions.contains { $0 != nil } ? self.encodeTransactionHeader(versions) : self.encodeHeaders(for: error.version)
+        return versions.contains { $0 != nil }
+            ? self.encodeTransactionHeader(versions) : self.encodeHeaders(for: error.version)
     }
 
-    private static func appendTimestampHeader(_ name: String, _ timestamp: HybridTimestamp?, to out: inout [UInt8]) {
+    private static func appendTimestampHeader(
+        _ name: String,
+        _ timestamp: HybridTimestamp?,
+        to out: inout [UInt8]
+    ) {
         guard let timestamp else { return }
         out.append(contentsOf: name.utf8)
         out.append(contentsOf: "\(timestamp.time).\(timestamp.region.rank)".utf8)
@@ -51,7 +66,11 @@ public enum VersionHeaders {
 
     /// Appends a write ID only if it is printable, so that a client's `w` value cannot end the
     /// line.
-    private static func appendWriteIDHeader(_ name: String, _ write: [UInt8]?, to out: inout [UInt8]) {
+    private static func appendWriteIDHeader(
+        _ name: String,
+        _ write: [UInt8]?,
+        to out: inout [UInt8]
+    ) {
         guard let write, !write.isEmpty, write.count <= Self.writeBytesMax,
             write.allSatisfy(Self.isVisibleASCII)
         else { return }
@@ -73,10 +92,13 @@ extension VersionHeaders {
     private static func encodeTransactionHeader(_ versions: [ItemVersionInfo?]) -> [UInt8] {
         guard !versions.isEmpty else { return [] }
         let line = self.encodeTransactionHeader(versions, hasWrites: true)
-        return line.count <= self.lineBytesMax ? line : self.encodeTransactionHeader(versions, hasWrites: false)
+        return line.count <= self.lineBytesMax
+            ? line : self.encodeTransactionHeader(versions, hasWrites: false)
     }
 
-    private static func encodeTransactionHeader(_ versions: [ItemVersionInfo?], hasWrites: Bool) -> [UInt8] {
+    private static func encodeTransactionHeader(_ versions: [ItemVersionInfo?], hasWrites: Bool)
+        -> [UInt8]
+    {
         var out = Array("\r\nx-atoll-versions: ".utf8)
         for (index, version) in versions.enumerated() {
             if index > 0 { out.append(self.comma) }

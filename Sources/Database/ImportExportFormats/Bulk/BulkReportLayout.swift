@@ -62,12 +62,14 @@ public struct BulkReportLayout: Sendable {
         for (name, image): (StaticString, Item?) in [("newImage", new), ("oldImage", old)] {
             guard let image else { continue }
             line.beginObject(name)
-            line.member("Item", image)
+            line.writeItemMember("Item", image)
             line.endObject()
         }
         line.endObject()
         return line.bytes + [.lineFeed]
     }
 
-    private func inputObjectARN(_ key: String) -> String { "arn:aws:s3:::\(self.inputBucket)/\(key)" }
+    private func inputObjectARN(_ key: String) -> String {
+        "arn:aws:s3:::\(self.inputBucket)/\(key)"
+    }
 }

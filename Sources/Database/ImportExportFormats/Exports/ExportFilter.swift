@@ -33,7 +33,11 @@ public struct ExportFilter: Sendable {
         }
     }
 
-    private mutating func parseExpressions(_ specification: JSONValue, values: Item?, schema: KeySchema)
+    private mutating func parseExpressions(
+        _ specification: JSONValue,
+        values: Item?,
+        schema: KeySchema
+    )
         throws(ExpressionError) -> QueryKeyRange?
     {
         func text(_ name: String) -> [UInt8]? { specification[name]?.string.map { Array($0.utf8) } }

@@ -20,8 +20,13 @@ public enum ExportFormat: String, Sendable {
     }
 
     /// Appends the line of an incremental export.
-    public func appendChangeLine(keys: Item, old: Item?, new: Item?, at time: WallTime, to out: inout [UInt8])
-    {
+    public func appendChangeLine(
+        keys: Item,
+        old: Item?,
+        new: Item?,
+        at time: WallTime,
+        to out: inout [UInt8]
+    ) {
         let micros = time.nanoseconds / 1_000
         switch self {
         case .json:

@@ -78,10 +78,17 @@ public struct ExportLayout: Sendable {
     }
 
     /// `manifest-summary.json`.
-    public func makeSummaryManifest(exportTime: WallTime, endTime: WallTime, itemCount: Int, billedBytes: Int)
+    public func makeSummaryManifest(
+        exportTime: WallTime,
+        endTime: WallTime,
+        itemCount: Int,
+        billedBytes: Int
+    )
         -> [UInt8]
     {
-        func formatTime(_ time: WallTime) -> JSONValue { .string(TimestampFormat.formatStreamLabel(time) + "Z") }
+        func formatTime(_ time: WallTime) -> JSONValue {
+            .string(TimestampFormat.formatStreamLabel(time) + "Z")
+        }
         var summary: JSONValue = [:]
         summary["version"] = self.since == nil ? "2020-06-30" : "2023-08-01"
         summary["exportArn"] = .string(self.arn)

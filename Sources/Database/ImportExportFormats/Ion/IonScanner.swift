@@ -21,7 +21,7 @@ struct IonScanner {
         return self.bytes[self.offset + ahead]
     }
 
-    /// Consumes `scanQuotedText` if it comes next.
+    /// Consumes `text` if it comes next.
     mutating func consume(_ text: StaticString) throws(FormatError) -> Bool {
         for index in 0..<text.utf8CodeUnitCount {
             guard try self.peek(index) == text.utf8Start[index] else { return false }
@@ -30,7 +30,7 @@ struct IonScanner {
         return true
     }
 
-    /// Skips whitespace and comments, then consumes `scanQuotedText` if it comes next.
+    /// Skips whitespace and comments, then consumes `text` if it comes next.
     mutating func consumeToken(_ text: StaticString) throws(FormatError) -> Bool {
         try self.skipSpace()
         return try self.consume(text)
@@ -85,7 +85,8 @@ struct IonScanner {
     mutating func scanSymbol() throws(FormatError) -> [UInt8]? {
         if try self.consume("'") { return try self.scanQuotedText(upTo: "'") }
         let first = try self.peek()
-        return first.isIdentifierByte && !first.isDigit ? try self.consume { $0.isIdentifierByte } : nil
+        return first.isIdentifierByte && !first.isDigit
+            ? try self.consume { $0.isIdentifierByte } : nil
     }
 
     private mutating func scanQuotedText(upTo end: StaticString) throws(FormatError) -> [UInt8] {

@@ -61,7 +61,9 @@ struct IonToJSONTranslator: ~Copyable {
     }
 
     /// The rest of a list.
-    private mutating func translateElements(_ value: (inout IonToJSONTranslator) throws(FormatError) -> Void)
+    private mutating func translateElements(
+        _ value: (inout IonToJSONTranslator) throws(FormatError) -> Void
+    )
         throws(FormatError)
     {
         self.json.beginArray()
@@ -85,13 +87,17 @@ struct IonToJSONTranslator: ~Copyable {
             try self.translateDecimal()
         } else if try self.scanner.consume("[") {
             self.json.writeName("L")
-            try self.translateElements { (ion) throws(FormatError) in try ion.translateValue(depth: depth + 1) }
+            try self.translateElements { (ion) throws(FormatError) in
+                try ion.translateValue(depth: depth + 1)
+            }
         } else if first == UInt8(ascii: "{"), try self.scanner.peek(1) == first {
             self.json.writeName("B")
             try self.translateBlob()
         } else if try self.scanner.consume("{") {
             self.json.writeName("M")
-            try self.translateFields { (ion, _) throws(FormatError) in try ion.translateValue(depth: depth + 1) }
+            try self.translateFields { (ion, _) throws(FormatError) in
+                try ion.translateValue(depth: depth + 1)
+            }
         } else {
             try self.translateSymbol(isQuoted: first == .apostrophe)
         }
@@ -105,11 +111,16 @@ struct IonToJSONTranslator: ~Copyable {
         case "true" where !isQuoted, "false" where !isQuoted:
             self.json.writeMember("BOOL", word == "true")
         case "null" where !isQuoted:
-            if try self.scanner.consume("."), try !self.scanner.consume("null") { throw Self.unsupported }
+            if try self.scanner.consume("."), try !self.scanner.consume("null") {
+                throw Self.unsupported
+            }
             self.json.writeMember("NULL", true)
-        case "$dynamodb_SS": try self.translateSet("SS") { (ion) throws(FormatError) in try ion.translateString() }
-        case "$dynamodb_NS": try self.translateSet("NS") { (ion) throws(FormatError) in try ion.translateDecimal() }
-        case "$dynamodb_BS": try self.translateSet("BS") { (ion) throws(FormatError) in try ion.translateBlob() }
+        case "$dynamodb_SS":
+            try self.translateSet("SS") { (ion) throws(FormatError) in try ion.translateString() }
+        case "$dynamodb_NS":
+            try self.translateSet("NS") { (ion) throws(FormatError) in try ion.translateDecimal() }
+        case "$dynamodb_BS":
+            try self.translateSet("BS") { (ion) throws(FormatError) in try ion.translateBlob() }
         default: throw Self.unsupported
         }
     }
@@ -125,7 +136,9 @@ struct IonToJSONTranslator: ~Copyable {
     }
 
     private mutating func translateString() throws(FormatError) {
-        guard let text = try self.scanner.scanString() else { throw FormatError("Expected a string") }
+        guard let text = try self.scanner.scanString() else {
+            throw FormatError("Expected a string")
+        }
         self.json.writeString(text)
     }
 

@@ -14,7 +14,11 @@ enum IonWriter {
         for (index, entry) in entries.enumerated() {
             if index > 0 { out.append(UInt8(ascii: ",")) }
             let name = entry.value.bytes[entry.nameRange]
-            if self.needsQuotes(name) { self.appendQuoted(name, .apostrophe, &out) } else { out += name }
+            if self.needsQuotes(name) {
+                self.appendQuoted(name, .apostrophe, &out)
+            } else {
+                out += name
+            }
             out.append(UInt8(ascii: ":"))
             self.appendValue(entry.value, &out)
         }
@@ -34,7 +38,8 @@ enum IonWriter {
         switch value.type {
         case .null: out += "null".utf8
         case .bool: out += (value.bool == true ? "true" : "false").utf8
-        case .number, .string, .binary: self.appendScalar(value.bytes[value.payload], value.type, &out)
+        case .number, .string, .binary:
+            self.appendScalar(value.bytes[value.payload], value.type, &out)
         case .map: self.appendStruct(value.entries, to: &out)
         case .list:
             out.append(UInt8(ascii: "["))
@@ -89,7 +94,11 @@ enum IonWriter {
         out += "d-\(scale)".utf8
     }
 
-    private static func appendQuoted(_ text: ArraySlice<UInt8>, _ quote: UInt8, _ out: inout [UInt8]) {
+    private static func appendQuoted(
+        _ text: ArraySlice<UInt8>,
+        _ quote: UInt8,
+        _ out: inout [UInt8]
+    ) {
         out.append(quote)
         var rest = text
         while let index = rest.firstIndex(where: { $0 < 0x20 || $0 == quote || $0 == .backslash }) {

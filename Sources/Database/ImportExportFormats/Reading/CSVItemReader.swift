@@ -35,7 +35,7 @@ struct CSVItemReader {
                 )
             }
             do throws(FormatError) {
-                return .put(PutRecord(try self.makeItem(from: row)))
+                return .put(ConditionalPutRecord(try self.makeItem(from: row)))
             } catch {
                 self.writer.reset()
                 return .rejected(error.message)

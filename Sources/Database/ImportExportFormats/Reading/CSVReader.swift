@@ -89,7 +89,8 @@ public struct CSVReader {
 
     /// Parses a quoted field and leaves `index` on the byte after it; nil if that byte has not
     /// arrived.
-    private static func parseQuoted(_ bytes: UnsafeBufferPointer<UInt8>, _ index: inout Int) -> [UInt8]?
+    private static func parseQuoted(_ bytes: UnsafeBufferPointer<UInt8>, _ index: inout Int)
+        -> [UInt8]?
     {
         var field: [UInt8] = []
         while let end = bytes[(index + 1)...].firstIndex(of: .quote), end + 1 < bytes.count {

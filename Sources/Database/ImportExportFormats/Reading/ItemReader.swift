@@ -10,7 +10,7 @@ public enum InputFormat: Sendable {
 }
 
 /// An item to be written, and under which condition.
-public struct PutRecord: Equatable, Sendable {
+public struct ConditionalPutRecord: Equatable, Sendable {
     public var item: Item
     public var condition: [UInt8]?
     /// `ExpressionAttributeNames` and `ExpressionAttributeValues`.
@@ -22,7 +22,7 @@ public struct PutRecord: Equatable, Sendable {
 
 /// One record of a file.
 public enum InputRecord: Equatable, Sendable {
-    case put(PutRecord)
+    case put(ConditionalPutRecord)
     /// The record is well formed but is not a valid item.
     case rejected(String)
 }

@@ -57,10 +57,13 @@ struct RecordReader {
         }
     }
 
-    private static func parseIon(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> ParseResult {
+    private static func parseIon(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int)
+        -> ParseResult
+    {
         var ion = IonToJSONTranslator(bytes, at: start)
         do throws(FormatError) {
-            let record = try ion.translateNextRecord()?.withUnsafeBufferPointer { (text) throws(FormatError) in
+            let record = try ion.translateNextRecord()?.withUnsafeBufferPointer {
+                (text) throws(FormatError) in
                 var json = JSONReader(text)
                 return try Self.parseRecord(&json)
             }
@@ -71,7 +74,7 @@ struct RecordReader {
     }
 
     private static func parseRecord(_ json: inout JSONReader) throws(FormatError) -> InputRecord {
-        var record = PutRecord(Item())
+        var record = ConditionalPutRecord(Item())
         var hasItem = false
         var rejection: String?
         do {
@@ -79,7 +82,9 @@ struct RecordReader {
             while let name = try json.nextName() {
                 if json.stringEquals(name, "Item"), !hasItem {
                     hasItem = true
-                    if let item = try self.parseItem(&json, rejection: &rejection) { record.item = item }
+                    if let item = try self.parseItem(&json, rejection: &rejection) {
+                        record.item = item
+                    }
                 } else if json.stringEquals(name, "ConditionExpression") {
                     let text = try json.readString()
                     record.condition = json.bytes(of: text)
@@ -99,7 +104,8 @@ struct RecordReader {
         return rejection.map { .rejected($0) } ?? .put(record)
     }
 
-    private static func parseItem(_ json: inout JSONReader, rejection: inout String?) throws(FormatError)
+    private static func parseItem(_ json: inout JSONReader, rejection: inout String?)
+        throws(FormatError)
         -> Item?
     {
         do throws(ServiceError) {

@@ -47,8 +47,13 @@ enum ArchiveController {
         }
     }
 
-    static func advanceWatermarks(_ groups: RaftReplicaRegistry, _ turn: inout EventLoopContext) {
-        for case let group? in groups.partitions where group.isArchived { group.advanceArchiveWatermark(&turn) }
+    static func advanceArchiveWatermarks(
+        _ groups: RaftReplicaRegistry,
+        _ turn: inout EventLoopContext
+    ) {
+        for case let group? in groups.partitions where group.isArchived {
+            group.advanceArchiveWatermark(&turn)
+        }
     }
 
     /// Returns progress reports for the catalog leader on tables being loaded or deleted.
@@ -62,18 +67,24 @@ enum ArchiveController {
         for position in catalog.layouts.indices
         where catalog.layouts[position].awaitsLoadOrArchive {
             let table = catalog.tables[position]
-            for partition in catalog.partitionsWithWrites(of: table.id) {
+            for partition in catalog.servingAndRetiredPartitions(of: table.id) {
                 guard let group = groups[partition: partition.id],
                     group.hasLeaderLease(turn.peers, now: turn.now)
                 else { continue }
                 let isLoaded = table.options.load != nil
                 let isDone =
                     isLoaded
-                    ? !group.lineage.awaitsIndexes && group.hasIndexedInitialLoad(table.options.globals.map(\.id))
+                    ? !group.lineage.awaitsIndexes
+                        && group.hasIndexedInitialLoad(table.options.globals.map(\.id))
                     : group.hasArchivedAll
                 guard isDone else { continue }
                 let progress: PartitionProgressReport.Progress = isLoaded ? .indexed : .archived
-                let report = PartitionProgressReport(progress, group.id, in: region, at: table.createdAt)
+                let report = PartitionProgressReport(
+                    progress,
+                    group.id,
+                    in: region,
+                    at: table.createdAt
+                )
                 messages.append(.partitionReport(table.id, report))
             }
         }
@@ -81,7 +92,11 @@ enum ArchiveController {
     }
 
     /// Returns an archive's progress, or nil if no table in the local catalog has that archive.
-    static func makeArchiveReport(on archive: UInt64, _ catalog: Catalog, _ groups: RaftReplicaRegistry)
+    static func makeArchiveReport(
+        on archive: UInt64,
+        _ catalog: Catalog,
+        _ groups: RaftReplicaRegistry
+    )
         -> ArchiveReport?
     {
         guard let table = self.findTable(withArchive: archive, in: catalog) else { return nil }

@@ -19,7 +19,7 @@ extension AdmissionController {
         _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout EventLoopContext
-    ) -> PartitionWorkResult {
+    ) -> PartitionRequestResult {
         var items: [[UInt8]?] = []
         items.reserveCapacity(keys.count)
         var bytes = 0
@@ -27,7 +27,11 @@ extension AdmissionController {
             let key = ItemKey(trusted: packed)
             if let rejection = self.findRejection(.read, at: key, group, catalog, now: turn.now) {
                 guard items.isEmpty else { break }
-                return self.throttleKeys(keys.map { ItemKey(trusted: $0) }, rejection, group)
+                return self.rejectKeysAsThrottled(
+                    keys.map { ItemKey(trusted: $0) },
+                    rejection,
+                    group
+                )
             }
             let record: ItemRecord?
             do throws(StoreError) {
@@ -52,11 +56,13 @@ extension AdmissionController {
         _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout EventLoopContext
-    ) -> PartitionWorkResult {
+    ) -> PartitionRequestResult {
         // A search of a vector index takes no read units.
-        if group.partition.descriptor.entriesOf?.vector != nil { return group.scanPage(range, &turn) }
+        if group.partition.descriptor.entriesOf?.vector != nil {
+            return group.scanPage(range, &turn)
+        }
         if let rejection = self.findRejection(.read, at: nil, group, catalog, now: turn.now) {
-            return self.throttleKeys([nil], rejection, group)
+            return self.rejectKeysAsThrottled([nil], rejection, group)
         }
         let result = group.scanPage(range, &turn)
         guard case .page(_, _, let bytes) = result, bytes > 0 else { return result }
@@ -80,7 +86,7 @@ extension AdmissionController {
         let (keys, now) = (writes.map { ItemKey(trusted: $0.key) }, turn.now)
         let first = self.findFirstRejection(.write, among: keys, group, catalog, now: now)
         if let first, first.place == 0 {
-            return PartitionReply(self.throttleKeys(keys, first.rejection, group))
+            return PartitionReply(self.rejectKeysAsThrottled(keys, first.rejection, group))
         }
         let left = try? self.writeUnitsLeft(at: keys.first, group, for: .client, catalog, now: now)
         let (reply, costs) = group.proposeBatchWrites(

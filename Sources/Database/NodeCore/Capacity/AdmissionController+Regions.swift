@@ -41,7 +41,7 @@ extension AdmissionController {
     ) {
         guard !costs.isEmpty else { return }
         let home = group.tableOrIndex
-        self.capacity.findOrCreateAccount(home, .write, catalog, now)
+        self.capacity.findOrCreateLimiter(home, .write, catalog, now)
         for cost in costs {
             self.chargeWrite(
                 halfUnits: Capacity.writeHalfUnits(bytes: cost.bytes),

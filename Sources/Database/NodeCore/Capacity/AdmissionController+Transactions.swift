@@ -11,12 +11,17 @@ import Throttling
 ///
 /// Only the partition leader knows the index keys. If it never learns the outcome, the units are
 /// not charged.
-struct PreparedIndexCharges {
-    private var charges: [(id: TransactionID, partition: PartitionID, units: [IndexWriteUnits])] = []
+struct PendingIndexCapacityCharges {
+    private var charges: [(id: TransactionID, partition: PartitionID, units: [IndexWriteUnits])] =
+        []
 
     private static let chargesMax = 1_024
 
-    mutating func addCharges(_ units: [IndexWriteUnits], of id: TransactionID, in partition: PartitionID) {
+    mutating func addCharges(
+        _ units: [IndexWriteUnits],
+        of id: TransactionID,
+        in partition: PartitionID
+    ) {
         guard !units.isEmpty else { return }
         if self.charges.count == Self.chargesMax { self.charges.removeFirst() }
         self.charges.append((id, partition, units))
@@ -35,16 +40,21 @@ struct PreparedIndexCharges {
 /// and every read retry would be charged again.
 extension AdmissionController {
     mutating func admitTransactionWork(
-        _ work: TransactionWork,
+        _ work: TransactionStepRequest,
         _ group: PartitionReplica,
         _ catalog: Catalog,
         _ turn: inout EventLoopContext
     ) -> PartitionReply {
         switch work {
         case .prepare(let share): return self.admitPrepare(share, group, catalog, &turn)
-        case .read(let keys, tellsItems: true): return self.admitTransactionRead(at: keys, group, catalog, &turn)
+        case .read(let keys, returnsItems: true):
+            return self.admitTransactionRead(at: keys, group, catalog, &turn)
         case .commit(let id, _, _, _):
-            self.chargeGlobalIndexes(self.preparedCharges.takeCharges(id, in: group.id), catalog, now: turn.now)
+            self.chargeGlobalIndexes(
+                self.preparedCharges.takeCharges(id, in: group.id),
+                catalog,
+                now: turn.now
+            )
         case .cancel(let id): _ = self.preparedCharges.takeCharges(id, in: group.id)
         default: break
         }
@@ -59,10 +69,12 @@ extension AdmissionController {
     ) -> PartitionReply {
         let keys = packed.map { ItemKey(trusted: $0) }
         if let first = self.findFirstRejection(.read, among: keys, group, catalog, now: turn.now) {
-            return PartitionReply(self.throttleKeys(keys, first.rejection, group))
+            return PartitionReply(self.rejectKeysAsThrottled(keys, first.rejection, group))
         }
-        let reply = group.executeTransactionStep(.read(keys: packed, tellsItems: true), &turn)
-        guard case .transaction(.observations(let observations)) = reply.result else { return reply }
+        let reply = group.executeTransactionStep(.read(keys: packed, returnsItems: true), &turn)
+        guard case .transaction(.observations(let observations)) = reply.result else {
+            return reply
+        }
         for (key, observation) in zip(keys, observations) {
             self.recordLoad(group, .read, halfUnits: observation?.halfUnits ?? 4, at: key)
         }
@@ -77,10 +89,15 @@ extension AdmissionController {
     ) -> PartitionReply {
         let schema = group.partition.descriptor.schema
         let keys = share.actions.compactMap { try? $0.validatedKey(for: schema) }
-        let rejection = self.findFirstRejection(.write, among: keys, group, catalog, now: turn.now)?.rejection
-        let reply = group.executeTransactionStep(.prepare(share), throttle: rejection?.throttle, &turn)
+        let rejection = self.findFirstRejection(.write, among: keys, group, catalog, now: turn.now)?
+            .rejection
+        let reply = group.executeTransactionStep(
+            .prepare(share),
+            throttle: rejection?.throttle,
+            &turn
+        )
         switch reply.result {
-        case .throttled: if let rejection { _ = self.throttleKeys(keys, rejection, group) }
+        case .throttled: if let rejection { _ = self.rejectKeysAsThrottled(keys, rejection, group) }
         case .transaction(.rejected(let responses)): self.recordLoad(group, by: responses, at: keys)
         case .transaction(.prepared(let responses)):
             self.recordLoad(group, by: responses, at: keys)

@@ -18,7 +18,7 @@ struct AdmissionController {
     var capacity: CapacityController
     var loadMeters: ReplicaLoadMeters
     var usage = UsageLedger()
-    var preparedCharges = PreparedIndexCharges()
+    var preparedCharges = PendingIndexCapacityCharges()
 
     init(_ settings: NodeSettings, now: Instant) {
         self.capacity = CapacityController(settings)
@@ -40,7 +40,9 @@ struct AdmissionController {
         _ catalog: Catalog,
         now: Instant
     ) throws(ServiceError) {
-        guard let rejection = self.findRejection(use, at: key, group, catalog, now: now) else { return }
+        guard let rejection = self.findRejection(use, at: key, group, catalog, now: now) else {
+            return
+        }
         self.recordThrottle(rejection, at: key, group)
         throw ServiceError(rejection.throttle)
     }
@@ -56,7 +58,13 @@ struct AdmissionController {
     ) -> Rejection? {
         guard self.isThrottling else { return nil }
         let place = CapacityLimiter.KeyLocation(group.id, token: key?.token)
-        return self.capacity.findRejection(use, of: group.tableOrIndex, at: place, catalog, now: now)
+        return self.capacity.findRejection(
+            use,
+            of: group.tableOrIndex,
+            at: place,
+            catalog,
+            now: now
+        )
     }
 
     mutating func findFirstRejection(
@@ -97,7 +105,11 @@ struct AdmissionController {
     }
 
     /// Counts one throttled read or write.
-    mutating func recordThrottle(_ rejection: Rejection, at key: ItemKey?, _ group: PartitionReplica) {
+    mutating func recordThrottle(
+        _ rejection: Rejection,
+        at key: ItemKey?,
+        _ group: PartitionReplica
+    ) {
         let (use, cause) = (rejection.throttle.use, rejection.throttle.cause)
         let isOwn = rejection.tableOrIndex == group.tableOrIndex
         self.usage.recordThrottle(
@@ -111,8 +123,12 @@ struct AdmissionController {
         if isOwn, rejection.isKeyRangeLimit { self.recordLoad(group, use, halfUnits: 2, at: key) }
     }
 
-    mutating func throttleKeys(_ keys: [ItemKey?], _ rejection: Rejection, _ group: PartitionReplica)
-        -> PartitionWorkResult
+    mutating func rejectKeysAsThrottled(
+        _ keys: [ItemKey?],
+        _ rejection: Rejection,
+        _ group: PartitionReplica
+    )
+        -> PartitionRequestResult
     {
         for key in keys { self.recordThrottle(rejection, at: key, group) }
         return .throttled(rejection.throttle)
@@ -131,7 +147,11 @@ struct AdmissionController {
     ) {
         let home = group.tableOrIndex
         self.recordLoad(group, use, halfUnits: halfUnits, at: key)
-        self.recordCharge(CapacityCharge(use, halfUnits: halfUnits, to: home, in: group.id, at: key), source: source, now: now)
+        self.recordCharge(
+            CapacityCharge(use, halfUnits: halfUnits, to: home, in: group.id, at: key),
+            source: source,
+            now: now
+        )
     }
 
     /// Charges a write and its local indexes to the table, and each global index separately.
@@ -153,7 +173,11 @@ struct AdmissionController {
         self.chargeCapacity(.write, halfUnits: halfUnits, at: key, group, source: source, now: now)
     }
 
-    mutating func chargeGlobalIndexes(_ indexes: [IndexWriteUnits], _ catalog: Catalog, now: Instant) {
+    mutating func chargeGlobalIndexes(
+        _ indexes: [IndexWriteUnits],
+        _ catalog: Catalog,
+        now: Instant
+    ) {
         for share in indexes {
             guard let (index, entry) = share.entry else { continue }
             let charge = CapacityCharge(
@@ -163,18 +187,18 @@ struct AdmissionController {
                 in: catalog.map.partitionID(of: index, holding: entry),
                 at: ItemKey(trusted: entry)
             )
-            self.chargeRemoteWork(charge, source: .index, catalog, now: now)
+            self.chargeForOtherReplicas(charge, source: .index, catalog, now: now)
         }
     }
 
     /// Charges work that other replicas execute and count as their load.
-    mutating func chargeRemoteWork(
+    mutating func chargeForOtherReplicas(
         _ charge: CapacityCharge,
         source: CapacityUsageSource = .client,
         _ catalog: Catalog,
         now: Instant
     ) {
-        self.capacity.findOrCreateAccount(charge.tableOrIndex, charge.use, catalog, now)
+        self.capacity.findOrCreateLimiter(charge.tableOrIndex, charge.use, catalog, now)
         self.recordCharge(charge, source: source, now: now)
     }
 
@@ -193,11 +217,21 @@ struct AdmissionController {
         halfUnits: Int,
         at key: ItemKey?
     ) {
-        self.loadMeters.recordRequest(use, halfUnits: halfUnits, at: key, of: group.id, slot: group.slot)
+        self.loadMeters.recordRequest(
+            use,
+            halfUnits: halfUnits,
+            at: key,
+            of: group.id,
+            slot: group.slot
+        )
     }
 
     @inline(__always)
-    private mutating func recordCharge(_ charge: CapacityCharge, source: CapacityUsageSource, now: Instant) {
+    private mutating func recordCharge(
+        _ charge: CapacityCharge,
+        source: CapacityUsageSource,
+        now: Instant
+    ) {
         self.usage.recordCharge(charge, source: source)
         if self.isThrottling { self.capacity.spendCapacity(charge, now: now) }
     }

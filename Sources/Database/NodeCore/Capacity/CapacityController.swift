@@ -19,7 +19,7 @@ struct CapacityController {
         let isKeyRangeLimit: Bool
     }
 
-    private(set) var scale: CapacityScale?
+    private(set) var scale: CapacityScaleFactor?
     private var microunitsPerHalfUnit: Int64 = 0
     private let localNode: NodeID
     private let regionName: String
@@ -37,7 +37,7 @@ struct CapacityController {
         self.setCapacityScale(settings.capacity)
     }
 
-    mutating func setCapacityScale(_ scale: CapacityScale?) {
+    mutating func setCapacityScale(_ scale: CapacityScaleFactor?) {
         if scale != self.scale { self.accounts = CapacityLimiters() }
         self.scale = scale
         self.microunitsPerHalfUnit = scale?.microunitsPerHalfUnit ?? 0
@@ -55,7 +55,7 @@ struct CapacityController {
         _ catalog: Catalog,
         now: Instant
     ) -> Rejection? {
-        guard let account = self.findOrCreateAccount(home, use, catalog, now) else { return nil }
+        guard let account = self.findOrCreateLimiter(home, use, catalog, now) else { return nil }
         if let room = account.findExhaustedBucket(at: location, now: now) {
             return self.makeRejection(room, by: account, catalog)
         }
@@ -89,13 +89,14 @@ struct CapacityController {
         let indexes = catalog.tables[position].options.globals.filter { $0.status != .deleting }
         var units = Int.max
         for id in [home] + indexes.map(\.id) {
-            guard let account = self.findOrCreateAccount(id, .write, catalog, now) else { continue }
-            let room = account.headroom(
+            guard let account = self.findOrCreateLimiter(id, .write, catalog, now) else { continue }
+            let room = account.remainingCapacity(
                 at: id == home ? location : nil,
                 reserving: yields ? unit : nil,
                 now: now
             )
-            if room.microunits <= 0, let rejection = self.makeRejection(room, by: account, catalog) {
+            if room.microunits <= 0, let rejection = self.makeRejection(room, by: account, catalog)
+            {
                 throw rejection
             }
             units = min(units, Int((room.microunits + unit - 1) / unit))
@@ -114,7 +115,11 @@ struct CapacityController {
         )
     }
 
-    private func makeRejection(_ room: CapacityLimiter.Headroom, by account: CapacityLimiter, _ catalog: Catalog)
+    private func makeRejection(
+        _ room: CapacityLimiter.RemainingCapacity,
+        by account: CapacityLimiter,
+        _ catalog: Catalog
+    )
         -> Rejection?
     {
         let index = catalog.findGlobalIndex(account.table)
@@ -127,22 +132,31 @@ struct CapacityController {
             isIndex: index != nil,
             resource: table.arn(in: self.regionName) + (index.map { "/index/" + $1.name } ?? "")
         )
-        return Rejection(tableOrIndex: account.table, throttle: throttle, isKeyRangeLimit: room.isKeyRange)
+        return Rejection(
+            tableOrIndex: account.table,
+            throttle: throttle,
+            isKeyRangeLimit: room.isKeyRange
+        )
     }
 
     // MARK: Terms
 
     /// Returns an account, or nil if throttling is off or the table or index is unknown.
     @discardableResult @inline(__always)
-    mutating func findOrCreateAccount(_ home: TableID, _ use: CapacityKind, _ catalog: Catalog, _ now: Instant)
+    mutating func findOrCreateLimiter(
+        _ home: TableID,
+        _ use: CapacityKind,
+        _ catalog: Catalog,
+        _ now: Instant
+    )
         -> CapacityLimiter?
     {
         guard self.scale != nil else { return nil }
         if self.catalogVersion != catalog.version { self.refreshLimits(from: catalog, now: now) }
-        return self.accounts[home, use] ?? self.createAccount(home, use, catalog, now)
+        return self.accounts[home, use] ?? self.createLimiter(home, use, catalog, now)
     }
 
-    private mutating func createAccount(
+    private mutating func createLimiter(
         _ home: TableID,
         _ use: CapacityKind,
         _ catalog: Catalog,
@@ -169,16 +183,25 @@ struct CapacityController {
     var hasUrgentUpdate: Bool { self.accounts.isUrgent }
 
     /// Broadcasts bucket levels if this node is the owner, or else reports spending to the owner.
-    mutating func sendCapacityUpdates(owner: NodeID?, _ catalog: Catalog, _ turn: EventLoopContext, _ outbox: inout Outbox) {
+    mutating func sendCapacityUpdates(
+        owner: NodeID?,
+        _ catalog: Catalog,
+        _ turn: EventLoopContext,
+        _ outbox: inout Outbox
+    ) {
         let isOwner = owner == self.localNode
-        guard let update = self.makeCapacityUpdate(isOwner: isOwner, catalog, now: turn.now) else { return }
+        guard let update = self.makeCapacityUpdate(isOwner: isOwner, catalog, now: turn.now) else {
+            return
+        }
         for peer in turn.peers.liveness.peers where isOwner || peer.node == owner {
             guard turn.peers.isReachable(peer.node, now: turn.now) else { continue }
             outbox.send(.capacity(update), to: peer.node)
         }
     }
 
-    private mutating func makeCapacityUpdate(isOwner: Bool, _ catalog: Catalog, now: Instant) -> TokenBucketSyncMessage? {
+    private mutating func makeCapacityUpdate(isOwner: Bool, _ catalog: Catalog, now: Instant)
+        -> TokenBucketSyncMessage?
+    {
         if self.catalogVersion != catalog.version { self.refreshLimits(from: catalog, now: now) }
         let isDue = self.nextRefresh <= now
         if isDue {
@@ -202,14 +225,16 @@ struct CapacityController {
     ) {
         guard owner == (update.kind == .levels ? sender : self.localNode) else { return }
         for entry in update.entries {
-            guard let account = self.findOrCreateAccount(entry.table, entry.use, catalog, now) else { continue }
+            guard let account = self.findOrCreateLimiter(entry.table, entry.use, catalog, now)
+            else { continue }
             self.accounts.applyPeerUpdate(entry, kind: update.kind, to: account, now: now)
         }
     }
 }
 
 extension Catalog {
-    fileprivate func capacityLimits(of home: TableID, for use: CapacityKind) -> ConfiguredCapacity? {
+    fileprivate func capacityLimits(of home: TableID, for use: CapacityKind) -> ConfiguredCapacity?
+    {
         guard let table = self.table(home) ?? self.findGlobalIndex(home)?.table,
             let capacity = table.capacity(of: home, in: self.region)
         else { return nil }

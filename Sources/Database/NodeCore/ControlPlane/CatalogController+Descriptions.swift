@@ -11,8 +11,10 @@ import RaftGroups
 extension CatalogController {
     /// The table as `DescribeTable` shows it, with the items that this node holds of it.
     func description(of table: TableRecord, _ context: NodeContext) -> TableDescription {
-        var description = self.controlPlane(context).description(of: table)
-        if table.options.encryption != nil { self.keyController(context).describeKeyStatus(of: table, in: &description) }
+        var description = self.makeControlPlane(context).description(of: table)
+        if table.options.encryption != nil {
+            self.makeKMSKeyService(context).describeKeyStatus(of: table, in: &description)
+        }
         self.describeBackfills(of: table, in: &description, context)
         // This status is only for client waiters; it does not block other changes.
         if table.openingStream != nil, description.status == .active {
@@ -33,7 +35,9 @@ extension CatalogController {
             let offset = description[keyPath: list].firstIndex { $0.definition.name == index.name }
             guard let offset else { continue }
             for partition in context.catalog.partitions(of: index.id) {
-                guard let local = context.groups[partition: partition.id]?.partition else { continue }
+                guard let local = context.groups[partition: partition.id]?.partition else {
+                    continue
+                }
                 description[keyPath: list][offset].itemCount += local.itemCount
                 description[keyPath: list][offset].sizeBytes += local.sizeBytes
             }
@@ -41,7 +45,11 @@ extension CatalogController {
         return description
     }
 
-    private func describeBackfills(of table: TableRecord, in description: inout TableDescription, _ context: NodeContext) {
+    private func describeBackfills(
+        of table: TableRecord,
+        in description: inout TableDescription,
+        _ context: NodeContext
+    ) {
         for (position, shown) in description.replicas.enumerated() where shown.status == .creating {
             let region = context.settings.layout.region(named: shown.region)
             description.replicas[position].progressPercent = table.global?.destinations
@@ -55,14 +63,22 @@ extension CatalogController {
     ///
     /// The result is a lower bound. A partition that another node leads counts only after it has
     /// reported the end of its backfill, and other regions learn only of the end of all of them.
-    private func backfillPercent(of table: TableID, to replica: GlobalTableState.Replica, _ context: NodeContext) -> Int? {
+    private func backfillPercent(
+        of table: TableID,
+        to replica: GlobalTableState.Replica,
+        _ context: NodeContext
+    ) -> Int? {
         guard !replica.isBackfilled else { return 100 }
         guard replica.backfillSource == context.settings.region else { return nil }
         let shares = context.catalog.partitions(of: table).compactMap { partition -> UInt64? in
-            let isDone = self.reconciler.hasReport(PartitionProgressReport(.filled, partition.id, replica), of: table)
+            let isDone = self.reconciler.hasProgressReport(
+                PartitionProgressReport(.filled, partition.id, replica),
+                of: table
+            )
             let group = context.groups[partition: partition.id]
             let position =
-                isDone ? UInt64.max : group?.backfillPosition(to: replica.region, joined: replica.joined)
+                isDone
+                ? UInt64.max : group?.backfillPosition(to: replica.region, joined: replica.joined)
             return position.map { partition.keySpaceMillionths(upTo: $0) }
         }
         guard !shares.isEmpty else { return nil }

@@ -8,29 +8,35 @@ import RaftGroups
 /// Synchronizes global table definitions between the catalogs of several regions.
 ///
 /// Each catalog leader resends its copy of a table until every region confirms that version, so an
-/// outage only delays convergence. The receiver merges the copy with its own (``GlobalTableState``).
-/// Messages carry the ``GlobalTableID``, so a delayed one cannot affect a newer table of the same
-/// name.
+/// outage only delays convergence. The receiver merges the copy with its own
+/// (``GlobalTableState``). Messages carry the ``GlobalTableID``, so a delayed one cannot affect a
+/// newer table of the same name.
 extension CatalogController {
     /// Checks whether the region of a new replica already has a table of that name.
     ///
     /// A timeout causes one retry, because the region may be electing a leader.
-    func checkTableExists(
+    func checkRemoteTableExists(
         _ caller: CatalogRequest,
         in region: RegionID,
-        until last: Instant? = nil, _ context: inout NodeContext
+        until last: Instant? = nil,
+        _ context: inout NodeContext
     ) -> RouteAction {
-        guard let node = context.turn.peers.randomConnectedNode(in: region, &context.turn.random) else {
+        guard let node = context.turn.peers.randomConnectedNode(in: region, &context.turn.random)
+        else {
             return .fail(self.unreachableError(of: region, context))
         }
         let until = last ?? context.turn.now + NodeLimits.forwardTimeout
         let deadline = last ?? context.turn.now + NodeLimits.nameCheckTimeout
-        let call = context.requests.registerPeerCall(node, .checkName(caller, region, until: until), until: deadline)
+        let call = context.requests.registerPeerCall(
+            node,
+            .checkName(caller, region, until: until),
+            until: deadline
+        )
         let own = context.settings.id
         let notice = GlobalTableSyncRequest.checkName(call: call, from: own, table: caller.table)
         context.outbox.send(.globalTable(notice), to: node)
-    return .wait
-}
+        return .wait
+    }
 
     func unreachableError(of region: RegionID, _ context: NodeContext) -> ServiceError {
         let name = context.settings.layout.name(of: region)
@@ -40,7 +46,11 @@ extension CatalogController {
         )
     }
 
-    mutating func handleSyncRequest(_ notice: GlobalTableSyncRequest, isRepeated: Bool = false, _ context: inout NodeContext) {
+    mutating func handleSyncRequest(
+        _ notice: GlobalTableSyncRequest,
+        isRepeated: Bool = false,
+        _ context: inout NodeContext
+    ) {
         guard context.leadsCatalog(now: context.turn.now) else {
             // Forward to the known leader. If that is the wrong node, the sender retries.
             if let leader = context.catalogLeader, leader != context.settings.id {
@@ -62,7 +72,7 @@ extension CatalogController {
             guard context.outbox.isClusterMember(from) else { return }
             guard let record = TableRecord(bytes), let global = record.global else { return }
             if context.settings.isImmediate, !isRepeated {
-                self.cacheNotice(notice, of: record.name, from: from, &context)
+                self.cacheSyncRequest(notice, of: record.name, from: from, &context)
             }
             if let table = context.catalog.table(named: record.name, globalID: global.id) {
                 self.mergeRemoteTable(record, global, from: from, into: table, &context)
@@ -77,13 +87,23 @@ extension CatalogController {
         _ record: TableRecord,
         _ global: GlobalTableState,
         from node: NodeID,
-        into table: TableRecord, _ context: inout NodeContext
+        into table: TableRecord,
+        _ context: inout NodeContext
     ) {
         let region = context.settings.layout.member(node).region
-        switch self.reconciler.mergeRemoteRecord(record, global: global, from: region, into: table, catalog: context.catalog) {
+        switch self.reconciler.mergeRemoteRecord(
+            record,
+            global: global,
+            from: region,
+            into: table,
+            catalog: context.catalog
+        ) {
         case .propose(let command): context.proposeToCatalog(command, .internalChange)
         case .sendRecord(let record):
-            let notice = GlobalTableSyncRequest.state(from: context.settings.id, record: record.encoded)
+            let notice = GlobalTableSyncRequest.state(
+                from: context.settings.id,
+                record: record.encoded
+            )
             context.outbox.send(.globalTable(notice), to: node)
         case .confirm(let version, let digest):
             let response = GlobalTableSyncResponse.confirmed(
@@ -102,8 +122,12 @@ extension CatalogController {
     /// The copy may predate the replica's deletion, so a new replica is created only after the
     /// region that added it confirms (or the sender's region, if that one was removed). For any
     /// other replica, the sender is notified that it is absent.
-    private func handleUnknownTable(_ record: TableRecord, _ global: GlobalTableState, from node: NodeID, _ context: inout NodeContext)
-    {
+    private func handleUnknownTable(
+        _ record: TableRecord,
+        _ global: GlobalTableState,
+        from node: NodeID,
+        _ context: inout NodeContext
+    ) {
         guard let replica = global[context.settings.region] else { return }
         let isFree =
             context.catalog.tablePosition(named: record.name) == nil
@@ -113,7 +137,7 @@ extension CatalogController {
                 table: record.name,
                 global.id,
                 context.settings.region,
-                listed: global.timestamp(of: .replica(replica.region))
+                listed: global.lastChangeTimestamp(of: .replica(replica.region))
             )
             context.outbox.send(.globalTableResponse(response), to: node)
             return
@@ -121,16 +145,24 @@ extension CatalogController {
         if context.settings.bug == .replicaUnasked {
             let copy = record.newReplicaRecord(in: context.catalog, at: context.turn.wall)
             context.proposeToCatalog(.createTable(copy), .internalChange)
-return
+            return
         }
         let layout = context.settings.layout
         let sourceRegion =
-            layout.former.contains(replica.backfillSource) ? layout.member(node).region : replica.backfillSource
-        guard self.pendingQueries(about: global.id, context).isEmpty,
-            let source = context.turn.peers.randomConnectedNode(in: sourceRegion, &context.turn.random)
+            layout.former.contains(replica.backfillSource)
+            ? layout.member(node).region : replica.backfillSource
+        guard self.pendingReplicaQueries(about: global.id, context).isEmpty,
+            let source = context.turn.peers.randomConnectedNode(
+                in: sourceRegion,
+                &context.turn.random
+            )
         else { return }
         let deadline = context.turn.now + NodeLimits.forwardTimeout
-        let call = context.requests.registerPeerCall(source, .confirmReplica(global.id), until: deadline)
+        let call = context.requests.registerPeerCall(
+            source,
+            .confirmReplica(global.id),
+            until: deadline
+        )
         let query = GlobalTableSyncRequest.confirmReplica(
             call: call,
             from: context.settings.id,
@@ -140,24 +172,34 @@ return
         context.outbox.send(.globalTable(query), to: source)
     }
 
-    private func pendingQueries(about id: GlobalTableID, _ context: NodeContext) -> [UInt64] {
+    private func pendingReplicaQueries(about id: GlobalTableID, _ context: NodeContext) -> [UInt64]
+    {
         context.requests.calls.ids { call in
             if case .confirmReplica(id) = call.kind { true } else { false }
         }
     }
 
     /// Cancels queries about a newly created replica, so that a late response cannot recreate it.
-    func cancelQueries(of table: TableRecord, _ context: inout NodeContext) {
+    func cancelReplicaQueries(of table: TableRecord, _ context: inout NodeContext) {
         guard let global = table.global else { return }
-        for call in self.pendingQueries(about: global.id, context) { context.requests.calls.remove(call) }
+        for call in self.pendingReplicaQueries(about: global.id, context) {
+            context.requests.calls.remove(call)
+        }
     }
 
-/// Handles another region's response, and returns the next step of a request that awaited it.
-    mutating func handleSyncResponse(_ response: GlobalTableSyncResponse, _ context: inout NodeContext) -> (RouteAction, CatalogRequest)? {
-        if context.settings.isImmediate { context.timers.beginEagerReconcile(now: context.turn.now) }
+    /// Handles another region's response, and returns the next step of a request that awaited it.
+    mutating func handleSyncResponse(
+        _ response: GlobalTableSyncResponse,
+        _ context: inout NodeContext
+    ) -> (RouteAction, CatalogRequest)? {
+        if context.settings.isImmediate {
+            context.timers.beginEagerReconcile(now: context.turn.now)
+        }
         switch response {
         case .nameChecked(let call, let exists):
-            guard case .checkName(let caller, let region, _)? = context.requests.calls.remove(call)?.kind
+            guard
+                case .checkName(let caller, let region, _)? = context.requests.calls.remove(call)?
+                    .kind
             else { return nil }
             guard !exists else { return (.fail(.replicaExists(caller.table)), caller) }
             // Evaluate the request again, because the table may have changed.
@@ -165,9 +207,10 @@ return
                 caller.operation,
                 caller.origin,
                 retryUntil: caller.retryUntil,
-                free: caller.regionsWithFreeName + [region], &context
+                free: caller.regionsWithFreeName + [region],
+                &context
             )
-return (action, caller)
+            return (action, caller)
         case .present(let call, let bytes):
             guard case .confirmReplica(let id)? = context.requests.calls.remove(call)?.kind,
                 let record = bytes.flatMap({ TableRecord($0) }), record.global?.id == id,
@@ -177,7 +220,14 @@ return (action, caller)
             let copy = record.newReplicaRecord(in: context.catalog, at: context.turn.wall)
             context.proposeToCatalog(.createTable(copy), .internalChange)
         case .confirmed(let name, let id, let region, let version, let digest):
-            self.reconciler.handleVersionAck(version, digest: digest, of: name, id: id, in: region, catalog: context.catalog)
+            self.reconciler.handleVersionAck(
+                version,
+                digest: digest,
+                of: name,
+                id: id,
+                in: region,
+                catalog: context.catalog
+            )
         case .absent(let name, let id, let region, let listed):
             let command = self.reconciler.removeAbsentReplica(
                 region,
@@ -188,8 +238,8 @@ return (action, caller)
             )
             if let command { context.proposeToCatalog(command, .internalChange) }
         }
-    return nil
-}
+        return nil
+    }
 }
 
 extension TableRecord {

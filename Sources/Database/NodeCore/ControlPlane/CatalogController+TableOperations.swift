@@ -10,7 +10,7 @@ import RaftGroups
 
 /// Table operations, which the ``ControlPlane`` validates and the catalog applies.
 extension CatalogController {
-    func controlPlane(_ context: NodeContext) -> ControlPlane {
+    func makeControlPlane(_ context: NodeContext) -> ControlPlane {
         ControlPlane(
             context.catalog,
             self.reconciler,
@@ -22,7 +22,7 @@ extension CatalogController {
         )
     }
 
-    func keyController(_ context: NodeContext) -> TableKMSKeyService {
+    func makeKMSKeyService(_ context: NodeContext) -> TableKMSKeyService {
         TableKMSKeyService(
             self.keys.keyStates,
             context.catalog,
@@ -39,7 +39,8 @@ extension CatalogController {
         _ operation: TableOperation,
         _ origin: OperationOrigin,
         retryUntil: Instant,
-        free: [RegionID] = [], _ context: inout NodeContext
+        free: [RegionID] = [],
+        _ context: inout NodeContext
     ) -> RouteAction {
         var hasItems = false
         if case .update(let request) = operation, request.isStrong,
@@ -48,8 +49,12 @@ extension CatalogController {
             hasItems = self.description(of: table, context).itemCount > 0
         }
         do throws(ServiceError) {
-            let admitted = try self.keyController(context).resolvingKeys(in: operation)
-            switch try self.controlPlane(context).planOperation(admitted, nameFreeIn: free, hasItems: hasItems) {
+            let admitted = try self.makeKMSKeyService(context).resolvingKeys(in: operation)
+            switch try self.makeControlPlane(context).planOperation(
+                admitted,
+                nameFreeIn: free,
+                hasItems: hasItems
+            ) {
             case .respond(let response): return .succeed(response)
             case .describe(let table):
                 return .succeed(.table(self.description(of: table, context)))
@@ -58,7 +63,8 @@ extension CatalogController {
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: table)
                 caller.response = reply
                 guard context.requests.changes.startOrEnqueue(caller) else { return .wait }
-return context.proposeToCatalog(command, .client(caller)) ? .wait : .abortChange(caller)
+                return context.proposeToCatalog(command, .client(caller))
+                    ? .wait : .abortChange(caller)
             case .checkNameIsFree(let region):
                 guard case .update(let request) = operation else {
                     preconditionFailure("only an UpdateTable adds replicas")
@@ -66,35 +72,42 @@ return context.proposeToCatalog(command, .client(caller)) ? .wait : .abortChange
                 let name = request.table
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
                 caller.regionsWithFreeName = free
-                return self.checkTableExists(caller, in: region, &context)
+                return self.checkRemoteTableExists(caller, in: region, &context)
             case .dissolve(let id):
                 let name = context.catalog.table(id)!.name
                 let caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
                 guard self.dissolves.registerRequest(caller, of: id, now: context.turn.now) else {
                     throw .resourceChanging
                 }
-                self.requestSurvivors(&context)
-return .wait
+                self.triggerSurvivingRegionChoice(&context)
+                return .wait
             }
         } catch {
-            if self.queue(operation, origin, after: error, until: retryUntil, &context) { return .wait }
+            if self.enqueueIfTableBusy(operation, origin, after: error, until: retryUntil, &context)
+            {
+                return .wait
+            }
             return .fail(error)
         }
     }
 
     /// Makes the first partition of each dissolving MRSC table propose a survivor to its shared
     /// log.
-    mutating func requestSurvivors(_ context: inout NodeContext) {
-        for (partition, log) in self.dissolves.logsNeedingSurvivor(context.catalog, context.groups) {
+    mutating func triggerSurvivingRegionChoice(_ context: inout NodeContext) {
+        for (partition, log) in self.dissolves.logsNeedingSurvivingRegion(
+            context.catalog,
+            context.groups
+        ) {
             if context.localLeader(of: partition.id) != nil {
-                self.proposeSurvivor(partition.id, log: log, &context)
+                self.proposeSurvivingRegion(partition.id, log: log, &context)
             } else if let node = context.forwardingTarget(for: partition) {
                 context.outbox.send(.survive(partition.id, log: log), to: node)
             }
         }
     }
 
-    func proposeSurvivor(_ partition: PartitionID, log: UInt64, _ context: inout NodeContext) {
+    func proposeSurvivingRegion(_ partition: PartitionID, log: UInt64, _ context: inout NodeContext)
+    {
         // Raise the format first, so that an older binary never reads the entry.
         context.features.hasSurvivors = true
         context.groups[partition: partition]?.proposeSurvivingRegion(log: log, &context.turn)
@@ -108,7 +121,11 @@ return .wait
         return .reroute(.table(request.operation))
     }
 
-    mutating func respondToChange(of request: CatalogRequest, after change: Catalog.CommandEffect, _ context: inout NodeContext) -> RouteAction {
+    mutating func respondToTableChange(
+        of request: CatalogRequest,
+        after change: Catalog.CommandResult,
+        _ context: inout NodeContext
+    ) -> RouteAction {
         switch change {
         case .tableExists:
             return .fail(.tableAlreadyExists(request.table))
@@ -117,13 +134,20 @@ return .wait
         case .deleted(var record, _):
             record.status = .deleting
             return .succeed(.tableChanged(self.description(of: record, context)))
-        case .created(let id): return self.respondToChange(of: request, tableID: id, &context)
-        case .changed(let change): return self.respondToChange(of: request, tableID: change.table, &context)
+        case .created(let id): return self.respondToTableChange(of: request, tableID: id, &context)
+        case .changed(let change):
+            return self.respondToTableChange(of: request, tableID: change.table, &context)
         }
     }
 
-    mutating func respondToChange(of request: CatalogRequest, tableID id: TableID, _ context: inout NodeContext) -> RouteAction {
-        guard let table = context.catalog.table(id) else { return request.response.map { .succeed($0) } ?? .wait }
-return self.respondToChange(of: request, changing: table, &context)
-}
+    mutating func respondToTableChange(
+        of request: CatalogRequest,
+        tableID id: TableID,
+        _ context: inout NodeContext
+    ) -> RouteAction {
+        guard let table = context.catalog.table(id) else {
+            return request.response.map { .succeed($0) } ?? .wait
+        }
+        return self.respondToTableChange(of: request, changing: table, &context)
+    }
 }

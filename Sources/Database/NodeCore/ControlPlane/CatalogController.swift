@@ -10,30 +10,35 @@ import RaftGroups
 
 /// Executes table operations and drives tables toward their desired state.
 ///
-/// It proposes commands only while this node leads the catalog. A new leader rebuilds this state from
-/// the catalog and from the reports that the partitions repeat.
+/// It proposes commands only while this node leads the catalog. A new leader rebuilds this state
+/// from the catalog and from the reports that the partitions repeat.
 struct CatalogController {
-var reconciler: CatalogReconciler
-/// Drives splits and merges.
-private var repartitions: RepartitionReconciler
-var dissolves = MRSCTeardownController()
-var keys = KMSKeyMonitor()
-var eagerSync = GlobalTableSyncCache()
-/// Table changes whose response waits for their completion, in immediate mode.
-var tableWaits: [WaitingTableRequest] = []
+    var reconciler: CatalogReconciler
+    /// Drives splits and merges.
+    private var repartitions: RepartitionReconciler
+    var dissolves = MRSCTeardownController()
+    var keys = KMSKeyMonitor()
+    var eagerSync = GlobalTableSyncCache()
+    /// Table changes whose response waits for their completion, in immediate mode.
+    var tableWaits: [WaitingTableRequest] = []
 
-init(_ settings: NodeSettings) {
-self.reconciler = CatalogReconciler(region: settings.region, formerRegions: settings.layout.former, delay: settings.controlPlaneDelay, streamRetention: settings.shardLimits.keptFor)
-self.reconciler.time = settings.timeScale
-self.repartitions = RepartitionReconciler(conflictsKeptFor: settings.shardLimits.keptFor)
-}
+    init(_ settings: NodeSettings) {
+        self.reconciler = CatalogReconciler(
+            region: settings.region,
+            formerRegions: settings.layout.former,
+            delay: settings.controlPlaneDelay,
+            streamRetention: settings.shardLimits.keptFor
+        )
+        self.reconciler.time = settings.timeScale
+        self.repartitions = RepartitionReconciler(conflictsKeptFor: settings.shardLimits.keptFor)
+    }
 
-mutating func applySettings(_ updated: NodeSettings) {
-self.reconciler.time = updated.timeScale
-self.reconciler.delay = updated.controlPlaneDelay
-self.reconciler.streamRetention = updated.shardLimits.keptFor
-self.repartitions.conflictsKeptFor = updated.shardLimits.keptFor
-}
+    mutating func applySettings(_ updated: NodeSettings) {
+        self.reconciler.time = updated.timeScale
+        self.reconciler.delay = updated.controlPlaneDelay
+        self.reconciler.streamRetention = updated.shardLimits.keptFor
+        self.repartitions.conflictsKeptFor = updated.shardLimits.keptFor
+    }
 
     /// The tables and indexes for which this node holds state outside the catalog.
     func trackedTables(_ context: NodeContext) -> Set<TableID> {
@@ -44,13 +49,16 @@ self.repartitions.conflictsKeptFor = updated.shardLimits.keptFor
 
     /// Removes the in-memory state of a deleted table or index.
     mutating func removeTableState(_ id: TableID, _ context: inout NodeContext) {
-        self.reconciler.removeState(of: id)
+        self.reconciler.removeTableState(of: id)
         context.turn.inboundLag.removeTable(id)
         context.turn.indexLag.removeIndex(id)
         context.requests.transactions.removeTable(id)
     }
 
-    func execute(_ steps: [CatalogReconciler.Step], _ context: inout NodeContext) {
+    func executeReconcileActions(
+        _ steps: [CatalogReconciler.ReconcileAction],
+        _ context: inout NodeContext
+    ) {
         for step in steps {
             switch step {
             case .propose(let command): context.proposeToCatalog(command, .internalChange)
@@ -64,60 +72,91 @@ self.repartitions.conflictsKeptFor = updated.shardLimits.keptFor
         }
     }
 
-/// Proposes the next commands for splits, merges and tables, on the catalog's leader.
-mutating func reconcileTables(_ context: inout NodeContext) {
-let (now, wall) = (context.turn.now, context.turn.wall)
+    /// Proposes the next commands for splits, merges and tables, on the catalog's leader.
+    mutating func reconcileTables(_ context: inout NodeContext) {
+        let (now, wall) = (context.turn.now, context.turn.wall)
         for command in self.repartitions.reconcile(context.catalog, now: now, wall: wall) {
             context.proposeToCatalog(.lineage(command), .internalChange)
         }
         self.reconciler.unskewedTime = context.turn.clocks.unskewed
-        self.execute(self.reconciler.reconcile(context.catalog), &context)
-}
+        self.executeReconcileActions(self.reconciler.reconcile(context.catalog), &context)
+    }
 
-/// Pauses the replication of replicas whose KMS key is unusable.
-mutating func checkKeys(_ context: inout NodeContext) {
-if !self.keys.isIdle {
-            self.keys.pauseKeylessReplicas(self.keyController(context), &self.reconciler, context.groups, &context.turn)
+    /// Pauses the replication of replicas whose KMS key is unusable.
+    mutating func checkKMSKeys(_ context: inout NodeContext) {
+        if !self.keys.isIdle {
+            self.keys.pauseReplicasWithoutKMSKey(
+                self.makeKMSKeyService(context),
+                &self.reconciler,
+                context.groups,
+                &context.turn
+            )
         }
-}
+    }
 
-    mutating func handleReport(_ report: PartitionProgressReport, of id: TableID, _ context: inout NodeContext) {
+    mutating func handleProgressReport(
+        _ report: PartitionProgressReport,
+        of id: TableID,
+        _ context: inout NodeContext
+    ) {
         guard let table = context.catalog.table(id) else { return }
-        guard report.progress == .survives else { return self.reconciler.recordReport(report, of: id) }
-        if let command = self.reconciler.makeDropPeersCommand(of: table, by: report) {
+        guard report.progress == .survives else {
+            return self.reconciler.recordProgressReport(report, of: id)
+        }
+        if let command = self.reconciler.makeRemoveOtherRegionsCommand(of: table, by: report) {
             context.proposeToCatalog(command, .internalChange)
         }
     }
 
     /// A partition is ready for the table or global index `id`.
-    mutating func handlePartitionReady(_ id: TableID, _ partition: PartitionID, _ context: inout NodeContext) {
+    mutating func handlePartitionReady(
+        _ id: TableID,
+        _ partition: PartitionID,
+        _ context: inout NodeContext
+    ) {
         let table = context.catalog.table(id)
         guard table != nil || context.catalog.findGlobalIndex(id) != nil else { return }
         let isNew = self.reconciler.recordPartitionReady(partition, for: id)
-        if isNew, let table, table.status == .creating, context.leadsCatalog(now: context.turn.now) {
-            self.execute(self.reconciler.nextSteps(for: table, in: context.catalog), &context)
+        if isNew, let table, table.status == .creating, context.leadsCatalog(now: context.turn.now)
+        {
+            self.executeReconcileActions(
+                self.reconciler.nextSteps(for: table, in: context.catalog),
+                &context
+            )
         }
     }
 
-    mutating func handleLineageReport(_ report: ParentPartitionReport, _ context: inout NodeContext) {
+    mutating func handleLineageReport(_ report: ParentPartitionReport, _ context: inout NodeContext)
+    {
         let (now, wall) = (context.turn.now, context.turn.wall)
         guard context.catalogLeader == context.settings.id,
-            let command = self.repartitions.handleReport(report, catalog: context.catalog, now: now, wall: wall)
+            let command = self.repartitions.handleReport(
+                report,
+                catalog: context.catalog,
+                now: now,
+                wall: wall
+            )
         else { return }
         context.proposeToCatalog(.lineage(command), .internalChange)
     }
 
     /// Proposes a split or merge; the catalog shows whether it has started.
-    func proposeRepartition(_ reshaping: RepartitionPlan, cause: Repartition.Cause, _ context: inout NodeContext) {
+    func proposeRepartition(
+        _ reshaping: RepartitionPlan,
+        cause: Repartition.Cause,
+        _ context: inout NodeContext
+    ) {
         let command = CatalogCommand.lineage(.begin(reshaping, cause, at: context.turn.wall))
         context.proposeToCatalog(command, .internalChange)
     }
 
     /// Whether the control plane, TTL, triggers or backups have timers that need every round.
-    mutating func needsRounds(_ context: inout NodeContext) -> Bool {
+    mutating func needsPeriodicTicks(_ context: inout NodeContext) -> Bool {
         if context.identity == nil || !context.isReady || !self.keys.isIdle { return true }
         if context.features.hasBackups || self.reconciler.hasTimers { return true }
-        if !context.catalog.deletedTables.isEmpty || !context.catalog.unsettled.isEmpty { return true }
+        if !context.catalog.deletedTables.isEmpty || !context.catalog.unsettled.isEmpty {
+            return true
+        }
         for position in context.catalog.tables.indices
         where context.catalog.tables[position].options.timeToLive != nil
             || context.catalog.tables[position].hasStreamReaders

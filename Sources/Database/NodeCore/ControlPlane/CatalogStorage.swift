@@ -20,16 +20,22 @@ enum CatalogStorage {
     }
 
     /// A storage key under a group ID that is never assigned.
-    private static let preservedCatalogKey = PartitionStoreKeys.raftGroupStateKey(PartitionID(.max - 1))
+    private static let preservedCatalogKey = PartitionStoreKeys.raftGroupStateKey(
+        PartitionID(.max - 1)
+    )
 
     /// Saves the catalog before a snapshot erases its log and checkpoint.
     ///
     /// Otherwise a restart would go back to an older catalog, recreate replicas that have moved
     /// away, and erase those that have since returned.
-    static func preserveCatalog(_ context: NodeContext) { context.turn.storage.put(.meta, Self.preservedCatalogKey, context.catalog.encoded) }
+    static func saveCatalogCopy(_ context: NodeContext) {
+        context.turn.storage.put(.meta, Self.preservedCatalogKey, context.catalog.encoded)
+    }
 
-    static func restorePreservedCatalog(_ context: inout NodeContext) throws(StoreError) {
-        guard let bytes = try context.turn.store.get(.meta, Self.preservedCatalogKey) else { return }
+    static func restoreCatalogCopy(_ context: inout NodeContext) throws(StoreError) {
+        guard let bytes = try context.turn.store.get(.meta, Self.preservedCatalogKey) else {
+            return
+        }
         do throws(DecodingError) {
             try context.catalog.restore(fromSnapshot: bytes)
         } catch {
@@ -41,7 +47,8 @@ enum CatalogStorage {
     ///
     /// - Returns: The applied index and the checkpoint's index.
     static func restoreCatalog(
-        _ stored: RaftGroupStorage, _ context: inout NodeContext
+        _ stored: RaftGroupStorage,
+        _ context: inout NodeContext
     ) throws(StoreError) -> (applied: LogIndex, saved: LogIndex) {
         var catalog = Self.emptyCatalog(context.settings)
         var reached = LogIndex.zero

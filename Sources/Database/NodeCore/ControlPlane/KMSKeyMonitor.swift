@@ -20,7 +20,7 @@ struct KMSKeyMonitor {
     /// Treats a replica without its key like one without replication permission.
     ///
     /// Replication stops in both directions, and the replica's timeout starts.
-    mutating func pauseKeylessReplicas(
+    mutating func pauseReplicasWithoutKMSKey(
         _ controller: TableKMSKeyService,
         _ reconciler: inout CatalogReconciler,
         _ groups: RaftReplicaRegistry,
@@ -31,7 +31,9 @@ struct KMSKeyMonitor {
         reconciler.denyReplication(forKeyless: keyless.filter { $0.region == own }.map(\.table.id))
         let pauses = keyless.flatMap { table, region in
             let targets = region == own ? table.global?.replicas.map(\.region) ?? [] : [region]
-            return targets.filter { $0 != own }.map { TableReplicationPause(of: table.name, to: $0) }
+            return targets.filter { $0 != own }.map {
+                TableReplicationPause(of: table.name, to: $0)
+            }
         }
         guard pauses != turn.peers.keylessTables else { return }
         turn.peers.keylessTables = pauses

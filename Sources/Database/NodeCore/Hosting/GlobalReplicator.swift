@@ -10,28 +10,36 @@ import RaftGroups
 
 /// Receives and sends replication batches between regions.
 struct GlobalReplicator {
-/// Replication batches that wait for a leader.
-private var heldBatches = BatchesAwaitingLeader()
-/// Replication batches that wait for write capacity.
-private var throttledBatches = ThrottledBatches()
+    /// Replication batches that wait for a leader.
+    private var heldBatches = BatchesAwaitingLeader()
+    /// Replication batches that wait for write capacity.
+    private var throttledBatches = ThrottledBatches()
 
-var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatches.isEmpty }
+    var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatches.isEmpty }
 
     /// Routes a replication batch to the leaders of its partitions.
     ///
     /// `until` is the deadline of a batch that has already been waiting for a leader.
-    mutating func receiveBatch(_ message: ReplicationBatch, until: Instant? = nil, _ context: inout NodeContext) {
+    mutating func receiveBatch(
+        _ message: ReplicationBatch,
+        until: Instant? = nil,
+        _ context: inout NodeContext
+    ) {
         guard let table = context.catalog.tableLayout(named: message.table),
             table.acceptsRemoteChanges(for: message.id, joined: message.joined)
                 || context.settings.bug == .namesakeFed
         else {
             // A new replica's backfill can arrive before the replica is created.
             let isEarly = context.settings.isImmediate && message.chunk != 0
-            return isEarly ? self.holdBatch(message, until: until, &context) : self.rejectBatch(message, &context)
+            return isEarly
+                ? self.holdBatch(message, until: until, &context)
+                : self.rejectBatch(message, &context)
         }
         let partitions = context.catalog.map.partitions(of: table.id, overlapping: message.keys)
         guard partitions.count > 1 else {
-            if let only = partitions.first { self.receiveBatch(message, in: only, until: until, &context) }
+            if let only = partitions.first {
+                self.receiveBatch(message, in: only, until: until, &context)
+            }
             return
         }
         var reader = ByteReader(message.batch)
@@ -39,14 +47,20 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
         // Every partition tracks the stream's ordinals, so each gets a part, even an empty one.
         for partition in partitions {
             guard let keys = message.keys.intersection(partition.range) else { continue }
-            self.receiveBatch(message.restricted(to: keys, of: batch), in: partition, until: until, &context)
+            self.receiveBatch(
+                message.filtered(toRange: keys, of: batch),
+                in: partition,
+                until: until,
+                &context
+            )
         }
     }
 
     mutating func receiveBatch(
         _ message: ReplicationBatch,
         in partition: PlacedPartition,
-        until: Instant?, _ context: inout NodeContext
+        until: Instant?,
+        _ context: inout NodeContext
     ) {
         guard let group = context.writableReplica(of: partition.id) else {
             guard !message.isRelayed, let node = context.forwardingTarget(for: partition)
@@ -69,27 +83,46 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
         guard case .following = batch.extent else { return self.rejectBatch(message, &context) }
         let inbound = group.partition.inbound
         let have = inbound.lastReceivedOrdinal(source: batch.source, epoch: batch.epoch)
-        var response = self.makeResponse(.gap(have: have, sentAt: batch.sentAt), to: batch, in: message, context)
+        var response = self.makeResponse(
+            .gap(have: have, sentAt: batch.sentAt),
+            to: batch,
+            in: message,
+            context
+        )
         response.keys = own
         context.outbox.send(.replicated(response), to: message.sourceNode)
     }
 
     /// Holds a batch for a retry, or rejects it if it has expired or the buffer is full.
-    mutating func holdBatch(_ message: ReplicationBatch, until: Instant? = nil, _ context: inout NodeContext) {
+    mutating func holdBatch(
+        _ message: ReplicationBatch,
+        until: Instant? = nil,
+        _ context: inout NodeContext
+    ) {
         let until = until ?? context.turn.now + NodeLimits.heldBatchTimeout
         if until > context.turn.now, self.heldBatches.holdBatch(message, until: until) { return }
         self.rejectBatch(message, &context)
     }
 
-    private mutating func throttleBatch(_ message: ReplicationBatch, for group: PartitionReplica, _ context: inout NodeContext) {
-        if !self.throttledBatches.append(message, to: group.id) { self.rejectBatch(message, &context) }
+    private mutating func throttleBatch(
+        _ message: ReplicationBatch,
+        for group: PartitionReplica,
+        _ context: inout NodeContext
+    ) {
+        if !self.throttledBatches.append(message, to: group.id) {
+            self.rejectBatch(message, &context)
+        }
     }
 
     /// Retries throttled batches whose partition has capacity again or a different leader.
     mutating func releaseThrottledBatches(_ context: inout NodeContext) {
         for partition in self.throttledBatches.partitions {
             if let group = context.writableReplica(of: partition),
-                !context.admission.hasCapacityForChanges(group, context.catalog, now: context.turn.now)
+                !context.admission.hasCapacityForChanges(
+                    group,
+                    context.catalog,
+                    now: context.turn.now
+                )
             {
                 continue
             }
@@ -104,13 +137,17 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     private func rejectBatch(_ message: ReplicationBatch, _ context: inout NodeContext) {
         var reader = ByteReader(message.batch)
         guard let batch = try? ChangeBatch(from: &reader), batch.extent != .query else { return }
-        context.outbox.send(.replicated(self.makeResponse(.notAccepted, to: batch, in: message, context)), to: message.sourceNode)
+        context.outbox.send(
+            .replicated(self.makeResponse(.notAccepted, to: batch, in: message, context)),
+            to: message.sourceNode
+        )
     }
 
     private func makeResponse(
         _ outcome: ReplicationOutcome,
         to batch: ChangeBatch,
-        in message: ReplicationBatch, _ context: NodeContext
+        in message: ReplicationBatch,
+        _ context: NodeContext
     ) -> ReplicationResponse {
         ReplicationResponse(
             epoch: PartitionID(batch.epoch),
@@ -137,11 +174,19 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
         _ batch: ChangeBatch,
         from message: ReplicationBatch,
         on group: PartitionReplica,
-        until: Instant?, _ context: inout NodeContext
+        until: Instant?,
+        _ context: inout NodeContext
     ) {
-        var response = self.makeResponse(.appliedChunk(message.chunk), to: batch, in: message, context)
+        var response = self.makeResponse(
+            .appliedChunk(message.chunk),
+            to: batch,
+            in: message,
+            context
+        )
         if batch.extent == .query {
-            guard let changes = group.localChangeCount(for: batch.source, context.turn) else { return }
+            guard let changes = group.localChangeCount(for: batch.source, context.turn) else {
+                return
+            }
             response.outcome = .changeCount(query: message.chunk, by: group.id, changes: changes)
             return context.outbox.send(.replicated(response), to: message.sourceNode)
         }
@@ -149,7 +194,12 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
             response.outcome = .applied(upTo: ordinal)
         }
         guard
-            let unitsMax = context.admission.replicationUnitsLeft(for: batch, group, context.catalog, now: context.turn.now)
+            let unitsMax = context.admission.replicationUnitsLeft(
+                for: batch,
+                group,
+                context.catalog,
+                now: context.turn.now
+            )
         else { return self.throttleBatch(message, for: group, &context) }
         do throws(StoreError) {
             switch try group.evaluateRemoteBatch(batch, unitsMax: unitsMax, &context.turn) {
@@ -167,7 +217,12 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
                 guard let index = try? group.propose(proposal, &context.turn) else {
                     return self.holdBatch(message, until: until, &context)
                 }
-                context.admission.chargeReplicatedWrites(counts.costs, group, context.catalog, now: context.turn.now)
+                context.admission.chargeReplicatedWrites(
+                    counts.costs,
+                    group,
+                    context.catalog,
+                    now: context.turn.now
+                )
                 if let ordinal = counts.cutAt {
                     response.outcome = .gap(have: ordinal, sentAt: batch.sentAt)
                     if counts.isOutOfUnits {
@@ -185,7 +240,11 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
                 }
                 if !batch.changes.isEmpty, !counts.isOutOfUnits {
                     let bytes = message.batch.count
-                    context.admission.usage.recordReplication(bytes: bytes, from: batch.source, of: group.tableOrIndex)
+                    context.admission.usage.recordReplication(
+                        bytes: bytes,
+                        from: batch.source,
+                        of: group.tableOrIndex
+                    )
                 }
                 context.respondWhenApplied(index, in: group, with: .replication(message, response))
             }
@@ -195,7 +254,11 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     }
 
     /// Sends a local leader's changes to another region.
-    func sendReplicationBatch(_ shipment: OutgoingReplicationBatch, of group: PartitionReplica, _ context: inout NodeContext) {
+    func sendReplicationBatch(
+        _ shipment: OutgoingReplicationBatch,
+        of group: PartitionReplica,
+        _ context: inout NodeContext
+    ) {
         guard let table = context.catalog.tablePosition(of: group.tableOrIndex),
             let global = context.catalog.tables[table].global
         else { return }
@@ -224,9 +287,10 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
     }
 
     /// Continues the backfills of new replicas without waiting for a tick.
-    mutating func backfillEagerly(_ context: inout NodeContext) {
+    mutating func advanceBackfillsNow(_ context: inout NodeContext) {
         self.retryHeldBatches(&context)
-        for position in context.catalog.unsettled where context.catalog.tables[position].global != nil {
+        for position in context.catalog.unsettled
+        where context.catalog.tables[position].global != nil {
             for partition in context.catalog.partitions(of: context.catalog.tables[position].id) {
                 guard let group = context.groups[partition: partition.id], group.canContinueBackfill
                 else { continue }
@@ -238,7 +302,7 @@ var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatche
 
 extension ReplicationBatch {
     /// Returns a copy that contains only the changes of `batch` within `keys`.
-    fileprivate func restricted(to keys: KeyRange, of batch: ChangeBatch) -> ReplicationBatch {
+    fileprivate func filtered(toRange keys: KeyRange, of batch: ChangeBatch) -> ReplicationBatch {
         var own = batch
         own.changes.removeAll { $0.key.count >= ItemKey.bytesMin && !keys.contains($0.key) }
         var share = self

@@ -10,7 +10,7 @@ import RaftGroups
 
 /// Drives the node's replicas and executes their outputs.
 extension Node {
-    mutating func receiveRaft(
+    mutating func receiveRaftMessage(
         _ id: PartitionID,
         from: ReplicaID,
         to: ReplicaID,
@@ -19,8 +19,12 @@ extension Node {
         guard self.context.identity?.isSameNodeIncarnation(as: to) == true else { return }
         guard let group = self.replicas.findOrCreateReplica(id, as: to, &self.context) else {
             // The sender's catalog may already have a new group that the local one lacks.
-            if message.canStartReplica, self.replicas.earlyMessages.count < NodeLimits.earlyMessagesMax {
-                self.replicas.earlyMessages.append(BufferedRaftMessage(group: id, from: from, to: to, message: message))
+            if message.canStartReplica,
+                self.replicas.earlyMessages.count < NodeLimits.earlyMessagesMax
+            {
+                self.replicas.earlyMessages.append(
+                    BufferedRaftMessage(group: id, from: from, to: to, message: message)
+                )
             }
             return
         }
@@ -32,22 +36,26 @@ extension Node {
             self.rebalancer.throttle.recordReceived(bytes: message.entryBytes)
         }
         // A replica with an abandoned snapshot is empty until it resets, and must not acknowledge.
-        if group.receiveRaftMessage(message, from: from, &self.context.turn) { self.finishStep(of: group) }
+        if group.receiveRaftMessage(message, from: from, &self.context.turn) {
+            self.executeOutputsAndMarkDirty(of: group)
+        }
     }
 
     /// Delivers the buffered messages of groups that the local catalog now lists.
-    mutating func deliverEarlyMessages() {
+    mutating func deliverBufferedRaftMessages() {
         guard !self.replicas.earlyMessages.isEmpty else { return }
         let waiting = self.replicas.earlyMessages
         self.replicas.earlyMessages.removeAll(keepingCapacity: true)
         for entry in waiting {
-            guard self.context.groups[entry.group] != nil || self.context.ownReplica(of: entry.group) == entry.to
+            guard
+                self.context.groups[entry.group] != nil
+                    || self.context.localReplicaID(of: entry.group) == entry.to
             else {
                 let isFutureGroup = entry.group >= self.context.catalog.map.nextPartition
                 if isFutureGroup { self.replicas.earlyMessages.append(entry) }
                 continue
             }
-            self.receiveRaft(entry.group, from: entry.from, to: entry.to, entry.message)
+            self.receiveRaftMessage(entry.group, from: entry.from, to: entry.to, entry.message)
         }
     }
 
@@ -55,24 +63,30 @@ extension Node {
     ///
     /// Calls to it fail, its followers start elections, and local leaders stop sending to it.
     mutating func handleNodeLost(_ node: NodeID) {
-        self.failCalls(to: node)
-        for case let group? in self.context.groups.slots where group.handleNodeLost(node, &self.context.turn) {
-            self.finishStep(of: group)
+        self.failPeerCalls(to: node)
+        for case let group? in self.context.groups.slots
+        where group.handleNodeLost(node, &self.context.turn) {
+            self.executeOutputsAndMarkDirty(of: group)
         }
     }
 
     /// Resumes traffic with a lost node that sends heartbeats again.
-    mutating func handleNodeReturned(_ node: NodeID) {
+    mutating func handleNodeReachable(_ node: NodeID) {
         for case let group? in self.context.groups.slots {
-            if group.handleNodeReturned(node, &self.context.turn) { self.finishStep(of: group) }
-            if group.handleConnectionReset(node, &self.context.turn) { self.finishStep(of: group) }
+            if group.handleNodeReturned(node, &self.context.turn) {
+                self.executeOutputsAndMarkDirty(of: group)
+            }
+            if group.handleConnectionReset(node, &self.context.turn) {
+                self.executeOutputsAndMarkDirty(of: group)
+            }
         }
     }
 
     /// Handles a node's restart, which leaves the groups that it led without a leader.
     mutating func handleNodeRestarted(_ node: NodeID) {
-        for case let group? in self.context.groups.slots where group.handleNodeRestarted(node, &self.context.turn) {
-            self.finishStep(of: group)
+        for case let group? in self.context.groups.slots
+        where group.handleNodeRestarted(node, &self.context.turn) {
+            self.executeOutputsAndMarkDirty(of: group)
         }
     }
 
@@ -81,56 +95,61 @@ extension Node {
         guard self.context.timers.isDue(every: 2) else { return }
         for group in self.context.turn.scheduler.takeReplicasToTick() {
             group.tickRaft(&self.context.turn)
-            self.finishStep(of: group)
+            self.executeOutputsAndMarkDirty(of: group)
         }
     }
 
     /// Executes a replica's outputs after an input, and schedules its end-of-turn flush.
-    mutating func finishStep(of group: RaftGroupReplica) {
-        self.executeOutputs(of: group)
+    mutating func executeOutputsAndMarkDirty(of group: RaftGroupReplica) {
+        self.executeReplicaOutputs(of: group)
         self.context.turn.scheduler.markDirty(group)
     }
 
     /// Ends the turn for one replica: flushes Raft, feeds its readers and persists its state.
-    mutating func flush(_ group: RaftGroupReplica) {
+    mutating func flushReplica(_ group: RaftGroupReplica) {
         guard group.isHosted else { return }
         defer { group.propagateLogError(&self.context.turn) }
         guard group.flushRaft(&self.context.turn) else { return }
-        self.executeOutputs(of: group)
+        self.executeReplicaOutputs(of: group)
         if let group = group as? PartitionReplica, group.hasReaders, group.isHosted {
-            self.feedReaders(of: group)
+            self.publishCommittedChanges(of: group)
         }
-        if group.isHosted { group.endFlush(&self.context.turn) }
+        if group.isHosted { group.finishRaftFlush(&self.context.turn) }
     }
 
     /// Sends what a partition committed to its children, its voter, regions, indexes and archive.
-    private mutating func feedReaders(of group: PartitionReplica) {
+    private mutating func publishCommittedChanges(of group: PartitionReplica) {
         if group.isRepartitioning {
             group.transferToChildren(&self.context.turn)
-            self.executeOutputs(of: group)
+            self.executeReplicaOutputs(of: group)
             guard group.isHosted else { return }
             group.trimChangeFeedCache()
         }
         if self.context.features.hasStrongTables, group.needsVoterFlush {
             self.context.features.recordFeatures(of: group)
-            group.flushVoter(&self.context.turn)
-            self.executeOutputs(of: group)
-            for action in self.strong.applyCommittedEntries(group, &self.context.admission, self.context.catalog, &self.context.turn) {
-                self.performStrongAction(action, group)
+            group.flushVoterStateAndMessages(&self.context.turn)
+            self.executeReplicaOutputs(of: group)
+            for action in self.strong.applyCommittedEntries(
+                group,
+                &self.context.admission,
+                self.context.catalog,
+                &self.context.turn
+            ) {
+                self.performMRSCAction(action, group)
             }
         }
         if group.hasFeedConsumers {
             group.replicateToRegions(&self.context.turn)
-            self.executeOutputs(of: group)
-            self.feedIndexes(group)
+            self.executeReplicaOutputs(of: group)
+            self.sendIndexUpdates(group)
             guard group.isHosted else { return }
             group.archivePendingEntries(&self.context.turn)
-            self.executeOutputs(of: group)
+            self.executeReplicaOutputs(of: group)
         }
     }
 
     /// Executes a replica's outputs in order.
-    mutating func executeOutputs(of group: RaftGroupReplica) {
+    mutating func executeReplicaOutputs(of group: RaftGroupReplica) {
         guard self.context.turn.hasOutputs else { return }
         var outputs = self.context.turn.takeOutputs()
         for index in outputs.indices {
@@ -144,26 +163,42 @@ extension Node {
                 }
                 let raft = Message.raft(group.id, from: group.replica, to: peer, message)
                 self.context.outbox.send(raft, to: peer.node)
-            case .waiterCompleted(let ticket): self.acknowledge(self.context.takeResponse(ticket, isApplied: true), of: group)
-            case .waiterFailed(let ticket, let wasRead): self.reportUnknownOutcome(self.context.takeResponse(ticket, isApplied: false), wasRead: wasRead)
-            case .apply(let entries, let group): self.apply(entries, of: group)
+            case .waiterCompleted(let ticket):
+                self.acknowledgeAppliedRequest(
+                    self.context.takePendingResponse(ticket, isApplied: true),
+                    of: group
+                )
+            case .waiterFailed(let ticket, let wasRead):
+                self.reportUnknownOutcome(
+                    self.context.takePendingResponse(ticket, isApplied: false),
+                    wasRead: wasRead
+                )
+            case .apply(let entries, let group): self.applyCatalogEntries(entries, of: group)
             case .leaderReady(let group): self.beginLeading(group)
             case .becameFollower: self.snapshots.cancelSnapshots(of: group.id, &self.context)
-            case .snapshotNeeded(let peer): self.snapshots.beginSnapshot(group, to: peer, &self.rebalancer, &self.context)
+            case .snapshotNeeded(let peer):
+                self.snapshots.beginSnapshot(group, to: peer, &self.rebalancer, &self.context)
             case .transferProgressed(let group):
-                guard let report = RepartitionReporter.makeTransferReport(ofParent: group, now: self.context.turn.now) else {
+                guard
+                    let report = RepartitionReporter.makeTransferReport(
+                        ofParent: group,
+                        now: self.context.turn.now
+                    )
+                else {
                     break
                 }
                 self.sendToCatalogLeader(.lineage(report))
             case .archive(let write): self.context.outbox.addEffect(.archive(write))
             case .vote(let message, let node, let group):
-                guard let envelope = QuorumMessageEnvelope(message, of: group, self.context.catalog) else { break }
+                guard let envelope = QuorumMessageEnvelope(message, of: group, self.context.catalog)
+                else { break }
                 self.context.outbox.send(.quorum(envelope), to: node)
             case .rejected(let ticket, let rejection):
-                self.performStrongAction(self.strong.handleRejection(ticket, rejection), nil)
-            case .replicate(let shipment, let group): self.replicator.sendReplicationBatch(shipment, of: group, &self.context)
+                self.performMRSCAction(self.strong.handleRejection(ticket, rejection), nil)
+            case .replicate(let shipment, let group):
+                self.replicator.sendReplicationBatch(shipment, of: group, &self.context)
             case .feed(let origin, let batch, let partition, let group):
-                self.sendFeedBatch(batch, origin, to: partition, of: group)
+                self.sendChangeFeedBatch(batch, origin, to: partition, of: group)
             }
         }
         outputs.clear()
@@ -174,7 +209,9 @@ extension Node {
     private mutating func beginLeading(_ group: PartitionReplica) {
         group.beginLeading(&self.context.turn)
         self.context.features.recordFeatures(of: group)
-        if let ready = ProgressReporter.readyReport(of: group, self.context) { self.sendToCatalogLeader(ready) }
+        if let ready = PartitionProgressReporter.partitionReadyReport(of: group, self.context) {
+            self.sendToCatalogLeader(ready)
+        }
     }
 
     /// Collects old tombstones that are no longer needed to reject delayed writes.
@@ -188,16 +225,16 @@ extension Node {
         guard now > age else { return }
         for case let group? in self.context.groups.partitions {
             group.sweepTombstones(before: now - age, every: period, &self.context.turn)
-            self.executeOutputs(of: group)
+            self.executeReplicaOutputs(of: group)
         }
     }
 
     /// Routes a message to an MRSC partition's voter; the sender retransmits dropped messages.
-    mutating func receive(_ envelope: QuorumMessageEnvelope) {
+    mutating func routeQuorumMessage(_ envelope: QuorumMessageEnvelope) {
         guard let partition = envelope.findPartition(in: self.context.catalog) else { return }
         if let group = self.context.groups[partition: partition.id], group.isLeader {
             group.receiveQuorumMessage(envelope.message, &self.context.turn)
-            self.executeOutputs(of: group)
+            self.executeReplicaOutputs(of: group)
         } else if !envelope.isRelayed, let node = self.context.forwardingTarget(for: partition) {
             var relayed = envelope
             relayed.isRelayed = true

@@ -11,7 +11,8 @@ import RaftGroups
 /// Builds a partition's state machine from the catalog and the store.
 enum PartitionLoader {
     /// Returns the metadata that the partitions of a table or global index need.
-    private static func descriptor(_ id: TableID, _ context: NodeContext) -> TableDescriptor? {
+    private static func tableDescriptor(for id: TableID, _ context: NodeContext) -> TableDescriptor?
+    {
         var descriptor: TableDescriptor
         if let table = context.catalog.liveOrDeletedTable(id) {
             descriptor = TableDescriptor(
@@ -38,7 +39,8 @@ enum PartitionLoader {
 
     /// Returns an empty partition, or nil for the catalog group and for unknown IDs.
     static func emptyPartition(_ id: PartitionID, _ context: NodeContext) -> Partition? {
-        guard let home = context.catalog.tableID(of: id), let descriptor = self.descriptor(home, context),
+        guard let home = context.catalog.tableID(of: id),
+            let descriptor = self.tableDescriptor(for: home, context),
             let placed = context.catalog.placement(of: id)
         else { return nil }
         var partition = Partition(
@@ -53,9 +55,12 @@ enum PartitionLoader {
     }
 
     /// Loads a partition from the store, or returns nil if the catalog does not list it.
-    static func restorePartition(_ stored: RaftGroupStorage, _ context: NodeContext) throws(StoreError) -> Partition? {
+    static func restorePartition(_ stored: RaftGroupStorage, _ context: NodeContext)
+        throws(StoreError) -> Partition?
+    {
         let id = stored.id
-        guard let home = context.catalog.tableID(of: id), let descriptor = self.descriptor(home, context),
+        guard let home = context.catalog.tableID(of: id),
+            let descriptor = self.tableDescriptor(for: home, context),
             let placed = context.catalog.placement(of: id)
         else { return nil }
         var partition = try Partition.load(
@@ -66,15 +71,16 @@ enum PartitionLoader {
             isChild: placed.generation > 0,
             from: context.turn.store
         )
-        try self.replay(stored, &partition, context)
+        try self.replayLog(from: stored, into: &partition, context)
         self.applyTestSettings(to: &partition, of: home, context)
         return partition
     }
 
     /// Replays the log entries that the item store had not persisted.
-    private static func replay(
-        _ stored: RaftGroupStorage,
-        _ partition: inout Partition, _ context: NodeContext
+    private static func replayLog(
+        from stored: RaftGroupStorage,
+        into partition: inout Partition,
+        _ context: NodeContext
     ) throws(StoreError) {
         let store = context.turn.store
         try stored.replayLog(after: LogIndex(partition.appliedIndex)) { entry throws(StoreError) in
@@ -84,21 +90,30 @@ enum PartitionLoader {
                 partition.skipEntry(entry.index.value)
             }
         }
-        partition.persistMeta(into: store)
+        partition.persistMetadata(into: store)
         try context.turn.storage.commitReplayedWrites()
         partition.storeDidCommit()
     }
 
     /// Passes the injected bug and the history recording settings to a partition.
-    private static func applyTestSettings(to partition: inout Partition, of table: TableID, _ context: NodeContext) {
+    private static func applyTestSettings(
+        to partition: inout Partition,
+        of table: TableID,
+        _ context: NodeContext
+    ) {
         partition.bug = context.settings.bug
         guard context.settings.recordsApplies else { return }
         let initialMembers = context.catalog.initialPartitions(of: table)
-        partition.startRecordingWrites(initialPartitions: initialMembers, isHybrid: context.settings.usesHybridClock)
+        partition.startRecordingWrites(
+            initialPartitions: initialMembers,
+            isHybrid: context.settings.usesHybridClock
+        )
     }
 
     /// Returns the consumers of a table's changes; an index has none.
-    static func subscribers(of id: TableID, _ context: NodeContext) -> ChangeFeedSubscribers {
+    static func changeFeedSubscribers(of id: TableID, _ context: NodeContext)
+        -> ChangeFeedSubscribers
+    {
         var readers = ChangeFeedSubscribers()
         readers.version = context.catalog.version
         guard let table = context.catalog.liveOrDeletedTable(id) else { return readers }
@@ -109,7 +124,9 @@ enum PartitionLoader {
         // An MRSC table needs no asynchronous replication, because all regions share its log.
         readers.isGlobal = table.isGlobal && !table.isStrong
         let others = (table.global?.replicas ?? []).filter { $0.region != own && !table.isStrong }
-        readers.hasLeavingRegion = others.contains { $0.status == .deleting || $0.disassociation != nil }
+        readers.hasLeavingRegion = others.contains {
+            $0.status == .deleting || $0.disassociation != nil
+        }
         readers.isLeaving = table.global?.status(of: own) == .deleting
         readers.regions = others.filter { $0.status != .deleting }.map {
             .init(
@@ -130,7 +147,7 @@ enum PartitionLoader {
             readers.stream = .init(readers.stream?.id ?? StreamID(since), [.old, .new])
         }
         readers.archive = table.options.archive.map {
-            .init(id: $0.id, isEnding: table.awaitsArchive(in: own))
+            .init(id: $0.id, isEnding: table.isDeletionAwaitingBackup(in: own))
         }
         readers.triggers = table.streamReaders.map(\.number)
         return readers

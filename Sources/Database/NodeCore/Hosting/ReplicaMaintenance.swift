@@ -11,10 +11,12 @@ import RaftGroups
 /// The periodic work of partitions: change feeds, index readers and TTL.
 enum ReplicaMaintenance {
     /// Runs the timers of replication, shared logs, indexes, streams and archives.
-    static func tickFeeds(_ context: inout NodeContext) {
+    static func runChangeFeedTimers(_ context: inout NodeContext) {
         // Changes may still be held by a delay that has since been removed.
         if !context.settings.replicationDelay.isNone || context.timers.isDue(every: 25) {
-            for case let group? in context.groups.partitions { group.releaseDelayedChanges(&context.turn) }
+            for case let group? in context.groups.partitions {
+                group.releaseDelayedChanges(&context.turn)
+            }
         }
         if context.timers.isDue(every: 25) { context.groups.runReplicationTimers(&context.turn) }
         if context.features.hasStrongTables, context.timers.isDue(every: 2) {
@@ -26,17 +28,24 @@ enum ReplicaMaintenance {
         guard context.timers.isDue(every: 5) else { return }
         if context.timers.isDue(every: 25) {
             self.reconcileIndexReaders(&context)
-            context.groups.enforceStreamRetention(bytesMax: context.settings.streamBytesMax, &context.turn)
+            context.groups.enforceStreamRetention(
+                bytesMax: context.settings.streamBytesMax,
+                &context.turn
+            )
         }
-        for case let group? in context.groups.partitions { group.scheduleIndexUpdates(&context.turn) }
-        if context.features.hasBackups { ArchiveController.advanceWatermarks(context.groups, &context.turn) }
+        for case let group? in context.groups.partitions {
+            group.scheduleIndexUpdates(&context.turn)
+        }
+        if context.features.hasBackups {
+            ArchiveController.advanceArchiveWatermarks(context.groups, &context.turn)
+        }
     }
 
-    /// The maximum number of partitions that one call of `sweepExpired` advances.
+    /// The maximum number of partitions that one call of `sweepExpiredItems` advances.
     private static let expirySlotsMax = 32
 
     /// Advances the TTL sweeps of the partitions that this node leads.
-    static func sweepExpired(_ context: inout NodeContext) {
+    static func sweepExpiredItems(_ context: inout NodeContext) {
         // Without a catalog leader, this node cannot know that TTL is still enabled.
         guard context.timers.isDue(every: 5), context.isReady else { return }
         var left = Self.expirySlotsMax
@@ -59,7 +68,10 @@ enum ReplicaMaintenance {
                 )
                 if hasSwept == true { left -= 1 }
             }
-            context.admission.usage.recordTTLDeletions(context.turn.takeExpiredCount(), of: table.id)
+            context.admission.usage.recordTTLDeletions(
+                context.turn.takeExpiredItemCount(),
+                of: table.id
+            )
         }
     }
 

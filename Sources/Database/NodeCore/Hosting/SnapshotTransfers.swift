@@ -45,14 +45,23 @@ extension SnapshotChunk {
 
 /// Sends and receives Raft snapshots, one acknowledged chunk at a time.
 struct SnapshotTransfers {
-private(set) var outgoingSnapshots: SlotMap<OutgoingSnapshot>
+    private(set) var outgoingSnapshots: SlotMap<OutgoingSnapshot>
 
-/// Starts stream IDs at `firstGeneration`, so that they differ from an earlier process's.
-init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration: firstGeneration) }
+    /// Starts stream IDs at `firstGeneration`, so that they differ from an earlier process's.
+    init(firstGeneration: UInt32) {
+        self.outgoingSnapshots = SlotMap(firstGeneration: firstGeneration)
+    }
 
-    private static let snapshotSpaces: [StoreKeyspace] = [.meta, .item, .ledger, .index, .transaction]
+    private static let snapshotSpaces: [StoreKeyspace] = [
+        .meta, .item, .ledger, .index, .transaction,
+    ]
 
-    mutating func beginSnapshot(_ group: RaftGroupReplica, to peer: ReplicaID, _ rebalancer: inout RebalanceController, _ context: inout NodeContext) {
+    mutating func beginSnapshot(
+        _ group: RaftGroupReplica,
+        to peer: ReplicaID,
+        _ rebalancer: inout RebalanceController,
+        _ context: inout NodeContext
+    ) {
         let id = group.id
         guard self.outgoingSnapshots.ids(where: { $0.group == id && $0.peer == peer }).isEmpty
         else { return }
@@ -60,7 +69,8 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
         // case the snapshot fails and is requested again.
         let base = group.logBounds.base
         guard self.outgoingSnapshots.count < NodeLimits.snapshotStreamsMax,
-            let metadata = RaftGroupStorage(id, context.turn.storage).metadata, base.index <= metadata.applied
+            let metadata = RaftGroupStorage(id, context.turn.storage).metadata,
+            base.index <= metadata.applied
         else { return group.snapshotEnded(to: peer, succeeded: false, now: context.turn.now) }
         group.snapshotBegan(to: peer, asOf: metadata.applied, now: context.turn.now)
         context.turn.storage.journal.pinLog(id)
@@ -85,7 +95,10 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
     }
 
     /// Resumes throttled snapshots, starting with the one that has waited longest.
-    mutating func resumeSnapshots(_ rebalancer: inout RebalanceController, _ context: inout NodeContext) {
+    mutating func resumeSnapshots(
+        _ rebalancer: inout RebalanceController,
+        _ context: inout NodeContext
+    ) {
         let held = self.outgoingSnapshots.ids(where: \.isHeld).sorted {
             self.outgoingSnapshots[$0]!.deadline < self.outgoingSnapshots[$1]!.deadline
         }
@@ -93,7 +106,11 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
     }
 
     /// Sends the next chunk of a snapshot.
-    private mutating func sendSnapshotChunk(_ stream: UInt64, _ rebalancer: inout RebalanceController, _ context: inout NodeContext) {
+    private mutating func sendSnapshotChunk(
+        _ stream: UInt64,
+        _ rebalancer: inout RebalanceController,
+        _ context: inout NodeContext
+    ) {
         guard var snapshot = self.outgoingSnapshots[stream],
             let group = context.groups[snapshot.group]
         else { return self.endSnapshot(stream, succeeded: false, &context) }
@@ -133,7 +150,9 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
     }
 
     /// Returns the next log entries, or none once the whole log is sent.
-    private func readSnapshotEntries(_ snapshot: inout OutgoingSnapshot, _ context: NodeContext) throws(StoreError) -> [Entry] {
+    private func readSnapshotEntries(_ snapshot: inout OutgoingSnapshot, _ context: NodeContext)
+        throws(StoreError) -> [Entry]
+    {
         guard snapshot.lastSent.index < snapshot.header.applied else { return [] }
         let entries = try context.turn.storage.journal.readEntries(
             of: snapshot.group,
@@ -153,7 +172,8 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
 
     private func readSnapshotRecords(
         _ snapshot: inout OutgoingSnapshot,
-        into records: inout [SnapshotChunk.Record], _ context: NodeContext
+        into records: inout [SnapshotChunk.Record],
+        _ context: NodeContext
     ) throws(StoreError) {
         var bytes = 0
         let bytesMax = snapshot.maxChunkBytes(context.settings)
@@ -173,7 +193,7 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
                 last = key
                 var value = Array(value)
                 if context.settings.bug == .snapshotWithoutStamps, space == .item {
-                    value = Self.withoutTimestamp(key: key, value: value)
+                    value = Self.recordWithoutTimestamp(key: key, value: value)
                 }
                 records.append(.init(space: space.rawValue, key: key, value: value))
                 bytes += key.count + value.count
@@ -184,7 +204,8 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
                 return
             }
             let following = Self.snapshotSpaces.drop { $0 != space }.dropFirst()
-            guard let next = following.first(where: { !self.isOmittedByBug($0, context) }) else {
+            guard let next = following.first(where: { !self.injectedBugOmitsKeyspace($0, context) })
+            else {
                 snapshot.isLastSent = true
                 return
             }
@@ -193,14 +214,14 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
         }
     }
 
-    /// Implements ``Bug/snapshotWithoutEntries`` and ``Bug/snapshotWithoutMarks``.
-    private func isOmittedByBug(_ space: StoreKeyspace, _ context: NodeContext) -> Bool {
+    /// Implements ``InjectedBug/snapshotWithoutEntries`` and ``InjectedBug/snapshotWithoutMarks``.
+    private func injectedBugOmitsKeyspace(_ space: StoreKeyspace, _ context: NodeContext) -> Bool {
         space == .index && context.settings.bug == .snapshotWithoutEntries
             || space == .transaction && context.settings.bug == .snapshotWithoutMarks
     }
 
-    /// Implements ``Bug/snapshotWithoutStamps`` by making a record lose every conflict.
-    private static func withoutTimestamp(key: [UInt8], value: [UInt8]) -> [UInt8] {
+    /// Implements ``InjectedBug/snapshotWithoutStamps`` by making a record lose every conflict.
+    private static func recordWithoutTimestamp(key: [UInt8], value: [UInt8]) -> [UInt8] {
         guard let record = try? ItemRecord(value) else { return value }
         let stripped = ItemRecord(
             key: ItemKey(trusted: Array(key.dropFirst(8))),
@@ -215,12 +236,16 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
         _ group: PartitionID,
         from: ReplicaID,
         stream: UInt64,
-        sequence: UInt64, _ rebalancer: inout RebalanceController, _ context: inout NodeContext
+        sequence: UInt64,
+        _ rebalancer: inout RebalanceController,
+        _ context: inout NodeContext
     ) {
         guard var snapshot = self.outgoingSnapshots[stream], snapshot.group == group,
             snapshot.peer == from, snapshot.sequence == sequence
         else { return }
-        guard !snapshot.isLastSent else { return self.endSnapshot(stream, succeeded: true, &context) }
+        guard !snapshot.isLastSent else {
+            return self.endSnapshot(stream, succeeded: true, &context)
+        }
         snapshot.sequence += 1
         self.outgoingSnapshots[stream] = snapshot
         self.sendSnapshotChunk(stream, &rebalancer, &context)
@@ -249,11 +274,16 @@ init(firstGeneration: UInt32) { self.outgoingSnapshots = SlotMap(firstGeneration
         }
     }
 
-    func receiveChunk(_ chunk: SnapshotChunk, _ rebalancer: inout RebalanceController, _ replicas: inout ReplicaHost, _ context: inout NodeContext) {
+    func receiveChunk(
+        _ chunk: SnapshotChunk,
+        _ rebalancer: inout RebalanceController,
+        _ replicas: inout ReplicaHost,
+        _ context: inout NodeContext
+    ) {
         guard let group = replicas.findOrCreateReplica(chunk.group, as: chunk.to, &context),
             group.receiveSnapshotChunk(chunk, &context.turn)
         else { return }
-        if chunk.group == .catalog, chunk.header != nil { CatalogStorage.preserveCatalog(context) }
+        if chunk.group == .catalog, chunk.header != nil { CatalogStorage.saveCatalogCopy(context) }
         if context.catalog.isMoveTarget(chunk.to, in: group) {
             rebalancer.throttle.recordReceived(bytes: chunk.bytes)
         }

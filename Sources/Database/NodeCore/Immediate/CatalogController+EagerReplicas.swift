@@ -31,7 +31,12 @@ struct GlobalTableSyncCache {
 /// sends each version once, and the receiver handles that state again whenever its own catalog has
 /// changed, which has the effect of a repetition. The periodic rounds still repair any loss.
 extension CatalogController {
-    mutating func cacheNotice(_ notice: GlobalTableSyncRequest, of table: String, from sender: NodeID, _ context: inout NodeContext) {
+    mutating func cacheSyncRequest(
+        _ notice: GlobalTableSyncRequest,
+        of table: String,
+        from sender: NodeID,
+        _ context: inout NodeContext
+    ) {
         context.timers.beginEagerReconcile(now: context.turn.now)
         self.eagerSync.notices.removeAll { $0.table == table && $0.sender == sender }
         guard self.eagerSync.notices.count < GlobalTableSyncCache.noticesMax else { return }
@@ -40,36 +45,46 @@ extension CatalogController {
         )
     }
 
-/// Takes the next steps of the tables that clients wait for, without waiting for a round.
-mutating func reconcileAwaitedTables(_ context: inout NodeContext) {
-guard context.leadsCatalog(now: context.turn.now), context.groups[.catalog]?.waiterCount == 0 else {
+    /// Takes the next steps of the tables that clients wait for, without waiting for a round.
+    mutating func reconcileAwaitedTables(_ context: inout NodeContext) {
+        guard context.leadsCatalog(now: context.turn.now),
+            context.groups[.catalog]?.waiterCount == 0
+        else {
             return
         }
         for wait in self.tableWaits {
             guard case .committed = wait.stage, let table = context.catalog.table(wait.table),
                 table.global == nil
             else { continue }
-            self.execute(self.reconciler.nextSteps(for: table, in: context.catalog), &context)
+            self.executeReconcileActions(
+                self.reconciler.nextSteps(for: table, in: context.catalog),
+                &context
+            )
         }
         self.reconcileReplicasEagerly(&context)
-}
+    }
 
     /// Runs the catalog leader's round over the global tables.
     private mutating func reconcileReplicasEagerly(_ context: inout NodeContext) {
         for index in self.eagerSync.notices.indices
         where self.eagerSync.notices[index].handledAt != context.catalog.version {
             self.eagerSync.notices[index].handledAt = context.catalog.version
-            self.handleSyncRequest(self.eagerSync.notices[index].request, isRepeated: true, &context)
+            self.handleSyncRequest(
+                self.eagerSync.notices[index].request,
+                isRepeated: true,
+                &context
+            )
         }
         // A round over a table with a proposal in flight would propose a stale change.
         guard context.groups[.catalog]?.waiterCount == 0 else { return }
         self.reconciler.unskewedTime = context.turn.clocks.unskewed
         let sent = self.eagerSync.sent
-        let steps = self.reconciler.reconcile(context.catalog, onlyGlobalTables: true).filter { step in
+        let steps = self.reconciler.reconcile(context.catalog, onlyGlobalTables: true).filter {
+            step in
             guard case .sendRecord(_, let table) = step else { return true }
             self.eagerSync.sent[table.id] = table.version
             return sent[table.id] != table.version
         }
-        self.execute(steps, &context)
+        self.executeReconcileActions(steps, &context)
     }
 }

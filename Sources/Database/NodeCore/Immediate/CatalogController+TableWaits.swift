@@ -24,9 +24,15 @@ struct WaitingTableRequest {
 /// DynamoDB's normal response with a transient status, and continues in the background.
 extension CatalogController {
     /// Responds to a committed change of `table`, or starts to wait for its completion.
-    mutating func respondToChange(of request: CatalogRequest, changing table: TableRecord, _ context: inout NodeContext) -> RouteAction {
+    mutating func respondToTableChange(
+        of request: CatalogRequest,
+        changing table: TableRecord,
+        _ context: inout NodeContext
+    ) -> RouteAction {
         let description = self.description(of: table, context)
-        guard context.settings.isImmediate, !self.isComplete(request.operation, on: table, context) else {
+        guard context.settings.isImmediate,
+            !self.isOperationComplete(request.operation, on: table, context)
+        else {
             return .succeed(request.response ?? .tableChanged(description))
         }
         self.tableWaits.append(
@@ -37,19 +43,20 @@ extension CatalogController {
                 deadline: context.turn.now + NodeLimits.tableChangeTimeout
             )
         )
-    return .wait
-}
+        return .wait
+    }
 
     /// Queues an UpdateTable or DeleteTable that failed because an earlier change is in progress.
     ///
     /// A change that is complete in one region can still be in progress in another.
     ///
     /// - Returns: false if the caller is to return the error now.
-    mutating func queue(
+    mutating func enqueueIfTableBusy(
         _ operation: TableOperation,
         _ origin: OperationOrigin,
         after error: ServiceError,
-        until deadline: Instant, _ context: inout NodeContext
+        until deadline: Instant,
+        _ context: inout NodeContext
     ) -> Bool {
         guard context.settings.isImmediate, error.kind == .resourceInUse else { return false }
         let name: String
@@ -58,28 +65,36 @@ extension CatalogController {
         case .delete(let table): name = table
         default: return false
         }
-        guard let table = context.catalog.table(named: name), !self.isStable(table) else {
+        guard let table = context.catalog.table(named: name), !self.isTableStable(table) else {
             return false
         }
         let request = CatalogRequest(operation, origin, retryUntil: deadline, table: name)
         self.tableWaits.append(
-            WaitingTableRequest(request: request, table: table.id, stage: .queued(error), deadline: deadline)
+            WaitingTableRequest(
+                request: request,
+                table: table.id,
+                stage: .queued(error),
+                deadline: deadline
+            )
         )
         return true
     }
 
-/// Returns the next step of a held table change, which is `wait` until the table is ready.
-    mutating func release(_ wait: WaitingTableRequest, _ context: inout NodeContext)  -> RouteAction {
+    /// Returns the next step of a held table change, which is `wait` until the table is ready.
+    mutating func nextAction(forWaiting wait: WaitingTableRequest, _ context: inout NodeContext)
+        -> RouteAction
+    {
         let (request, table) = (wait.request, context.catalog.table(wait.table))
         let isOverdue = wait.deadline <= context.turn.now
         switch wait.stage {
         case .queued(let error) where isOverdue: return .fail(error)
         case .queued:
-            if let table, !self.isStable(table) { return .wait }
+            if let table, !self.isTableStable(table) { return .wait }
             return .reroute(.table(request.operation))
         case .committed(var description):
             if let table {
-                guard isOverdue || self.isComplete(request.operation, on: table, context) else {
+                guard isOverdue || self.isOperationComplete(request.operation, on: table, context)
+                else {
                     return .wait
                 }
                 description = self.description(of: table, context)
@@ -90,24 +105,30 @@ extension CatalogController {
         }
     }
 
-    private func isStable(_ table: TableRecord) -> Bool {
+    private func isTableStable(_ table: TableRecord) -> Bool {
         guard !table.isInTransition, table.global?.hasDisassociation != true else { return false }
         guard let replicas = table.global?.replicas else { return true }
         // A strongly consistent table with one replica left is about to become a regional table.
         return replicas.allSatisfy { $0.status == .active } && (table.isGlobal || !table.isStrong)
     }
 
-    private func isComplete(_ operation: TableOperation, on table: TableRecord, _ context: NodeContext) -> Bool {
+    private func isOperationComplete(
+        _ operation: TableOperation,
+        on table: TableRecord,
+        _ context: NodeContext
+    ) -> Bool {
         switch operation {
-        case .create: return self.isStable(table)
+        case .create: return self.isTableStable(table)
         case .delete: return false
-        case .update(let update) where update.disassociation != nil: return self.isStable(table)
+        case .update(let update) where update.disassociation != nil:
+            return self.isTableStable(table)
         case .update(let update) where update.replicas.isEmpty: return !table.isInTransition
         case .update:
             // Only the catalog's leader learns which version of the table the other regions have.
             let awaitsRegions =
-                context.catalogLeader == context.settings.id && !self.reconciler.isConfirmedByAllRegions(table)
-            return self.isStable(table) && !awaitsRegions
+                context.catalogLeader == context.settings.id
+                && !self.reconciler.isConfirmedByAllRegions(table)
+            return self.isTableStable(table) && !awaitsRegions
         case .option(.updateTimeToLive):
             let status = table.options.timeToLive?.status
             return status != .enabling && status != .disabling

@@ -15,11 +15,15 @@ struct UnindexedWrite {
 /// Leaders serve all reads in this mode, so a later read of an index observes the write. Index
 /// maintenance itself stays asynchronous; only the response waits.
 struct IndexBarrier {
-/// Writes whose acknowledgement waits for the global indexes.
-var unindexed: [UnindexedWrite] = []
+    /// Writes whose acknowledgement waits for the global indexes.
+    var unindexed: [UnindexedWrite] = []
 
     /// Holds a write's response until it is indexed, or returns false if it can be sent now.
-    mutating func holdUntilIndexed(_ pending: PendingResponse, _ group: RaftGroupReplica, _ context: inout NodeContext) -> Bool {
+    mutating func holdUntilIndexed(
+        _ pending: PendingResponse,
+        _ group: RaftGroupReplica,
+        _ context: inout NodeContext
+    ) -> Bool {
         guard pending.acknowledgesWrite,
             let entry = (group as? PartitionReplica)?.lastUnindexedEntry
         else { return false }

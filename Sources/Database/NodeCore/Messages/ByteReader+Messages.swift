@@ -7,7 +7,9 @@ extension ByteReader {
         Instant(nanoseconds: try self.readU64())
     }
 
-    mutating func readItem() throws(DecodingError) -> Item { try Item(validating: try self.readSizedBytes()) }
+    mutating func readItem() throws(DecodingError) -> Item {
+        try Item(validating: try self.readSizedBytes())
+    }
 
     mutating func readOptionalItem() throws(DecodingError) -> Item? {
         try self.readBool() ? try self.readItem() : nil
@@ -26,7 +28,9 @@ extension ByteReader {
         return Int(value)
     }
 
-    mutating func readCapacityUnits() throws(DecodingError) -> Int { try self.readBoundedInt(below: 1 << 32) }
+    mutating func readCapacityUnits() throws(DecodingError) -> Int {
+        try self.readBoundedInt(below: 1 << 32)
+    }
 }
 
 extension ByteWriter {

@@ -3,10 +3,10 @@ public import Primitives
 /// The framing of messages on a connection between two nodes.
 ///
 /// A connection starts with a hello: magic u32, cluster key u64, sender u16, and the sender's
-/// ``Formats`` as three u16. Frames follow: length u32, send time u64 (the machine's monotonic
-/// clock), and the message. The accepting node responds with its own formats and sends nothing
-/// else. The handshake is the same in all versions, because nodes use it to learn each other's
-/// formats.
+/// ``FormatVersionInfo`` as three u16. Frames follow: length u32, send time u64 (the machine's
+/// monotonic clock), and the message. The accepting node responds with its own formats and sends
+/// nothing else. The handshake is the same in all versions, because nodes use it to learn each
+/// other's formats.
 public enum FrameFormat {
     /// The first four bytes of a stream: "ATL2".
     public static let magic: UInt32 = 0x324C_5441
@@ -17,7 +17,11 @@ public enum FrameFormat {
     public static let frameMax = 64 << 20
 
     /// The first bytes of every stream that `sender` dials.
-    public static func encodeHello(from sender: NodeID, clusterKey: UInt64, formats: FormatVersions = .own)
+    public static func encodeHello(
+        from sender: NodeID,
+        clusterKey: UInt64,
+        formats: FormatVersions = .own
+    )
         -> [UInt8]
     {
         var writer = ByteWriter(reserving: self.helloSize)
@@ -36,7 +40,11 @@ public enum FrameFormat {
     /// Decodes a handshake response, or returns nil if it is incomplete.
     public static func decodeHelloResponse(_ bytes: [UInt8]) -> FormatVersions? {
         var reader = ByteReader(bytes)
-        return try? FormatVersions(oldest: reader.readU16(), written: reader.readU16(), newest: reader.readU16())
+        return try? FormatVersions(
+            oldest: reader.readU16(),
+            written: reader.readU16(),
+            newest: reader.readU16()
+        )
     }
 
     public static func appendFrame(_ message: Message, sentAt: Instant, to out: inout [UInt8]) {

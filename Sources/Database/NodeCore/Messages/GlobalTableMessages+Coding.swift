@@ -31,7 +31,8 @@ extension GlobalTableSyncRequest {
                 from: NodeID(try reader.readU16()),
                 table: try reader.readString()
             )
-        case 2: self = .state(from: NodeID(try reader.readU16()), record: try reader.readSizedBytes())
+        case 2:
+            self = .state(from: NodeID(try reader.readU16()), record: try reader.readSizedBytes())
         case 3:
             self = .confirmReplica(
                 call: try reader.readVarint(),

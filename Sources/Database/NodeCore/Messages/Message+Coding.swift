@@ -61,7 +61,8 @@ extension Message {
         case .lineage(let report):
             writer.writeU8(30)
             report.encode(into: &writer)
-        case .operation, .operationResponse, .work, .workDone, .catalogFence, .catalogFenced, .statementRequest:
+        case .operation, .operationResponse, .work, .workDone, .catalogFence, .catalogFenced,
+            .statementRequest:
             self.encodeRequestMessage(into: &writer)
         case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .moveReport,
             .replicate, .replicated, .globalTable, .globalTableResponse, .probe, .probeResponse,
@@ -165,7 +166,8 @@ extension Message {
         switch kind {
         case 1: self = .heartbeat(sentAt: try reader.readInstant(), boot: try reader.readU64())
         case 2: self = .heartbeatResponse(sentAt: try reader.readInstant())
-        case 100: self = .clockReading(at: try reader.readInstant(), wall: try reader.readWallTime())
+        case 100:
+            self = .clockReading(at: try reader.readInstant(), wall: try reader.readWallTime())
         case 3:
             let group = try reader.readPartitionID()
             let from = try reader.readReplicaID()
@@ -201,8 +203,8 @@ extension Message {
         case 9: self = .operationResponse(call: call, try ForwardedResponse(decoding: &reader))
         case 10:
             let partition = try reader.readPartitionID()
-            self = .work(call: call, partition, try PartitionWork(decoding: &reader))
-        case 11: self = .workDone(call: call, try PartitionWorkResult(decoding: &reader))
+            self = .work(call: call, partition, try PartitionRequest(decoding: &reader))
+        case 11: self = .workDone(call: call, try PartitionRequestResult(decoding: &reader))
         case 12: self = .catalogFence(call: call)
         case 24: self = .statementRequest(call: call, request: try reader.readSizedBytes())
         default: self = .catalogFenced(call: call, index: try reader.readOptionalVarint())
@@ -213,7 +215,8 @@ extension Message {
         throws(DecodingError)
     {
         switch kind {
-        case 14: self = .partitionReady(TableID(try reader.readVarint()), try reader.readPartitionID())
+        case 14:
+            self = .partitionReady(TableID(try reader.readVarint()), try reader.readPartitionID())
         case 15:
             let table = TableID(try reader.readVarint())
             self = .partitionReport(table, try PartitionProgressReport(decoding: &reader))
@@ -221,10 +224,15 @@ extension Message {
         case 17: self = .replicated(try ReplicationResponse(decoding: &reader))
         case 18: self = .globalTable(try GlobalTableSyncRequest(decoding: &reader))
         case 19: self = .globalTableResponse(try GlobalTableSyncResponse(decoding: &reader))
-        case 23: self = .partitionLost(TableID(try reader.readVarint()), try reader.readPartitionID())
+        case 23:
+            self = .partitionLost(TableID(try reader.readVarint()), try reader.readPartitionID())
         case 60:
             let partition = try reader.readPartitionID()
-            self = .moveReport(partition, since: try reader.readVarint(), isDone: try reader.readBool())
+            self = .moveReport(
+                partition,
+                since: try reader.readVarint(),
+                isDone: try reader.readBool()
+            )
         case 25: self = .partitionEnded(try reader.readPartitionID())
         case 20: self = .probe(id: try reader.readU64(), sentAt: try reader.readInstant())
         case 21:

@@ -50,7 +50,6 @@ extension Message {
     }
 }
 
-
 /// Validates the fields of one message.
 private struct MessageValidator {
     let sender: NodeID
@@ -70,7 +69,7 @@ private struct MessageValidator {
             try self.checkMembershipEntries(chunk.entries)
             try self.checkSnapshotRecords(chunk.records)
         case .snapshotReceived(_, let from, _, _): try self.checkSender(from)
-        case .work(_, _, let work): try self.checkPartitionWork(work)
+        case .work(_, _, let work): try self.checkPartitionRequest(work)
         case .workDone(_, .page(_, let next, _)):
             if let next { try self.checkKey(next) }
         case .partitionReport(_, let report):
@@ -95,7 +94,8 @@ private struct MessageValidator {
             try self.checkNode(source)
             try self.checkKey(key)
         case .heartbeat, .heartbeatResponse, .join, .joinResponse, .operation, .operationResponse,
-            .statementRequest, .workDone, .catalogFence, .catalogFenced, .partitionReady, .partitionLost,
+            .statementRequest, .workDone, .catalogFence, .catalogFenced, .partitionReady,
+            .partitionLost,
             .partitionEnded, .survive, .moveReport, .lineage, .partitionLoad, .capacity, .probe,
             .probeResponse, .probeLoad, .clockReading:
             break
@@ -135,14 +135,15 @@ private struct MessageValidator {
         }
     }
 
-    private func checkSnapshotRecords(_ records: [SnapshotChunk.Record]) throws(InvalidMessageError) {
+    private func checkSnapshotRecords(_ records: [SnapshotChunk.Record]) throws(InvalidMessageError)
+    {
         for record in records where record.space == StoreKeyspace.item.rawValue {
             guard let item = try? ItemRecord(record.value) else { throw .unreadable }
             try self.checkVersion(item.version)
         }
     }
 
-    private func checkPartitionWork(_ work: PartitionWork) throws(InvalidMessageError) {
+    private func checkPartitionRequest(_ work: PartitionRequest) throws(InvalidMessageError) {
         switch work {
         case .read(let keys, _):
             for key in keys { try self.checkKey(key) }
@@ -153,7 +154,7 @@ private struct MessageValidator {
         case .transaction(.read(let keys, _)):
             for key in keys { try self.checkKey(key) }
         case .transaction, .shards: break
-        // Only the partition can validate these; see ``Node/receive(_:_:_:)``.
+        // Only the partition can validate these.
         case .write, .transferBatch: break
         }
     }
@@ -177,7 +178,8 @@ private struct MessageValidator {
         }
     }
 
-    private func checkSyncResponse(_ response: GlobalTableSyncResponse) throws(InvalidMessageError) {
+    private func checkSyncResponse(_ response: GlobalTableSyncResponse) throws(InvalidMessageError)
+    {
         switch response {
         case .nameChecked, .present(_, nil): break
         case .present(_, let bytes?): try self.checkTableRecord(bytes)

@@ -41,8 +41,8 @@ public enum Message: Sendable {
     case statementRequest(call: UInt64, request: [UInt8])
 
     // Parts of operations that span partitions.
-    indirect case work(call: UInt64, PartitionID, PartitionWork)
-    indirect case workDone(call: UInt64, PartitionWorkResult)
+    indirect case work(call: UInt64, PartitionID, PartitionRequest)
+    indirect case workDone(call: UInt64, PartitionRequestResult)
 
     /// Requests the catalog's commit index from its leader.
     case catalogFence(call: UInt64)
@@ -109,7 +109,11 @@ extension Message {
         case .work(let call, let partition, .transaction(.commit(let id, let writes, let note, _))):
             .work(call: call, partition, .transaction(.commit(id, writes: writes, note)))
         case .work(let call, let partition, .transaction(.applyDecisions(let decided))):
-            .work(call: call, partition, .transaction(.applyDecisions(removingCommitTimes(decided))))
+            .work(
+                call: call,
+                partition,
+                .transaction(.applyDecisions(removingCommitTimes(decided)))
+            )
         case .workDone(let call, .transaction(.committed(let timestamps, _))):
             .workDone(call: call, .transaction(.committed(timestamps)))
         case .workDone(let call, .transaction(.resolved(let decided))):
@@ -124,7 +128,8 @@ extension Message {
         switch self {
         case .workDone(let call, .items), .workDone(let call, .page):
             .workDone(call: call, .notLeader(hint: node))
-        case .operationResponse(let call, .success(.getItem)), .operationResponse(let call, .success(.page)):
+        case .operationResponse(let call, .success(.getItem)),
+            .operationResponse(let call, .success(.page)):
             .operationResponse(call: call, .notLeader(hint: node))
         default: self
         }
@@ -143,7 +148,7 @@ public enum ForwardedResponse: Equatable, Sendable {
 }
 
 /// The part of a multi-partition operation that one partition executes.
-public enum PartitionWork: Equatable, Sendable {
+public enum PartitionRequest: Equatable, Sendable {
     /// Reads items by storage key.
     case read(keys: [[UInt8]], isConsistent: Bool)
     /// Unconditional puts and deletes; a nil image deletes.
@@ -156,7 +161,7 @@ public enum PartitionWork: Equatable, Sendable {
     case index(IndexUpdateBatch)
     /// Records that a parent partition transfers to its child.
     case transferBatch(PartitionTransferBatch)
-    case transaction(TransactionWork)
+    case transaction(TransactionStepRequest)
     /// Lists the shards of the partition's streams.
     case shards
 }
@@ -218,7 +223,7 @@ public struct ScanRange: Equatable, Sendable {
     }
 }
 
-public enum PartitionWorkResult: Equatable, Sendable {
+public enum PartitionRequestResult: Equatable, Sendable {
     /// Packed items in request order, with nil for missing ones.
     ///
     /// The list is truncated if the items exceed the response size limit.

@@ -62,13 +62,17 @@ extension SnapshotChunk {
         self.entries = try reader.readLogEntries(after: self.previous, atMost: Term(.max))
         for _ in 0..<(try reader.readCount()) {
             self.records.append(
-                Record(space: try reader.readU8(), key: try reader.readSizedBytes(), value: try reader.readSizedBytes())
+                Record(
+                    space: try reader.readU8(),
+                    key: try reader.readSizedBytes(),
+                    value: try reader.readSizedBytes()
+                )
             )
         }
     }
 }
 
-extension PartitionWork {
+extension PartitionRequest {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .read(let keys, let isConsistent):
@@ -112,7 +116,10 @@ extension PartitionWork {
             var writes: [RecordWrite] = []
             for _ in 0..<(try reader.readCount()) {
                 writes.append(
-                    RecordWrite(key: try reader.readSizedBytes(), image: try reader.readOptionalBytes())
+                    RecordWrite(
+                        key: try reader.readSizedBytes(),
+                        image: try reader.readOptionalBytes()
+                    )
                 )
             }
             self = .write(table: table, writes, isCounted: isCounted)
@@ -120,7 +127,7 @@ extension PartitionWork {
             let isConsistent = try reader.readBool()
             self = .page(try ScanRange(decoding: &reader), isConsistent: isConsistent)
         case 4: self = .index(try IndexUpdateBatch(from: &reader))
-        case 5: self = .transaction(try TransactionWork(decoding: &reader))
+        case 5: self = .transaction(try TransactionStepRequest(decoding: &reader))
         case 6: self = .shards
         case 7: self = .transferBatch(try PartitionTransferBatch(from: &reader))
         default: throw DecodingError(offset: reader.offset)
@@ -150,7 +157,7 @@ extension ScanRange {
     }
 }
 
-extension PartitionWorkResult {
+extension PartitionRequestResult {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .items(let items):
@@ -256,11 +263,14 @@ extension WriteCost {
         self.init(units: try reader.readCapacityUnits())
         self.collectionBytes = try reader.readOptionalVarint()
         for _ in 0..<(try reader.readCount()) {
-            let (name, tag, amount) = (try reader.readString(), try reader.readU8(), try reader.readCapacityUnits())
+            let (name, tag, amount) = (
+                try reader.readString(), try reader.readU8(), try reader.readCapacityUnits()
+            )
             switch tag {
             case 0, 1:
                 self.indexes.append(IndexWriteUnits(index: name, isLocal: tag == 1, units: amount))
-            case Self.vectorTag: self.indexes.append(IndexWriteUnits(index: name, vectorBytes: amount))
+            case Self.vectorTag:
+                self.indexes.append(IndexWriteUnits(index: name, vectorBytes: amount))
             default: throw DecodingError(offset: reader.offset)
             }
         }

@@ -262,7 +262,9 @@ extension ExpressionBindings {
             var names: [NameBinding] = []
             for _ in 0..<(try reader.readCount()) {
                 let placeholder = try reader.readSizedBytes()
-                names.append(NameBinding(placeholder: placeholder, name: try reader.readSizedBytes()))
+                names.append(
+                    NameBinding(placeholder: placeholder, name: try reader.readSizedBytes())
+                )
             }
             self.names = names
         }

@@ -65,7 +65,9 @@ extension OperationResponse {
         case 3:
             var items: [Item] = []
             for _ in 0..<(try reader.readCount()) { items.append(try reader.readItem()) }
-            let (scannedCount, scannedBytes) = (try reader.readBoundedInt(), try reader.readBoundedInt())
+            let (scannedCount, scannedBytes) = (
+                try reader.readBoundedInt(), try reader.readBoundedInt()
+            )
             var page = PageResponse(
                 items: items,
                 count: items.count,
@@ -89,7 +91,11 @@ extension ServiceError {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(try reader.readEnum(), try reader.readString(), item: try reader.readOptionalItem())
+        self.init(
+            try reader.readEnum(),
+            try reader.readString(),
+            item: try reader.readOptionalItem()
+        )
     }
 }
 
@@ -126,7 +132,9 @@ extension ConsumedCapacity? {
             self = nil
             return
         }
-        let (table, halfUnits, tag) = (try reader.readString(), try reader.readBoundedInt(), try reader.readU8())
+        let (table, halfUnits, tag) = (
+            try reader.readString(), try reader.readBoundedInt(), try reader.readU8()
+        )
         guard tag <= 1 || tag == Self.vectorsTag else { throw DecodingError(offset: reader.offset) }
         var consumed = ConsumedCapacity(
             table: table,
@@ -135,7 +143,10 @@ extension ConsumedCapacity? {
         )
         if tag == Self.vectorsTag {
             consumed.vectors = try reader.readList { reader throws(DecodingError) in
-                VectorWriteCapacity(index: try reader.readString(), bytes: try reader.readBoundedInt())
+                VectorWriteCapacity(
+                    index: try reader.readString(),
+                    bytes: try reader.readBoundedInt()
+                )
             }
         }
         if try reader.readBool() { consumed.tableHalfUnits = try reader.readBoundedInt() }
@@ -149,7 +160,12 @@ extension ConsumedCapacity? {
     ) throws(DecodingError) -> [IndexCapacity] {
         var shares: [IndexCapacity] = []
         for _ in 0..<(try reader.readCount()) {
-            shares.append(IndexCapacity(index: try reader.readString(), halfUnits: try reader.readBoundedInt()))
+            shares.append(
+                IndexCapacity(
+                    index: try reader.readString(),
+                    halfUnits: try reader.readBoundedInt()
+                )
+            )
         }
         return shares
     }

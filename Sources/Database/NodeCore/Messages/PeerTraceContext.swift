@@ -4,7 +4,7 @@ public import Primitives
 ///
 /// Only hosts send and read it.
 public struct PeerTraceContext: Equatable, Sendable {
-    public enum Subject: Equatable, Sendable {
+    public enum TracedOperation: Equatable, Sendable {
         /// The sender's request with this call ID.
         case call(UInt64)
         /// A change of a partition that `source` leads in another region.
@@ -14,9 +14,9 @@ public struct PeerTraceContext: Equatable, Sendable {
     public var trace: UInt128
     /// The sender's span.
     public var parent: UInt64
-    public var subject: Subject
+    public var subject: TracedOperation
 
-    public init(trace: UInt128, parent: UInt64, _ subject: Subject) {
+    public init(trace: UInt128, parent: UInt64, _ subject: TracedOperation) {
         self.trace = trace
         self.parent = parent
         self.subject = subject

@@ -44,11 +44,15 @@ struct AutoSplitController {
         _ limits: PartitionSplitLimits,
         _ turn: EventLoopContext
     ) -> PartitionLoadReport? {
-        self.sizeScanner.retainPartitions { catalog.map.isServing($0) && groups[partition: $0]?.isReadyLeader == true }
+        self.sizeScanner.retainPartitions {
+            catalog.map.isServing($0) && groups[partition: $0]?.isReadyLeader == true
+        }
         var entries: [PartitionLoadReport.Entry] = []
         for case let group? in groups.partitions where catalog.map.isServing(group.id) {
             var entry = PartitionLoadReport.Entry(group.id, period.loadRate(of: group.id))
-            if group.isActiveLeader(turn.peers, now: turn.now) { entry.bytes = group.partition.sizeBytes }
+            if group.isActiveLeader(turn.peers, now: turn.now) {
+                entry.bytes = group.partition.sizeBytes
+            }
             if let bytes = entry.bytes, bytes > limits.bytes {
                 self.sizeScanner.requestScan(group.id, bytes: bytes)
                 if case .at(let middle) = self.sizeScanner.midpoint(of: group.id, bytes: bytes) {
@@ -56,7 +60,9 @@ struct AutoSplitController {
                 }
             }
             let isChild = catalog.map.partition(group.id)?.generation ?? 0 > 0
-            if isChild || entry.midpoint != nil || entry.load != LoadRate() { entries.append(entry) }
+            if isChild || entry.midpoint != nil || entry.load != LoadRate() {
+                entries.append(entry)
+            }
         }
         let warm = entries.indices
             .filter { limits.isReached(by: entries[$0].load, divisor: Self.warmDivisor) }

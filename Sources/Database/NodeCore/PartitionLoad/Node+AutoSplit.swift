@@ -12,14 +12,24 @@ extension Node {
             self.context.admission.loadMeters.endPeriod(after: limits.period, now: now),
             let period = self.context.admission.loadMeters.lastPeriod
         else { return }
-        if let report = self.autoSplit.makeLoadReport(period, self.context.catalog, self.context.groups, limits, self.context.turn) {
+        if let report = self.autoSplit.makeLoadReport(
+            period,
+            self.context.catalog,
+            self.context.groups,
+            limits,
+            self.context.turn
+        ) {
             self.sendToCatalogLeader(.partitionLoad(report))
         }
         guard self.context.catalogLeader == self.context.settings.id else {
             self.autoSplit.policy = SplitPolicy()
             return
         }
-        for decision in self.autoSplit.policy.planRepartitions(self.context.catalog, limits, now: now) {
+        for decision in self.autoSplit.policy.planRepartitions(
+            self.context.catalog,
+            limits,
+            now: now
+        ) {
             self.tables.proposeRepartition(decision.plan, cause: decision.cause, &self.context)
         }
     }

@@ -47,7 +47,10 @@ public struct PartitionLoadReport: Equatable, Sendable {
         self.entries = []
         for _ in 0..<(try reader.readCount()) {
             let partition = try reader.readPartitionID()
-            let load = LoadRate(reads: UInt64(try reader.readBoundedInt()), writes: UInt64(try reader.readBoundedInt()))
+            let load = LoadRate(
+                reads: UInt64(try reader.readBoundedInt()),
+                writes: UInt64(try reader.readBoundedInt())
+            )
             var entry = Entry(partition, load)
             if try reader.readBool() { entry.bytes = UInt64(try reader.readBoundedInt()) }
             if try reader.readBool() {

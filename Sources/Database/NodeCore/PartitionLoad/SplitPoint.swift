@@ -83,7 +83,9 @@ public enum SplitPoint: Equatable, Sendable {
     /// Whether the later requests for an item collection lie on one side of the earlier ones.
     ///
     /// Clients overtake each other, so a few may not.
-    private static func isSequentialAccess(_ samples: [WeightedKeySample], in token: HashToken) -> Bool {
+    private static func isSequentialAccess(_ samples: [WeightedKeySample], in token: HashToken)
+        -> Bool
+    {
         let busiest = samples.max { $0.weight < $1.weight }?.keys ?? []
         let keys = busiest.filter { $0.token == token }
         let half = keys.count / 2

@@ -41,7 +41,8 @@ public struct SplitPolicy {
 
     /// The inputs of one decision round.
     private typealias DecisionInputs = (
-        standings: [PartitionID: ReportedLoad], catalog: Catalog, limits: PartitionSplitLimits, now: Instant
+        standings: [PartitionID: ReportedLoad], catalog: Catalog, limits: PartitionSplitLimits,
+        now: Instant
     )
 
     /// The limit on concurrent repartitions per region, each of which copies a partition.
@@ -55,13 +56,21 @@ public struct SplitPolicy {
 
     public init() {}
 
-    public mutating func recordLoadReport(_ report: PartitionLoadReport, from node: NodeID, now: Instant) {
+    public mutating func recordLoadReport(
+        _ report: PartitionLoadReport,
+        from node: NodeID,
+        now: Instant
+    ) {
         self.reports.removeAll { $0.node == node }
         self.reports.append((node, now, report))
     }
 
     /// Returns the splits and merges to start; call it once per period.
-    public mutating func planRepartitions(_ catalog: Catalog, _ limits: PartitionSplitLimits, now: Instant)
+    public mutating func planRepartitions(
+        _ catalog: Catalog,
+        _ limits: PartitionSplitLimits,
+        now: Instant
+    )
         -> [Decision]
     {
         self.reports.removeAll { now.since($0.at) > Self.freshPeriods * limits.period }
@@ -74,7 +83,9 @@ public struct SplitPolicy {
         let inputs: DecisionInputs = (states, catalog, limits, now)
         let wanted = self.planSplits(inputs) + self.planMerges(inputs)
         let room = max(0, Self.inFlightMax - catalog.lineage.inFlight.count)
-        return Array(wanted.filter { catalog.repartitionRejection(for: $0.plan) == nil }.prefix(room))
+        return Array(
+            wanted.filter { catalog.repartitionRejection(for: $0.plan) == nil }.prefix(room)
+        )
     }
 
     private mutating func planSplits(_ inputs: DecisionInputs) -> [Decision] {
@@ -127,7 +138,9 @@ public struct SplitPolicy {
         self.coldSince = [:]
         var decisions: [Decision] = []
         for home in Set(states.keys.compactMap { catalog.map.table(of: $0) }).sorted() {
-            guard let table = catalog.table(home) ?? catalog.findGlobalIndex(home)?.table else { continue }
+            guard let table = catalog.table(home) ?? catalog.findGlobalIndex(home)?.table else {
+                continue
+            }
             let partitions = catalog.partitions(of: home)
             guard partitions.count > table.partitionCount else { continue }
             let initialBoundaries = Set(KeyRange.splitEvenly(table.partitionCount).map(\.start))
@@ -139,7 +152,10 @@ public struct SplitPolicy {
                     one.coversAllReplicas(of: left), other.coversAllReplicas(of: right),
                     let oneBytes = one.bytes, let otherBytes = other.bytes,
                     oneBytes + otherBytes < limits.bytes / PartitionSplitLimits.coldDivisor,
-                    !limits.isReached(by: one.load + other.load, divisor: PartitionSplitLimits.coldDivisor)
+                    !limits.isReached(
+                        by: one.load + other.load,
+                        divisor: PartitionSplitLimits.coldDivisor
+                    )
                 else { continue }
                 let pair = AdjacentPartitions(left: left.id, right: right.id)
                 let since = former[pair] ?? now

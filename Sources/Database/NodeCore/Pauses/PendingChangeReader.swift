@@ -57,7 +57,12 @@ public struct UndeliveredChangeList: Sendable {
 /// Lists the committed changes that have not reached a region, an index or a stream.
 enum PendingChangeReader {
     /// Lists the pending changes of the partitions that this node leads.
-    static func pendingChanges(_ filter: ChangeFilter, limit: Int, now: Instant, _ context: NodeContext) throws(StoreError)
+    static func pendingChanges(
+        _ filter: ChangeFilter,
+        limit: Int,
+        now: Instant,
+        _ context: NodeContext
+    ) throws(StoreError)
         -> UndeliveredChangeList
     {
         var list = UndeliveredChangeList()
@@ -68,10 +73,11 @@ enum PendingChangeReader {
                 filter.table ?? table.name == table.name
             else { continue }
             func isSelected(_ destination: FeedDestination) -> Bool {
-                filter.destination == nil || filter.destination == self.name(of: destination, context)
+                filter.destination == nil
+                    || filter.destination == self.destinationName(of: destination, context)
             }
             var gaps = group.backfilling.filter(isSelected)
-                .map { "is still backfilled to \(self.name(of: $0, context))" }
+                .map { "is still backfilled to \(self.destinationName(of: $0, context))" }
             if group.isActiveLeader(context.turn.peers, now: now) {
                 for destination in group.destinations where isSelected(destination) {
                     let read = try group.pendingChanges(
@@ -84,7 +90,17 @@ enum PendingChangeReader {
                     var time: UInt64 = 0
                     for change in read.changes {
                         time = max(time, change.record.timestamp.time)
-                        found.append((time, self.makeWaitingChange(change, in: group, for: destination, context)))
+                        found.append(
+                            (
+                                time,
+                                self.makeUndeliveredChange(
+                                    change,
+                                    in: group,
+                                    for: destination,
+                                    context
+                                )
+                            )
+                        )
                     }
                 }
             } else if group.isLeader || group.leader == nil && group.isVoter,
@@ -106,14 +122,17 @@ enum PendingChangeReader {
         return list
     }
 
-    private static func mayHavePendingChanges(_ table: TableRecord, _ context: NodeContext) -> Bool {
+    private static func mayHavePendingChanges(_ table: TableRecord, _ context: NodeContext) -> Bool
+    {
         let isFollowed =
             table.isGlobal || !table.options.globals.isEmpty
             || context.turn.pauses.streams.contains(table.name)
         return isFollowed && table.status != .creating
     }
 
-    private static func name(of destination: FeedDestination, _ context: NodeContext) -> String {
+    private static func destinationName(of destination: FeedDestination, _ context: NodeContext)
+        -> String
+    {
         switch destination {
         case .region(let region): context.settings.layout.name(of: region)
         case .index(let name, _): name
@@ -121,10 +140,11 @@ enum PendingChangeReader {
         }
     }
 
-    static func makeWaitingChange(
+    static func makeUndeliveredChange(
         _ change: LoggedChange,
         in group: PartitionReplica,
-        for destination: FeedDestination, _ context: NodeContext
+        for destination: FeedDestination,
+        _ context: NodeContext
     ) -> UndeliveredChange {
         let (kind, suffix): (UndeliveredChange.Kind, String) =
             switch destination {
@@ -139,7 +159,7 @@ enum PendingChangeReader {
             id: "\(context.settings.regionName):\(group.id.number)-\(position)\(suffix)",
             kind: kind,
             table: group.partition.descriptor.name,
-            destination: self.name(of: destination, context),
+            destination: self.destinationName(of: destination, context),
             key: change.key.keyOnlyItem(schema: group.partition.descriptor.schema),
             feed: .init(partition: group.id, destination: destination),
             change: change
@@ -147,7 +167,8 @@ enum PendingChangeReader {
     }
 
     /// Returns the pending changes of the log entry that an ID names, if this node leads it.
-    static func pendingChanges(inEntryOf id: String, budget: inout Int, _ context: NodeContext) throws(StoreError)
+    static func pendingChanges(inEntryOf id: String, budget: inout Int, _ context: NodeContext)
+        throws(StoreError)
         -> [UndeliveredChange]
     {
         let prefix = context.settings.regionName + ":"
@@ -165,7 +186,7 @@ enum PendingChangeReader {
                 limit: .max,
                 budget: &budget
             )
-            .changes.map { self.makeWaitingChange($0, in: group, for: destination, context) }
+            .changes.map { self.makeUndeliveredChange($0, in: group, for: destination, context) }
         }
         return found
     }

@@ -94,7 +94,9 @@ struct DesiredMembership {
         inSync: [ReplicaID],
         isCurrent: (ReplicaID) -> Bool
     ) -> Step? {
-        guard current.epoch <= self.catalogVersion || self.bug == .staleLeaderRegroups else { return nil }
+        guard current.epoch <= self.catalogVersion || self.bug == .staleLeaderRegroups else {
+            return nil
+        }
         // A former incarnation goes first: it can never vote again.
         if let lost = current.voters.first(where: { !isCurrent($0) }), lost != leader {
             return self.makeProposal(voters: current.voters.filter { $0 != lost })
@@ -106,7 +108,9 @@ struct DesiredMembership {
         }
         let isEarly = self.bug == .demotedBeforePromoted && !self.arriving.isEmpty
         if current.voters.count > self.voters.count - (isEarly ? 1 : 0) {
-            if let step = self.planDemotion(from: current.voters, leader: leader, inSync: inSync) { return step }
+            if let step = self.planDemotion(from: current.voters, leader: leader, inSync: inSync) {
+                return step
+            }
             if !isEarly { return nil }
         }
         return self.planPromotion(from: current.voters, inSync: inSync)
@@ -123,7 +127,8 @@ struct DesiredMembership {
         // Voters campaign in this order.
         let voters = current + [next]
         return self.makeProposal(
-            voters: self.voters.filter(voters.contains) + voters.filter { !self.voters.contains($0) }
+            voters: self.voters.filter(voters.contains)
+                + voters.filter { !self.voters.contains($0) }
         )
     }
 
@@ -134,10 +139,13 @@ struct DesiredMembership {
         let extra = current.filter { !self.voters.contains($0) && $0 != leader }
         if let next = extra.last(where: { !inSync.contains($0) }) ?? extra.last {
             let voters = current.filter { $0 != next }
-            return Self.hasInSyncMajority(of: voters, inSync: inSync) ? self.makeProposal(voters: voters) : nil
+            return Self.hasInSyncMajority(of: voters, inSync: inSync)
+                ? self.makeProposal(voters: voters) : nil
         }
         guard !self.voters.contains(leader) else { return nil }
-        return self.voters.first { current.contains($0) && inSync.contains($0) }.map(Step.transferLeadership)
+        return self.voters.first { current.contains($0) && inSync.contains($0) }.map(
+            Step.transferLeadership
+        )
     }
 
     /// Returns whether a majority is in sync, as a configuration takes effect once it is proposed.
@@ -157,7 +165,9 @@ struct DesiredMembership {
 
     private func makeProposal(voters: [ReplicaID]) -> Step {
         let learners = self.desiredLearners(forVoters: voters)
-        return .propose(Configuration(voters: voters, learners: learners, epoch: self.catalogVersion))
+        return .propose(
+            Configuration(voters: voters, learners: learners, epoch: self.catalogVersion)
+        )
     }
 }
 
@@ -174,13 +184,17 @@ extension RaftGroupReplica {
     /// Starts the next membership change, and returns whether there was one.
     ///
     /// The replica must be a serving leader with no change in flight.
-    func reconcileMembers(toward desired: DesiredMembership, _ catalog: Catalog, _ turn: inout EventLoopContext) -> Bool {
+    func reconcileMembers(
+        toward desired: DesiredMembership,
+        _ catalog: Catalog,
+        _ turn: inout EventLoopContext
+    ) -> Bool {
         guard !desired.isReconciled(self.members) else { return false }
         let step = desired.nextStep(
             from: self.members,
             leader: self.replica,
             inSync: self.inSyncMembers(turn.peers),
-            isCurrent: catalog.isOnCurrentDisk
+            isCurrent: catalog.isOnCurrentNodeIncarnation
         )
         switch step {
         case nil: return false

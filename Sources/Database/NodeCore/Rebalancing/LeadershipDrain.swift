@@ -20,9 +20,14 @@ struct LeadershipDrain {
     func isDraining(_ node: NodeID, now: Instant) -> Bool { node == self.node && now < self.until }
 
     /// Picks the next leader round-robin among the voters that have all committed entries.
-    static func chooseNextLeader(in group: RaftGroupReplica, _ turn: borrowing EventLoopContext, number: Int) -> ReplicaID?
-    {
-        guard group.isReadyLeader, !group.isChangingMembers, !group.isTransferringLeadership else { return nil }
+    static func chooseNextLeader(
+        in group: RaftGroupReplica,
+        _ turn: borrowing EventLoopContext,
+        number: Int
+    ) -> ReplicaID? {
+        guard group.isReadyLeader, !group.isChangingMembers, !group.isTransferringLeadership else {
+            return nil
+        }
         var fit: [ReplicaID] = []
         for status in group.peers where status.isVoter && status.isConfirmed {
             guard status.match >= group.committed,

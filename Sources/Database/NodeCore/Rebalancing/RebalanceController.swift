@@ -14,7 +14,9 @@ struct RebalanceController {
     var throttle = RebalanceThrottle()
 
     /// Returns a progress report if one is due: promptly for a finished move, rarely otherwise.
-    static func makeMoveReport(for move: PartitionMove, isDone: Bool, _ timers: NodeTimers) -> Message? {
+    static func makeMoveReport(for move: PartitionMove, isDone: Bool, _ timers: NodeTimers)
+        -> Message?
+    {
         guard timers.isDue(every: isDone ? 2 : 25) else { return nil }
         return .moveReport(move.partition, since: move.since, isDone: isDone)
     }
@@ -27,12 +29,15 @@ struct RebalanceController {
         _ turn: borrowing EventLoopContext
     ) -> [RingCommand] {
         let (peers, now) = (turn.peers, turn.now)
-        guard RingReconciler.needsReconciling(catalog, layout: layout), let group = groups[.catalog],
+        guard RingReconciler.needsReconciling(catalog, layout: layout),
+            let group = groups[.catalog],
             group.hasLeaderLease(peers, now: now)
         else { return [] }
         let view = RingReconciler.NodeLiveness(
-            present: group.inSyncMembers(peers).filter(catalog.isOnCurrentDisk).map(\.node)
-                .filter { peers.liveness.isResponsive($0, now: now) },
+            present: group.inSyncMembers(peers).filter(catalog.isOnCurrentNodeIncarnation).map(
+                \.node
+            )
+            .filter { peers.liveness.isResponsive($0, now: now) },
             absent: peers.liveness.unresponsiveNodes(for: RebalanceLimits.timeout, now: now),
             voters: group.isChangingMembers ? nil : group.members.voters.map(\.node)
         )
@@ -43,7 +48,8 @@ struct RebalanceController {
 extension Catalog {
     /// Whether a replica is being filled because its partition moves.
     @inline(__always) func isMoveTarget(_ replica: ReplicaID, in group: RaftGroupReplica) -> Bool {
-        !self.moves.inFlight.isEmpty && self.moves[group.id]?.extraReplicas.contains(replica) == true
+        !self.moves.inFlight.isEmpty
+            && self.moves[group.id]?.extraReplicas.contains(replica) == true
             && !group.members.voters.contains(replica)
     }
 }

@@ -11,7 +11,7 @@ struct RebalanceThrottle {
     var canSend: Bool { self.allowance > 0 }
 
     mutating func replenishAllowance(bytesPerSecond: Int) {
-        let share = max(1, bytesPerSecond / Int(.seconds(1) / NodeTiming.tick))
+        let share = max(1, bytesPerSecond / Int(.seconds(1) / FailoverTiming.tick))
         // Cap the debt: log entries are not throttled and must not starve snapshots.
         self.allowance = min(share, max(self.allowance, -bytesPerSecond) + share)
     }

@@ -21,24 +21,32 @@ enum RepartitionReporter {
             groups[partition: id].flatMap { Self.makeTransferReport(ofParent: $0, now: turn.now) }
         }
         for retired in catalog.lineage.retired {
-            guard let group = groups[partition: retired.id], group.isActiveLeader(turn.peers, now: turn.now)
+            guard let group = groups[partition: retired.id],
+                group.isActiveLeader(turn.peers, now: turn.now)
             else { continue }
             let readers = catalog.liveOrDeletedTable(retired.table)?.streamReaders ?? []
             let discharge = RetiredPartitionProgress(
                 indexes: group.areIndexesCaughtUp || group.isSealed,
                 regions: group.areRegionsCaughtUp || group.isSealed,
-                triggers: readers.filter { triggers.hasDeliveredAll(to: $0, in: group) }.map(\.number)
+                triggers: readers.filter { triggers.hasDeliveredAll(to: $0, in: group) }.map(
+                    \.number
+                )
             )
-            let remains = retired.isFullyDelivered ? Self.checkRetainedData(of: group, &turn) : .more
+            let remains =
+                retired.isFullyDelivered ? Self.checkRetainedData(of: group, &turn) : .more
             // Report only changes, since a retired partition can stay unchanged for a day.
-            if remains != .more || catalog.updatedRetiredPartition(retired, with: discharge) != retired {
+            if remains != .more
+                || catalog.updatedRetiredPartition(retired, with: discharge) != retired
+            {
                 reports.append(.retired(retired.id, discharge, remains))
             }
         }
         return reports
     }
 
-    static func makeTransferReport(ofParent group: PartitionReplica, now: Instant) -> ParentPartitionReport? {
+    static func makeTransferReport(ofParent group: PartitionReplica, now: Instant)
+        -> ParentPartitionReport?
+    {
         guard let (repartition, progress) = group.transferProgress(now: now) else { return nil }
         let reported: ParentPartitionReport.Progress =
             switch progress {
@@ -50,8 +58,11 @@ enum RepartitionReporter {
         return .parent(group.id, of: repartition, reported)
     }
 
-    private static func checkRetainedData(of group: PartitionReplica, _ turn: inout EventLoopContext)
-        -> ParentPartitionReport.RetainedData
+    private static func checkRetainedData(
+        of group: PartitionReplica,
+        _ turn: inout EventLoopContext
+    )
+        -> ParentPartitionReport.RetainedDataKind
     {
         guard group.shards.isEmpty, group.partition.unarchivedAfter == nil else { return .more }
         do throws(StoreError) {

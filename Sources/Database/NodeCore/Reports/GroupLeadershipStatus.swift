@@ -35,25 +35,32 @@ public struct NodeRebuildProgress: Equatable, Sendable {
 extension NodeReporter {
     /// Every group of the region, as far as this node's catalog goes.
     public var groupIDs: [PartitionID] {
-        [.catalog] + self.context.catalog.tableAndIndexIDs.flatMap { self.context.catalog.raftGroups(of: $0).map(\.id) }
+        [.catalog]
+            + self.context.catalog.tableAndIndexIDs.flatMap {
+                self.context.catalog.raftGroups(of: $0).map(\.id)
+            }
     }
 
     /// Returns a group's display name.
     ///
     /// Examples are `the catalog`, and `music 3` or `music/by-year 3` for the third partition of a
     /// table or index.
-    public func name(of group: PartitionID) -> String {
+    public func raftGroupName(of group: PartitionID) -> String {
         guard group != .catalog else { return "the catalog" }
         guard let home = self.context.catalog.tableID(of: group) else { return "\(group.number)" }
         let aside = self.context.catalog.lineage.isChildBeingCopied(group) ? "heir" : "retired"
         let position =
-            self.context.catalog.partitions(of: home).firstIndex { $0.id == group }.map { "\($0 + 1)" }
+            self.context.catalog.partitions(of: home).firstIndex { $0.id == group }.map {
+                "\($0 + 1)"
+            }
             ?? "(\(aside), group \(group.number))"
         if let table = self.context.catalog.liveOrDeletedTable(home) {
             let isSealed = self.context.catalog.table(home) == nil
             return "\(table.name) \(position)" + (isSealed ? " (deleted)" : "")
         }
-        guard let (table, index) = self.context.catalog.findGlobalIndex(home) else { return "\(group.number)" }
+        guard let (table, index) = self.context.catalog.findGlobalIndex(home) else {
+            return "\(group.number)"
+        }
         return "\(table.name)/\(index.name) \(position)"
     }
 
@@ -78,7 +85,10 @@ extension NodeReporter {
     public func rebuildProgress(in led: [RaftGroupRedundancy]) -> [NodeRebuildProgress] {
         var rebuilds = self.context.catalog.replicas.map {
             // Add one for the catalog group.
-            NodeRebuildProgress(replica: $0, placed: self.context.catalog.map.replicaCount(of: $0.node) + 1)
+            NodeRebuildProgress(
+                replica: $0,
+                placed: self.context.catalog.map.replicaCount(of: $0.node) + 1
+            )
         }
         for group in led {
             let partition = self.context.catalog.placement(of: group.id)

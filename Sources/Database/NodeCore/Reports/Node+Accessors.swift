@@ -15,18 +15,30 @@ extension Node {
     /// The version of the local copy of the catalog.
     public var catalogVersion: UInt64 { self.context.catalog.version }
 
-public var settings: NodeSettings { self.context.settings }
-public var features: UsedFeatures { self.context.features }
-/// The catalog's leader, as far as this node knows.
-public var catalogLeader: NodeID? { self.context.catalogLeader }
-/// Whether this node knows a leader of the catalog.
-public var isReady: Bool { self.context.isReady }
-public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.groups) }
+    public var settings: NodeSettings { self.context.settings }
+    public var features: UsedFeatures { self.context.features }
+    /// The catalog's leader, as far as this node knows.
+    public var catalogLeader: NodeID? { self.context.catalogLeader }
+    /// Whether this node knows a leader of the catalog.
+    public var isReady: Bool { self.context.isReady }
+    public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.groups) }
 
-@inline(never) public var reporter: NodeReporter { NodeReporter(context: self.context, tables: self.tables, replicas: self.replicas, snapshots: self.snapshots, rebalancer: self.rebalancer, triggers: self.triggers, autoSplit: self.autoSplit) }
+    @inline(never) public var reporter: NodeReporter {
+        NodeReporter(
+            context: self.context,
+            tables: self.tables,
+            replicas: self.replicas,
+            snapshots: self.snapshots,
+            rebalancer: self.rebalancer,
+            triggers: self.triggers,
+            autoSplit: self.autoSplit
+        )
+    }
 
     /// A table as this node's copy of the catalog has it.
-    public func table(named name: String) -> TableRecord? { self.context.catalog.table(named: name) }
+    public func table(named name: String) -> TableRecord? {
+        self.context.catalog.table(named: name)
+    }
 
     /// Returns the table, possibly deleted, whose stream a partition holds.
     public func table(streamedBy partition: PartitionID) -> TableRecord? {
@@ -36,15 +48,21 @@ public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.g
     /// Returns the versions applied since the last call, in order per partition.
     ///
     /// Call it after the turn is committed.
-    public mutating func takeApplyRecords() -> [AppliedWriteRecord] { self.context.turn.takeAppliedVersions() }
+    public mutating func takeAppliedWriteRecords() -> [AppliedWriteRecord] {
+        self.context.turn.takeAppliedVersions()
+    }
 
     /// Returns the records that trigger functions accepted since the last call.
-    public mutating func takeDeliveries() -> [TriggerDeliveryRecord] { self.triggers.takeDeliveryRecords() }
+    public mutating func takeTriggerDeliveries() -> [TriggerDeliveryRecord] {
+        self.triggers.takeDeliveryRecords()
+    }
 
     /// Returns the TTL deletions proposed since the last call.
     ///
     /// Call it before performing the turn's effects, so that no client has observed them yet.
-    public mutating func takeSweepRecords() -> [TTLDeletionRecord] { self.context.turn.takeTTLDeletions() }
+    public mutating func takeTTLDeletions() -> [TTLDeletionRecord] {
+        self.context.turn.takeTTLDeletions()
+    }
 
     /// The number of locally led groups that have another voter.
     public var transferableCount: Int {
@@ -59,7 +77,7 @@ public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.g
     /// Returns the violated invariants of the groups that the last turn changed.
     ///
     /// The catalog is skipped while its version equals `checkedCatalog`.
-    public func checkTurn(checkedCatalog: UInt64?) -> [String] {
+    public func checkChangedGroupInvariants(checkedCatalog: UInt64?) -> [String] {
         var broken = InvariantViolations()
         for group in self.context.turn.scheduler.flushed where group.isHosted {
             ReplicaInvariants.check(group, &broken, self.context)
@@ -75,17 +93,19 @@ public var inspector: ReplicaInspector { ReplicaInspector(groups: self.context.g
     public var lineage: PartitionLineage { self.context.catalog.lineage }
 
     /// Returns the wait records since the last call; see ``NodeSettings/recordsWaits``.
-    public mutating func takeWaitRecords() -> [CommitWaitEvent] {
+    public mutating func takeCommitWaitEvents() -> [CommitWaitEvent] {
         guard !self.context.requests.waits.isEmpty else { return [] }
         defer { self.context.requests.waits = [] }
         return self.context.requests.waits
     }
 
     /// Returns the client or peer on whose behalf a call was made, or nil for internal calls.
-    public func requester(ofCall call: UInt64) -> OperationOrigin? { self.context.requests.requester(ofCall: call) }
+    public func requester(ofCall call: UInt64) -> OperationOrigin? {
+        self.context.requests.requester(ofCall: call)
+    }
 
     /// Returns the usage since the last call; key counts accumulate until a call with `withKeys`.
-    public mutating func takeUsage(withKeys: Bool) -> NodeUsageBatch {
+    public mutating func takeUsageMetrics(withKeys: Bool) -> NodeUsageBatch {
         for (table, source, lags) in self.context.turn.inboundLag.takeUnreportedLags() {
             self.context.admission.usage.recordReplicationLag(lags, from: source, of: table)
         }

@@ -67,9 +67,12 @@ extension NodeReporter {
             for index in table.options.globals {
                 var digest = IndexDigest(table: table.name, index: index.name)
                 for partition in self.context.catalog.partitions(of: table.id) {
-                    guard let group = self.readyLeader(of: partition.id) else { continue }
+                    guard let group = self.readyLeaderReplica(of: partition.id) else { continue }
                     let local = group.partition
-                    let expected = try local.expectedIndexDigest(of: index.definition, in: self.context.turn.store)
+                    let expected = try local.expectedIndexDigest(
+                        of: index.definition,
+                        in: self.context.turn.store
+                    )
                     digest.expectedCount += expected.count
                     digest.expectedSum &+= expected.sum
                     digest.led += 1
@@ -77,7 +80,9 @@ extension NodeReporter {
                     if progress?.isDrained == true { digest.drained += 1 }
                 }
                 for partition in self.context.catalog.partitions(of: index.id) {
-                    guard let local = self.readyLeader(of: partition.id)?.partition else { continue }
+                    guard let local = self.readyLeaderReplica(of: partition.id)?.partition else {
+                        continue
+                    }
                     digest.foundCount += local.itemCount
                     digest.foundSum &+= local.digest.total
                 }
@@ -87,7 +92,7 @@ extension NodeReporter {
         return found
     }
 
-    private func readyLeader(of id: PartitionID) -> PartitionReplica? {
+    private func readyLeaderReplica(of id: PartitionID) -> PartitionReplica? {
         self.context.groups[partition: id].flatMap { $0.isReadyLeader ? $0 : nil }
     }
 }

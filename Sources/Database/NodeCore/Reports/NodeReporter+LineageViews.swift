@@ -35,8 +35,10 @@ extension NodeReporter {
     }
 
     /// Returns all partitions that have accepted writes for a table, including retired ones.
-    public func writtenPartitions(of name: String) -> [PartitionID] {
-        self.context.catalog.table(named: name).map { self.context.catalog.partitionsWithWrites(of: $0.id).map(\.id) } ?? []
+    public func partitionsWithWrites(of name: String) -> [PartitionID] {
+        self.context.catalog.table(named: name).map {
+            self.context.catalog.servingAndRetiredPartitions(of: $0.id).map(\.id)
+        } ?? []
     }
 
     /// A description of what a split or merge still waits for, or nil if all are finished.
@@ -48,7 +50,8 @@ extension NodeReporter {
             let name = "retired partition \(retired.id.number)"
             if retired.hasPendingIndexChanges { return "\(name) owes indexes" }
             if retired.hasUnreplicatedChanges { return "\(name) owes other regions" }
-            let triggers = self.context.catalog.liveOrDeletedTable(retired.table)?.streamReaders ?? []
+            let triggers =
+                self.context.catalog.liveOrDeletedTable(retired.table)?.streamReaders ?? []
             if triggers.count > retired.triggersDone.count { return "\(name) owes a trigger" }
             if self.context.groups[partition: retired.id]?.partition.itemCount ?? 0 > 0 {
                 return "\(name) has items"

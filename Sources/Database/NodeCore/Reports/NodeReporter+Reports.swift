@@ -56,7 +56,7 @@ public struct ConflictLedgerEntry: Sendable {
 
 /// Snapshots of a node's state for operators.
 extension NodeReporter {
-    public func resourceReports() -> [TableCapacityReport] {
+    public func tableCapacityReports() -> [TableCapacityReport] {
         self.context.catalog.makeCapacityReports()
     }
 
@@ -82,7 +82,9 @@ extension NodeReporter {
             // A transaction whose home is this partition waits for no other.
             for transaction in group.abandonedTransactions(now: now)
             where transaction.home != group.id {
-                let names = (self.name(of: group.id), self.name(of: transaction.home))
+                let names = (
+                    self.raftGroupName(of: group.id), self.raftGroupName(of: transaction.home)
+                )
                 let age = transaction.since > now ? nil : now.since(transaction.since)
                 let known = held.firstIndex { ($0.partition, $0.waitsFor) == names }
                 let position = known ?? held.count
@@ -93,13 +95,19 @@ extension NodeReporter {
                 held[position].age = age.flatMap { age in held[position].age.map { max($0, age) } }
             }
         }
-        return TransactionReport(self.context.requests.transactions, self.context.turn.arrivals, held, self.context.catalog)
+        return TransactionReport(
+            self.context.requests.transactions,
+            self.context.turn.arrivals,
+            held,
+            self.context.catalog
+        )
     }
 
     public func inboundLag(lastSeconds seconds: Int, now: Instant) -> [InboundLag] {
         self.context.turn.inboundLag.entries.compactMap { entry in
             // A region that has left the table has no lag.
-            guard let table = self.context.catalog.table(entry.table), table.global?[entry.source] != nil
+            guard let table = self.context.catalog.table(entry.table),
+                table.global?[entry.source] != nil
             else { return nil }
             return InboundLag(
                 table: table.name,
@@ -121,7 +129,9 @@ extension NodeReporter {
                     $0.table == table.name && $0.destination == backlog.region
                 }
                 let position = known ?? found.count
-                if known == nil { found.append(.init(table: table.name, destination: backlog.region)) }
+                if known == nil {
+                    found.append(.init(table: table.name, destination: backlog.region))
+                }
                 found[position].backlogChanges += backlog.changes
                 found[position].backlogBytes += backlog.bytes
                 let age = backlog.oldest.map(now.since) ?? 0
@@ -135,7 +145,7 @@ extension NodeReporter {
     ///
     /// With `now`, a replica counts as leader only if it has contact with a majority, because an
     /// isolated leader may be stale.
-    public func digests(of name: String, now: Instant? = nil) -> [PartitionDigest]? {
+    public func partitionDigests(of name: String, now: Instant? = nil) -> [PartitionDigest]? {
         guard let table = self.context.catalog.table(named: name) else { return nil }
         var found: [PartitionDigest] = []
         for (position, partition) in self.context.catalog.partitions(of: table.id).enumerated() {
@@ -148,7 +158,8 @@ extension NodeReporter {
                     position: position,
                     // A closed parent lacks the writes that its children have accepted.
                     isLeader: group.ownsKeys
-                        && now.map { group.isActiveLeader(self.context.turn.peers, now: $0) } ?? group.isReadyLeader,
+                        && now.map { group.isActiveLeader(self.context.turn.peers, now: $0) }
+                            ?? group.isReadyLeader,
                     total: local.digest.total,
                     buckets: local.digest.buckets.enumerated().compactMap { bucket, sum in
                         let tokens = local.digest.tokenRange(ofBucket: bucket)
@@ -167,11 +178,14 @@ extension NodeReporter {
     ///
     /// The result is nil unless this node leads the partition and the partition still owns the
     /// range.
-    public func digestKeys(
-        _ range: KeyRange,
+    public func itemDigests(
+        in range: KeyRange,
         of id: PartitionID
     ) throws(StoreError) -> (keys: [ItemDigestEntry], next: KeyBoundary?)? {
-        guard let table = self.context.catalog.map.table(of: id).flatMap({ self.context.catalog.table($0) }),
+        guard
+            let table = self.context.catalog.map.table(of: id).flatMap({
+                self.context.catalog.table($0)
+            }),
             let group = self.context.groups[partition: id], group.isReadyLeader, group.ownsKeys,
             group.partition.range.covers(range)
         else { return nil }
@@ -190,7 +204,7 @@ extension NodeReporter {
     /// Reads a stored record without consuming capacity or updating metrics.
     ///
     /// The outer optional is nil unless this node leads the partition and can read it.
-    public func peek(at key: Item, of name: String, now: Instant) -> ItemRecord?? {
+    public func readStoredRecord(at key: Item, of name: String, now: Instant) -> ItemRecord?? {
         guard let table = self.context.catalog.servingTableLayout(named: name),
             let key = try? ItemKey(table.schema, keyAttributes: key),
             let placed = self.context.catalog.map.partition(of: table.id, holding: key.bytes),
@@ -210,14 +224,19 @@ extension NodeReporter {
         after number: UInt64,
         max limit: Int
     ) throws(StoreError) -> [ConflictLedgerEntry]? {
-        guard let group = self.context.groups[partition: id], group.isReadyLeader else { return nil }
-        let partition = group.partition
-        return try partition.readConflicts(after: number, max: limit, from: self.context.turn.store).map { entry in
-            ConflictLedgerEntry(
-                number: entry.number,
-                record: entry.record,
-                key: ItemKey(trusted: entry.record.key).keyOnlyItem(schema: partition.descriptor.schema)
-            )
+        guard let group = self.context.groups[partition: id], group.isReadyLeader else {
+            return nil
         }
+        let partition = group.partition
+        return try partition.readConflicts(after: number, max: limit, from: self.context.turn.store)
+            .map { entry in
+                ConflictLedgerEntry(
+                    number: entry.number,
+                    record: entry.record,
+                    key: ItemKey(trusted: entry.record.key).keyOnlyItem(
+                        schema: partition.descriptor.schema
+                    )
+                )
+            }
     }
 }

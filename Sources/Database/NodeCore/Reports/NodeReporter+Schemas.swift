@@ -20,7 +20,9 @@ extension NodeReporter {
 
     /// Returns the name of a partition's table, or nil for a deleted table or an index.
     public func tableName(of partition: PartitionID) -> String? {
-        self.context.catalog.map.table(of: partition).flatMap { self.context.catalog.table($0)?.name }
+        self.context.catalog.map.table(of: partition).flatMap {
+            self.context.catalog.table($0)?.name
+        }
     }
 
     /// The partitions with a replica here.

@@ -22,7 +22,7 @@ extension NodeReporter {
                 record: table,
                 description: self.tables.description(of: table, self.context),
                 partitions: self.context.catalog.partitions(of: table.id).map { placed in
-                    let led = self.ledReplica(of: placed.id, now: now)?.partition
+                    let led = self.localLeaderReplica(of: placed.id, now: now)?.partition
                     return (placed.id, led.map { ($0.itemCount, $0.sizeBytes) })
                 }
             )
@@ -32,11 +32,11 @@ extension NodeReporter {
     /// Returns an item's stored version and those in the log, newest first.
     ///
     /// The result is nil unless this node leads the item's partition.
-    public func versions(of key: ItemKey, in table: TableID, now: Instant) throws(StoreError)
+    public func itemVersions(of key: ItemKey, in table: TableID, now: Instant) throws(StoreError)
         -> (current: ItemRecord?, all: [ItemRecord])?
     {
         guard let placed = self.context.catalog.map.partition(of: table, holding: key.bytes),
-            let group = self.ledReplica(of: placed.id, now: now)
+            let group = self.localLeaderReplica(of: placed.id, now: now)
         else { return nil }
         let current = try group.partition.readStoredRecord(key, from: self.context.turn.store)
         let query = ItemHistoryQuery(
@@ -51,7 +51,7 @@ extension NodeReporter {
         return (current, all)
     }
 
-    private func ledReplica(of id: PartitionID, now: Instant) -> PartitionReplica? {
+    private func localLeaderReplica(of id: PartitionID, now: Instant) -> PartitionReplica? {
         guard let group = self.context.groups[partition: id], group.ownsKeys,
             group.isActiveLeader(self.context.turn.peers, now: now)
         else { return nil }

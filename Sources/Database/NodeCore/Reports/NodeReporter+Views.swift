@@ -37,8 +37,10 @@ public struct ReplicaStreamRecords: Sendable {
 /// Read-only views for simulations.
 extension NodeReporter {
     /// The stream that a table has now.
-    public func stream(of table: String) -> DynamoResourceARN? {
-        guard let stream = self.context.catalog.table(named: table)?.settings.stream else { return nil }
+    public func streamARN(of table: String) -> DynamoResourceARN? {
+        guard let stream = self.context.catalog.table(named: table)?.settings.stream else {
+            return nil
+        }
         let region = self.context.settings.regionName
         let summary = StreamSummary(region: region, table: table, enabledAt: stream.enabledAt)
         return DynamoResourceARN(
@@ -56,22 +58,26 @@ extension NodeReporter {
     }
 
     /// The replicas here, in slot order.
-    public var groupViews: [RaftReplicaView] { self.context.groups.slots.compactMap { $0.map(RaftReplicaView.init) } }
+    public var groupViews: [RaftReplicaView] {
+        self.context.groups.slots.compactMap { $0.map(RaftReplicaView.init) }
+    }
 
     /// Returns whether the local catalog lists a partition on any node.
-    public func isPlaced(_ partition: PartitionID) -> Bool {
+    public func isPartitionAssigned(_ partition: PartitionID) -> Bool {
         self.context.catalog.placement(of: partition) != nil
     }
 
     /// Whether this node's copy of the catalog has a table, and has it active.
-    public func isActive(_ table: String) -> Bool {
+    public func isTableActive(_ table: String) -> Bool {
         guard let record = self.context.catalog.table(named: table) else { return false }
         return self.tables.description(of: record, self.context).status == .active
     }
 
     /// Returns the index of the last command that changed a table, or zero if it is unknown.
     public func tableVersion(_ name: String) -> UInt64 {
-        self.context.catalog.tablePosition(named: name).map { self.context.catalog.tables[$0].version } ?? 0
+        self.context.catalog.tablePosition(named: name).map {
+            self.context.catalog.tables[$0].version
+        } ?? 0
     }
 
     /// Returns this region's state of a table.
@@ -103,16 +109,20 @@ extension NodeReporter {
         guard let group = self.context.groups.slots[slot], group.isReadyLeader else { return false }
         let members = group.members
         return members.voters.count == replicas && !group.isChangingMembers
-            && (members.voters + members.learners).allSatisfy(self.context.catalog.isOnCurrentDisk)
+            && (members.voters + members.learners).allSatisfy(
+                self.context.catalog.isOnCurrentNodeIncarnation
+            )
             && group.peers.allSatisfy {
                 !$0.isDown && !$0.isRestoring && $0.match >= group.committed
             }
     }
 
     /// Returns the partitions with readable streams of all tables that have had this name.
-    public func streamedPartitions(ofAll table: String) -> [PartitionID] {
-        self.context.catalog.liveOrDeletedTables(named: table).flatMap { self.context.catalog.partitionsWithWrites(of: $0.id) }
-            .map(\.id)
+    public func streamPartitions(ofTablesNamed table: String) -> [PartitionID] {
+        self.context.catalog.liveOrDeletedTables(named: table).flatMap {
+            self.context.catalog.servingAndRetiredPartitions(of: $0.id)
+        }
+        .map(\.id)
     }
 
     /// Whether no stream can have been trimmed, given the retention and the number of deleted
@@ -125,11 +135,18 @@ extension NodeReporter {
     private static let longerThanRuns: Nanoseconds = .seconds(3_600)
 
     public func triggerReports(now: Instant) -> [TriggerReport] {
-        self.triggers.makeStatusReports(self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
+        self.triggers.makeStatusReports(
+            self.context.catalog,
+            self.context.groups,
+            self.context.turn.peers,
+            now: now
+        )
     }
 
     /// All triggers of this region, and in how many partitions each reads.
-    public var knownTriggers: [TriggerOverview] { self.triggers.listTriggers(in: self.context.catalog) }
+    public var knownTriggers: [TriggerOverview] {
+        self.triggers.listTriggers(in: self.context.catalog)
+    }
 
     public var triggerJournal: TriggerInvocationLog { self.triggers.journal }
 }

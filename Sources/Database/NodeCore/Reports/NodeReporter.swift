@@ -12,13 +12,13 @@ import RaftGroups
 ///
 /// It shares the node's collections. Release it before the next step, or that step copies them.
 public struct NodeReporter {
-let context: NodeContext
-let tables: CatalogController
-let replicas: ReplicaHost
-let snapshots: SnapshotTransfers
-let rebalancer: RebalanceController
-let triggers: TriggerController
-let autoSplit: AutoSplitController
+    let context: NodeContext
+    let tables: CatalogController
+    let replicas: ReplicaHost
+    let snapshots: SnapshotTransfers
+    let rebalancer: RebalanceController
+    let triggers: TriggerController
+    let autoSplit: AutoSplitController
 
     /// The lag of the indexes of tables with partitions led here.
     public func indexLag(lastSeconds seconds: Int, now: Instant) -> [IndexLag] {
@@ -37,7 +37,8 @@ let autoSplit: AutoSplitController
                 let lag = IndexLag(
                     table: table.name,
                     index: index.name,
-                    histogram: meter?.lags.mergedHistogram(lastSeconds: seconds, now: now) ?? Histogram(),
+                    histogram: meter?.lags.mergedHistogram(lastSeconds: seconds, now: now)
+                        ?? Histogram(),
                     backlogEntries: progress.reduce(0) { $0 + $1.backlogEntries },
                     oldestBatchAge: progress.compactMap(\.oldest).map(now.since).max() ?? 0,
                     partitionsLed: progress.count,
@@ -49,12 +50,16 @@ let autoSplit: AutoSplitController
         return found
     }
 
-/// Lists the oldest changes that the local leaders have not delivered yet.
-public func pendingChanges(_ filter: ChangeFilter, limit: Int, now: Instant) throws(StoreError) -> UndeliveredChangeList { try PendingChangeReader.pendingChanges(filter, limit: limit, now: now, self.context) }
+    /// Lists the oldest changes that the local leaders have not delivered yet.
+    public func pendingChanges(_ filter: ChangeFilter, limit: Int, now: Instant) throws(StoreError)
+        -> UndeliveredChangeList
+    { try PendingChangeReader.pendingChanges(filter, limit: limit, now: now, self.context) }
 
     /// Returns the live or deleted table of this name that has a stream with this label.
     public func table(named name: String, withStream label: String) -> TableRecord? {
-        self.context.catalog.liveOrDeletedTables(named: name).first { $0.stream(labeled: label) != nil }
+        self.context.catalog.liveOrDeletedTables(named: name).first {
+            $0.stream(labeled: label) != nil
+        }
     }
 }
 

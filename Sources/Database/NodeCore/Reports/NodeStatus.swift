@@ -74,7 +74,8 @@ extension NodeReporter {
     public func reachability(now: Instant) -> NodeReachability {
         let liveness = self.context.turn.peers.liveness
         // A node that has not joined yet does not know which peers to expect.
-        guard self.context.identity != nil, self.context.catalog.nodeList[self.context.settings.id] != nil,
+        guard self.context.identity != nil,
+            self.context.catalog.nodeList[self.context.settings.id] != nil,
             !liveness.isIsolated(now: now)
         else { return .byFew }
         return liveness.unresponsiveCount(now: now) == 0 ? .byAll : .byMost
@@ -95,8 +96,14 @@ extension NodeReporter {
             catalogTerm: self.context.groups[.catalog]?.term.value ?? 0,
             pausedRegions: self.context.turn.peers.pausedRegions,
             pausedTables: self.context.turn.peers.pausedTables,
-            peers: self.context.turn.peers.liveness.peers.filter { self.context.outbox.isClusterMember($0.node) }.map {
-                .init(node: $0.node, isConnected: $0.isConnected, silence: now.since($0.lastContact))
+            peers: self.context.turn.peers.liveness.peers.filter {
+                self.context.outbox.isClusterMember($0.node)
+            }.map {
+                .init(
+                    node: $0.node,
+                    isConnected: $0.isConnected,
+                    silence: now.since($0.lastContact)
+                )
             },
             groups: groups,
             leading: leading,
@@ -105,19 +112,29 @@ extension NodeReporter {
                 return .init(
                     name: table.name,
                     status: description.keyStatus ?? "\(description.status)".uppercased(),
-                    replicas: table.global?.replicas.map(\.region) ?? [self.context.settings.region],
-                    awaitedRegions: self.blockingRegions(of: table),
+                    replicas: table.global?.replicas.map(\.region) ?? [
+                        self.context.settings.region
+                    ],
+                    awaitedRegions: self.regionsBlockingChange(of: table),
                     timeLeft: table.timeUntilPermanentDenial(
                         in: self.context.settings.region,
                         at: self.context.turn.clocks.unskewed,
                         scale: self.context.settings.timeScale
                     ),
                     isInaccessible: table.isInaccessible(in: self.context.settings.region),
-                    partitions: self.context.catalog.partitions(of: table.id).map { self.status(of: $0.id) }
+                    partitions: self.context.catalog.partitions(of: table.id).map {
+                        self.partitionStatus(of: $0.id)
+                    }
                 )
             },
             strongTables: self.context.catalog.tables.compactMap {
-                StrongTableReport($0, self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
+                StrongTableReport(
+                    $0,
+                    self.context.catalog,
+                    self.context.groups,
+                    self.context.turn.peers,
+                    now: now
+                )
             },
             ring: self.context.catalog.ownership,
             latestTimestamp: self.latestTimestamp
@@ -125,7 +142,7 @@ extension NodeReporter {
     }
 
     /// Returns the regions that block a change to the table's replicas, as far as this node knows.
-    private func blockingRegions(of table: TableRecord) -> [RegionID] {
+    private func regionsBlockingChange(of table: TableRecord) -> [RegionID] {
         let own = self.context.settings.region
         let peers = self.context.turn.peers
         guard let global = table.global else { return [] }
@@ -142,11 +159,15 @@ extension NodeReporter {
                     && changing.contains { $0.region == region || $0.backfillSource == region }
             }
         }
-        let led = self.context.catalog.partitionsWithWrites(of: table.id).compactMap { self.context.groups[partition: $0.id] }
-            .filter(\.isReadyLeader)
+        let led = self.context.catalog.servingAndRetiredPartitions(of: table.id).compactMap {
+            self.context.groups[partition: $0.id]
+        }
+        .filter(\.isReadyLeader)
         let lacking = others.filter { replica in
             replica.status != .deleting
-                && !led.allSatisfy { $0.hasReplicatedAll(to: replica.region, joined: replica.joined) }
+                && !led.allSatisfy {
+                    $0.hasReplicatedAll(to: replica.region, joined: replica.joined)
+                }
         }
         guard lacking.isEmpty else { return lacking.map(\.region) }
         // A remaining region must learn of the departure.
@@ -154,14 +175,15 @@ extension NodeReporter {
     }
 
     private var latestTimestamp: UInt64 {
-        var greatest = self.context.settings.usesHybridClock ? self.context.turn.clocks.hybrid.last : 0
+        var greatest =
+            self.context.settings.usesHybridClock ? self.context.turn.clocks.hybrid.last : 0
         for group in self.context.groups.partitions {
             greatest = max(greatest, group?.partition.newestTimestamp.time ?? 0)
         }
         return greatest
     }
 
-    private func status(of id: PartitionID) -> NodeStatus.Partition {
+    private func partitionStatus(of id: PartitionID) -> NodeStatus.Partition {
         guard let group = self.context.groups[partition: id] else {
             return .init(id: id, members: self.context.catalog.map.partition(id)?.replicas ?? [])
         }

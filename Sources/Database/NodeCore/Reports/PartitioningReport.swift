@@ -46,7 +46,9 @@ extension NodeReporter {
         let tables = name.map { self.context.catalog.table(named: $0).map { [$0] } ?? [] }
         return (tables ?? self.context.catalog.visibleTables).flatMap { table in
             [self.partitioningReport(of: table, index: nil, now: now)]
-                + table.options.globals.map { self.partitioningReport(of: table, index: $0, now: now) }
+                + table.options.globals.map {
+                    self.partitioningReport(of: table, index: $0, now: now)
+                }
         }
     }
 
@@ -59,11 +61,12 @@ extension NodeReporter {
     }
 
     /// Returns the reason why the local catalog would reject a split or merge.
-    public func rejection(of reshaping: RepartitionPlan) -> RepartitionRejection? {
+    public func repartitionRejection(for reshaping: RepartitionPlan) -> RepartitionRejection? {
         self.context.catalog.repartitionRejection(for: reshaping)
     }
 
-    private func partitioningReport(of table: TableRecord, index: IndexRecord?, now: Instant) -> PartitioningReport
+    private func partitioningReport(of table: TableRecord, index: IndexRecord?, now: Instant)
+        -> PartitioningReport
     {
         let (home, lineage) = (index?.id ?? table.id, self.context.catalog.lineage)
         return PartitioningReport(
@@ -76,18 +79,22 @@ extension NodeReporter {
             history: lineage.history.filter { $0.table == home },
             retired: lineage.retired.filter { $0.table == home },
             triggers: index == nil ? table.streamReaders.map(\.number) : [],
-            replicas: self.context.catalog.raftGroups(of: home).compactMap { self.context.groups[partition: $0.id] }
-                .map { group in
-                    PartitioningReport.Replica(
-                        partition: group.id,
-                        leaderState: self.leaderState(of: group, now: now),
-                        meter: self.context.admission.loadMeters.lastPeriod?.meters[group.id]
-                    )
-                }
+            replicas: self.context.catalog.raftGroups(of: home).compactMap {
+                self.context.groups[partition: $0.id]
+            }
+            .map { group in
+                PartitioningReport.Replica(
+                    partition: group.id,
+                    leaderState: self.leaderState(of: group, now: now),
+                    meter: self.context.admission.loadMeters.lastPeriod?.meters[group.id]
+                )
+            }
         )
     }
 
-    private func leaderState(of group: PartitionReplica, now: Instant) -> PartitioningReport.LeaderState? {
+    private func leaderState(of group: PartitionReplica, now: Instant) -> PartitioningReport
+        .LeaderState?
+    {
         guard group.isActiveLeader(self.context.turn.peers, now: now) else { return nil }
         let partition = group.partition
         return PartitioningReport.LeaderState(

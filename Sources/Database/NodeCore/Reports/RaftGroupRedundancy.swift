@@ -85,7 +85,7 @@ public struct RaftGroupRedundancy: Equatable, Sendable {
     /// Corrects the leader's view with the incarnations of the nodes that responded.
     ///
     /// The leader may not have noticed yet that a disk was lost.
-    public func applyingIncarnations(_ incarnations: [ReplicaID]) -> RaftGroupRedundancy {
+    public func corrected(forIncarnations incarnations: [ReplicaID]) -> RaftGroupRedundancy {
         var group = self
         for index in group.copies.indices
         where !incarnations.contains(where: group.copies[index].replica.isSameNodeIncarnation) {
@@ -101,7 +101,9 @@ extension NodeReporter {
     /// Returns the redundancy of every group for which this node holds the leader lease.
     public func groupRedundancy(now: Instant) -> [RaftGroupRedundancy] {
         self.context.groups.slots.compactMap { group in
-            guard let group, group.hasLeaderLease(self.context.turn.peers, now: now) else { return nil }
+            guard let group, group.hasLeaderLease(self.context.turn.peers, now: now) else {
+                return nil
+            }
             return self.redundancy(of: group)
         }
     }
@@ -115,7 +117,8 @@ extension NodeReporter {
         let move = self.context.catalog.moves[group.id]
         let isMoving =
             group.id == .catalog
-            ? !self.context.catalog.nodeList.isBalanced && desired?.isMet(by: configuration) == false
+            ? !self.context.catalog.nodeList.isBalanced
+                && desired?.isMet(by: configuration) == false
             : move != nil || configuration.epoch > self.context.catalog.version
         // A node that lost its disk is added later.
         let absent = wanted.filter { !members.contains($0) }
@@ -134,9 +137,10 @@ extension NodeReporter {
                 let isVoter = configuration.voters.contains(member)
                 let isArriving = !isVoter && move?.extraReplicas.contains(member) == true
                 let awaitsPromotion = wanted.contains(member) && !isVoter && !isArriving
-                var condition: RaftGroupRedundancy.ReplicaHealth = member == group.replica ? .inSync : .rebuilding
+                var condition: RaftGroupRedundancy.ReplicaHealth =
+                    member == group.replica ? .inSync : .rebuilding
                 if let status = statuses.first(where: { $0.peer == member }) {
-                    condition = Self.condition(status, awaitsPromotion: awaitsPromotion)
+                    condition = Self.replicaHealth(of: status, awaitsPromotion: awaitsPromotion)
                 }
                 // A move's new replica does not reduce redundancy while it is filled.
                 if isArriving, condition == .rebuilding { condition = .behind }
@@ -146,8 +150,8 @@ extension NodeReporter {
     }
 
     /// Classifies a follower; `awaitsPromotion` means that it should be a voter but is not yet.
-    private static func condition(
-        _ status: Replica.PeerStatus,
+    private static func replicaHealth(
+        of status: Replica.PeerStatus,
         awaitsPromotion: Bool
     ) -> RaftGroupRedundancy.ReplicaHealth {
         if status.isRestoring || awaitsPromotion { return .rebuilding }

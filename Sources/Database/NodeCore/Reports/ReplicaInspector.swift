@@ -11,7 +11,7 @@ public import RaftGroups
 
 /// A read-only view of the replicas on a node.
 public struct ReplicaInspector {
-let groups: RaftReplicaRegistry
+    let groups: RaftReplicaRegistry
 
     /// Describes a local leader's progress for each of its indexes.
     public func indexProgressDescriptions(slot: Int) -> [String] {
@@ -28,19 +28,25 @@ let groups: RaftReplicaRegistry
         }
     }
 
-    public func unreplicatedChange(in partition: PartitionID, at index: UInt64) -> UnreplicatedChange? {
+    public func unreplicatedChange(in partition: PartitionID, at index: UInt64)
+        -> UnreplicatedChange?
+    {
         self.groups[partition: partition]?.unreplicatedChange(at: LogIndex(index))
     }
 
     /// Returns a partition's local stream records, or nil if it has no stream.
-    public func streamedChanges(_ partition: PartitionID) throws(StreamReadError) -> ReplicaStreamRecords? {
+    public func streamedChanges(_ partition: PartitionID) throws(StreamReadError)
+        -> ReplicaStreamRecords?
+    {
         guard let group = self.groups[partition: partition], let first = group.shards.first,
             let records = try group.readAllStreamRecords()
         else { return nil }
         return ReplicaStreamRecords(
             records: records.map { record in
                 var numbered = record
-                numbered.position = StreamPosition(number: first.sequenceNumber(of: record.position))
+                numbered.position = StreamPosition(
+                    number: first.sequenceNumber(of: record.position)
+                )
                 return numbered
             },
             isComplete: first.isFirst,
@@ -48,7 +54,7 @@ let groups: RaftReplicaRegistry
         )
     }
 
-    public func groupView(at slot: Int) -> RaftReplicaView? {
+    public func raftReplicaView(at slot: Int) -> RaftReplicaView? {
         self.groups.slots[slot].map(RaftReplicaView.init)
     }
 

@@ -116,13 +116,20 @@ extension NodeReporter {
                 )
             },
             strongTables: self.context.catalog.tables.compactMap {
-                StrongTableReport($0, self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
+                StrongTableReport(
+                    $0,
+                    self.context.catalog,
+                    self.context.groups,
+                    self.context.turn.peers,
+                    now: now
+                )
             },
             replicas: self.context.groups.partitions.compactMap { group in
                 // Skip replicas that are installing a snapshot or being filled by their parent.
                 guard let group, !group.isInstalling,
                     group.partition.stage != .inheriting,
-                    group.partition.descriptor.isGlobal || group.partition.conflictCounts.entries > 0
+                    group.partition.descriptor.isGlobal
+                        || group.partition.conflictCounts.entries > 0
                 else { return nil }
                 let partition = group.partition
                 // An isolated leader does not know its successor's backlog.
@@ -132,17 +139,24 @@ extension NodeReporter {
                     changes: partition.totals.changes,
                     isClosed: partition.stage == .closed,
                     inbound: partition.inbound.entries,
-                    leaderState: leads ? Self.leaderProgress(of: group, partition.conflictCounts) : nil
+                    leaderState: leads
+                        ? Self.leaderProgress(of: group, partition.conflictCounts) : nil
                 )
             },
-            repartitions: self.context.catalog.lineage.history.suffix(ReplicationProgressReport.repartitionsMax)
-                .compactMap { self.finishedRepartition($0) }
+            repartitions: self.context.catalog.lineage.history.suffix(
+                ReplicationProgressReport.repartitionsMax
+            )
+            .compactMap { self.finishedRepartition($0) }
         )
     }
 
-    private func finishedRepartition(_ repartition: Repartition) -> ReplicationProgressReport.FinishedRepartition? {
+    private func finishedRepartition(_ repartition: Repartition) -> ReplicationProgressReport
+        .FinishedRepartition?
+    {
         let index = self.context.catalog.findGlobalIndex(repartition.table)
-        guard let table = index?.table ?? self.context.catalog.table(repartition.table) else { return nil }
+        guard let table = index?.table ?? self.context.catalog.table(repartition.table) else {
+            return nil
+        }
         return .init(
             repartition: repartition,
             table: table.name,

@@ -64,13 +64,16 @@ extension NodeReporter {
 
     public func ringStatus(now: Instant) -> RingStatus {
         let nodeList = self.context.catalog.nodeList
-        let lacking = (nodeList.isBalanced ? [] : self.context.catalog.misplacedPartitions).flatMap { partition, wanted in
+        let lacking = (nodeList.isBalanced ? [] : self.context.catalog.misplacedPartitions).flatMap
+        { partition, wanted in
             wanted.filter { !partition.isReplicated(on: $0) }
         }
         var awaited = Set(lacking + nodeList.entries.filter { $0.phase == .joining }.map(\.node))
         awaited.formUnion(self.context.catalog.moves.inFlight.flatMap { $0.target.map(\.node) })
         let voters = self.context.groups[.catalog]?.members.voters.map(\.node) ?? []
-        if !nodeList.isBalanced { awaited.formUnion(nodeList.voters.filter { !voters.contains($0) }) }
+        if !nodeList.isBalanced {
+            awaited.formUnion(nodeList.voters.filter { !voters.contains($0) })
+        }
         let hosted = self.context.groups.partitions.compactMap { $0 }
         return RingStatus(
             layoutVersion: self.context.settings.layout.version,
@@ -83,15 +86,21 @@ extension NodeReporter {
             inFlight: self.context.catalog.moves.inFlight.flatMap { self.replicaMoves(of: $0) },
             movesLeft: lacking.count,
             isBalanced: nodeList.isBalanced,
-            waitsFor: self.context.turn.peers.liveness.unresponsiveNodes(for: NodeTiming.failureTimeout, now: now)
-                .filter(awaited.contains),
+            waitsFor: self.context.turn.peers.liveness.unresponsiveNodes(
+                for: FailoverTiming.failureTimeout,
+                now: now
+            )
+            .filter(awaited.contains),
             bytesSent: self.rebalancer.throttle.bytesSent,
             bytesReceived: self.rebalancer.throttle.bytesReceived,
             leads: hosted.count {
-                self.context.catalog.map.isServing($0.id) && $0.hasLeaderLease(self.context.turn.peers, now: now)
+                self.context.catalog.map.isServing($0.id)
+                    && $0.hasLeaderLease(self.context.turn.peers, now: now)
             },
             leadsForOthers: hosted.count { group in
-                group.isLeader && self.context.catalog.placement(of: group.id)?.preferredLeader != group.replica
+                group.isLeader
+                    && self.context.catalog.placement(of: group.id)?.preferredLeader
+                        != group.replica
             },
             mayStop: nodeList[self.context.settings.id]?.phase == .drained
                 && self.context.turn.storage.journal.groups.allSatisfy { $0 == .catalog }
@@ -104,7 +113,9 @@ extension NodeReporter {
         for (partition, _) in self.context.catalog.placedPartitions {
             for replica in partition.replicas { replicas[replica.node, default: 0] += 1 }
         }
-        for partition in self.context.catalog.tableAndIndexIDs.flatMap(self.context.catalog.partitions(of:)) {
+        for partition in self.context.catalog.tableAndIndexIDs.flatMap(
+            self.context.catalog.partitions(of:)
+        ) {
             preferred[partition.preferredLeader.node, default: 0] += 1
         }
         return self.context.catalog.nodeList.entries.map { entry in
@@ -119,7 +130,9 @@ extension NodeReporter {
     }
 
     private func replicaMoves(of move: PartitionMove) -> [RingStatus.Move] {
-        let holders = self.context.catalog.placement(of: move.partition).map(self.context.catalog.allReplicas) ?? []
+        let holders =
+            self.context.catalog.placement(of: move.partition).map(self.context.catalog.allReplicas)
+            ?? []
         let going = holders.filter { !move.target.contains($0) }.map(\.node)
         let coming = move.arriving.map(\.node)
         return (0..<max(going.count, coming.count)).map { index in

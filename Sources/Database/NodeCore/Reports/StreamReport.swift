@@ -41,35 +41,47 @@ extension NodeReporter {
     /// Returns a report for each readable stream, from this node's state only.
     public func streamReports(now: Instant) -> [StreamReport] {
         (self.context.catalog.deletedTables + self.context.catalog.tables).flatMap { table in
-            table.readableStreams(at: self.context.turn.wall, retention: self.context.settings.shardLimits.keptFor).map { stream in
+            table.readableStreams(
+                at: self.context.turn.wall,
+                retention: self.context.settings.shardLimits.keptFor
+            ).map { stream in
                 StreamReport(
                     table: table.name,
                     isSealed: self.context.catalog.table(table.id) == nil,
                     stream: stream,
                     isEnabled: stream == table.settings.stream,
                     partitionCount: self.context.catalog.partitions(of: table.id).count,
-                    retiredCount: self.context.catalog.lineage.retired.count { $0.table == table.id },
-                    parts: self.context.catalog.partitionsWithWrites(of: table.id).compactMap { partition in
-                        self.streamReportPart(of: StreamID(stream.enabledAt), partition.id, now: now)
+                    retiredCount: self.context.catalog.lineage.retired.count {
+                        $0.table == table.id
+                    },
+                    parts: self.context.catalog.servingAndRetiredPartitions(of: table.id).compactMap
+                    { partition in
+                        self.streamPartitionState(
+                            of: StreamID(stream.enabledAt),
+                            partition.id,
+                            now: now
+                        )
                     }
                 )
             }
         }
     }
 
-    private func streamReportPart(
+    private func streamPartitionState(
         of stream: StreamID,
         _ id: PartitionID,
         now: Instant
     ) -> StreamReport.PartitionState? {
-        guard let group = self.context.groups[partition: id], group.hasLeaderLease(self.context.turn.peers, now: now)
+        guard let group = self.context.groups[partition: id],
+            group.hasLeaderLease(self.context.turn.peers, now: now)
         else { return nil }
         let partition = group.partition
         let shards = partition.streams.all
         let own = shards.filter { $0.stream == stream }
         let keptFor = self.context.settings.shardLimits.keptFor
         let isShortened = partition.streams.shortenedAt.map {
-            self.context.turn.wall.nanoseconds - min(self.context.turn.wall.nanoseconds, $0.nanoseconds) < keptFor
+            self.context.turn.wall.nanoseconds
+                - min(self.context.turn.wall.nanoseconds, $0.nanoseconds) < keptFor
         }
         return StreamReport.PartitionState(
             partition: id,
@@ -81,7 +93,8 @@ extension NodeReporter {
             bytes: partition.shardBytes(of: stream),
             // A closed partition no longer grows, and leaves its remaining budget to others.
             bytesMax: partition.stage == .closed
-                ? partition.shardBytes(of: stream) : self.context.turn.settings.shardLimits.bytesMax,
+                ? partition.shardBytes(of: stream)
+                : self.context.turn.settings.shardLimits.bytesMax,
             // Trimming affects only the oldest retained stream and streams with no shards left.
             wasTrimmedEarly: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
         )

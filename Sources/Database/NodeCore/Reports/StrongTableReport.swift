@@ -45,7 +45,8 @@ public struct StrongTableReport: Equatable, Sendable {
             global[$0]?.status == .deleting || $0 == catalog.region && isEnded && !isDissolved
         }
         self.logs = catalog.partitions(of: table.id).map { partition in
-            guard let group = groups[partition: partition.id], group.isActiveLeader(peers, now: now) else {
+            guard let group = groups[partition: partition.id], group.isActiveLeader(peers, now: now)
+            else {
                 return nil
             }
             if !group.isStrong, isDissolved { return .over }

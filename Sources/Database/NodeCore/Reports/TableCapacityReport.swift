@@ -32,11 +32,15 @@ extension Catalog {
     /// Returns a report for each table, followed by those of its global indexes.
     func makeCapacityReports() -> [TableCapacityReport] {
         self.visibleTables.flatMap { table in
-            ([nil] + table.options.globals).compactMap { self.makeCapacityReport(for: table, index: $0) }
+            ([nil] + table.options.globals).compactMap {
+                self.makeCapacityReport(for: table, index: $0)
+            }
         }
     }
 
-    private func makeCapacityReport(for table: TableRecord, index: IndexRecord?) -> TableCapacityReport? {
+    private func makeCapacityReport(for table: TableRecord, index: IndexRecord?)
+        -> TableCapacityReport?
+    {
         let id = index?.id ?? table.id
         guard let capacity = table.capacity(of: id, in: self.region) else { return nil }
         let keys = index?.definition.keys ?? IndexKeys(table.schema)
@@ -60,7 +64,9 @@ extension Catalog {
 
     /// Sums the backfill progress of new indexes; `progress` returns that of a locally led
     /// partition.
-    func indexBackfillProgress(_ progress: (PartitionID) -> [IndexProgress]) -> [IndexBackfillFraction] {
+    func indexBackfillProgress(_ progress: (PartitionID) -> [IndexProgress])
+        -> [IndexBackfillFraction]
+    {
         // Iterate by index to avoid copying thousands of tables without indexes.
         let indexed = self.tables.indices.filter {
             !self.tables[$0].options.globals.isEmpty

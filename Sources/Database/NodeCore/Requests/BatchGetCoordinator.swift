@@ -36,7 +36,9 @@ struct BatchGetCoordinator {
     /// Why a part had no capacity.
     var throttle: ThrottlingReason?
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             let part = self.parts[index]
@@ -52,13 +54,13 @@ struct BatchGetCoordinator {
             }
             let isConsistent = self.request.tables[part.table].consistentRead ?? false
             let keys = Array(part.keys.dropFirst(part.readCount))
-            let read = PartitionWork.read(keys: keys, isConsistent: isConsistent)
+            let read = PartitionRequest.read(keys: keys, isConsistent: isConsistent)
             work.append(.init(index, partition, read, until: self.deadline))
         }
         return work
     }
 
-    mutating func handleResult(_ result: PartitionWorkResult, ofPart index: Int) -> Bool {
+    mutating func handleResult(_ result: PartitionRequestResult, ofPart index: Int) -> Bool {
         self.parts[index].state = .done
         switch result {
         case .items(let images):
@@ -136,7 +138,7 @@ struct BatchGetCoordinator {
                 rest.keys = left
                 unprocessed.append(rest)
             }
-            if let capacity = Capacity.consumedIfRequested(
+            if let capacity = Capacity.consumedCapacityIfRequested(
                 self.request.returnConsumedCapacity,
                 table: share.table,
                 halfUnits: halfUnits

@@ -56,7 +56,12 @@ struct BatchWriteCoordinator {
     /// One of its tables has ceased to serve since it began.
     private var hasLostTable = false
 
-    init(origin: OperationOrigin, request: BatchWriteItemRequest, deadline: Instant, parts: [PartitionBatch]) {
+    init(
+        origin: OperationOrigin,
+        request: BatchWriteItemRequest,
+        deadline: Instant,
+        parts: [PartitionBatch]
+    ) {
         self.origin = origin
         self.request = request
         self.deadline = deadline
@@ -76,7 +81,9 @@ struct BatchWriteCoordinator {
     ///
     /// A large batch is sent in stages. Sent all at once, it would delay heartbeats on the same
     /// connections and trigger elections.
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         self.reassignToChildren(catalog)
         var work: [RequestCoordinator.Subrequest] = []
         var bytes = self.parts.reduce(0) { $0 + ($1.progress == .sent ? $1.bytes : 0) }
@@ -99,7 +106,7 @@ struct BatchWriteCoordinator {
                 continue
             }
             bytes += part.bytes
-            let writes = PartitionWork.write(
+            let writes = PartitionRequest.write(
                 table: part.tableID,
                 part.writes,
                 isCounted: self.request.reportsMetrics
@@ -132,7 +139,11 @@ struct BatchWriteCoordinator {
     }
 
     /// Records the result of a part that was sent.
-    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int, _ bug: InjectedBug? = nil) {
+    mutating func handleResult(
+        _ result: PartitionRequestResult,
+        ofPart part: Int,
+        _ bug: InjectedBug? = nil
+    ) {
         precondition(self.parts[part].progress == .sent, "an answer that nobody waits for")
         switch result {
         case .written(let count, let costs):
@@ -200,16 +211,21 @@ struct BatchWriteCoordinator {
             ) {
                 response.consumed.append(capacity)
             }
-            let sizes = self.request.returnsCollectionSizes ? self.collectionSizes(of: own, in: share) : []
+            let sizes =
+                self.request.returnsCollectionSizes ? self.collectionSizes(of: own, in: share) : []
             if !sizes.isEmpty {
-                response.collections.append(TableItemCollectionSizes(table: share.table, sizes: sizes))
+                response.collections.append(
+                    TableItemCollectionSizes(table: share.table, sizes: sizes)
+                )
             }
         }
         return response
     }
 
     /// The sizes of the item collections that were written, each as its last write left it.
-    private func collectionSizes(of parts: [PartitionBatch], in share: BatchWriteTable) -> [ItemCollectionSize] {
+    private func collectionSizes(of parts: [PartitionBatch], in share: BatchWriteTable)
+        -> [ItemCollectionSize]
+    {
         var sizes: [ItemCollectionSize] = []
         for part in parts {
             for (position, cost) in zip(part.positions, part.costs) {

@@ -11,7 +11,8 @@ extension Capacity {
         _ indexes: [IndexWriteUnits]
     ) -> ConsumedCapacity? {
         let all = indexes.reduce(halfUnits) { $0 + 2 * $1.units }
-        guard var consumed = self.consumedIfRequested(mode, table: table, halfUnits: all) else { return nil }
+        guard var consumed = self.consumedCapacityIfRequested(mode, table: table, halfUnits: all)
+        else { return nil }
         guard mode == .indexes, !indexes.isEmpty else { return consumed }
         consumed.tableHalfUnits = halfUnits
         for index in indexes {
@@ -45,14 +46,15 @@ extension Capacity {
     ) -> ConsumedCapacity? {
         let halfUnits = self.readHalfUnits(bytes: bytes, isConsistent: isConsistent)
         guard let index = view.index?.definition else {
-            return self.consumedIfRequested(mode, table: table, halfUnits: halfUnits)
+            return self.consumedCapacityIfRequested(mode, table: table, halfUnits: halfUnits)
         }
         let all = self.readHalfUnits(
             bytes: bytes,
             fetchedBlocks: fetchedBlocks,
             isConsistent: isConsistent
         )
-        guard var consumed = self.consumedIfRequested(mode, table: table, halfUnits: all) else { return nil }
+        guard var consumed = self.consumedCapacityIfRequested(mode, table: table, halfUnits: all)
+        else { return nil }
         guard mode == .indexes else { return consumed }
         consumed.tableHalfUnits = all - halfUnits
         let own = IndexCapacity(index: index.name, halfUnits: halfUnits)

@@ -14,7 +14,7 @@ public enum CommitWaitEvent: Sendable {
     }
 
     case proposed(ticket: UInt64, Requester, PartitionID, index: UInt64, at: Instant)
-    /// The wait ended; without `isEnabledOnNodes`, leadership was lost and the entry may still commit.
+    /// The wait ended; without `isApplied`, leadership was lost and the entry may still commit.
     case ended(ticket: UInt64, isApplied: Bool, at: Instant)
 }
 
@@ -53,9 +53,10 @@ extension InFlightRequests {
         }
     }
 
-    private func originalRequester(ofWork origin: PartitionWorkOrigin) -> OperationOrigin? {
+    private func originalRequester(ofWork origin: PartitionRequestOrigin) -> OperationOrigin? {
         switch origin {
-        case .part(let id, _): self.coordinators[id]?.origin.flatMap { self.originalRequester(of: $0) }
+        case .part(let id, _):
+            self.coordinators[id]?.origin.flatMap { self.originalRequester(of: $0) }
         case .peer(let node, let call): .peer(node, call: call)
         case .feed: nil
         }

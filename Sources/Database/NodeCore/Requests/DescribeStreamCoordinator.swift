@@ -51,7 +51,9 @@ struct DescribeStreamCoordinator {
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         guard self.deadline > now else {
             if self.isStalled { self.hasTimedOut = true }
             return []
@@ -72,7 +74,7 @@ struct DescribeStreamCoordinator {
     mutating func markSent(part: Int) { self.parts[part].state = .waiting }
 
     /// Records a partition's result, and returns whether more can be requested at once.
-    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int) -> Bool {
+    mutating func handleResult(_ result: PartitionRequestResult, ofPart part: Int) -> Bool {
         guard case .shards(let shards) = result else {
             self.parts[part].state = .stalled
             return false
@@ -82,7 +84,11 @@ struct DescribeStreamCoordinator {
         return true
     }
 
-    private static func describeSubShard(_ index: Int, of shard: StreamShard, in partition: PartitionID)
+    private static func describeSubShard(
+        _ index: Int,
+        of shard: StreamShard,
+        in partition: PartitionID
+    )
         -> StreamDetails.Shard
     {
         let subShard = shard.subShards[index]
@@ -105,7 +111,9 @@ struct DescribeStreamCoordinator {
         for part in self.parts {
             for shard in part.shards where shard.stream == id {
                 if shard.end == nil { openCount += 1 }
-                shards += shard.subShards.indices.map { Self.describeSubShard($0, of: shard, in: part.partition) }
+                shards += shard.subShards.indices.map {
+                    Self.describeSubShard($0, of: shard, in: part.partition)
+                }
             }
         }
         if self.isCurrent {

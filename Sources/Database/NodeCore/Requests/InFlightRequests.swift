@@ -11,14 +11,14 @@ import RaftGroups
 /// got no response has an unknown outcome.
 struct InFlightRequests {
     /// An operation that waits for a node that can execute it.
-    struct AwaitingLeader {
+    struct OperationAwaitingLeader {
         var operation: Operation
         var origin: OperationOrigin
         var deadline: Instant
     }
 
     /// An operation that waits for the local catalog to reach a version.
-    struct AwaitingCatalog {
+    struct OperationAwaitingCatalog {
         var operation: Operation
         var origin: OperationOrigin
         var version: UInt64
@@ -26,8 +26,8 @@ struct InFlightRequests {
     }
 
     /// The parked operations, oldest first.
-    private(set) var parked: [AwaitingLeader] = []
-    private(set) var awaitingCatalog: [AwaitingCatalog] = []
+    private(set) var parked: [OperationAwaitingLeader] = []
+    private(set) var awaitingCatalog: [OperationAwaitingCatalog] = []
     /// Requests to other nodes that await a response.
     var calls: SlotMap<PeerCall>
     /// Operations that span partitions.
@@ -41,10 +41,10 @@ struct InFlightRequests {
     /// The starts and ends of waits for log entries, if the host records them.
     var waits: [CommitWaitEvent] = []
     var changes = TableChangeQueue()
-    
+
     /// Outcome counters for the transactions that involved this node.
     var transactions = TransactionCounts()
-    
+
     var leaderHints = LeaderHints()
     /// The catalog version that the leader confirmed, set while an operation that waited for it is
     /// routed again.
@@ -54,10 +54,13 @@ struct InFlightRequests {
     init(firstGeneration: UInt32) { self.calls = SlotMap(firstGeneration: firstGeneration) }
 
     /// The requests here that count toward ``NodeLimits/requestsMax``.
-var count: Int { self.calls.count + self.parked.count + self.coordinators.count + self.awaitingCatalog.count + self.changes.waitingCount }
+    var count: Int {
+        self.calls.count + self.parked.count + self.coordinators.count + self.awaitingCatalog.count
+            + self.changes.waitingCount
+    }
 
-/// Whether any request is retried, or checked for its timeout, in each tick.
-var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
+    /// Whether any request is retried, or checked for its timeout, in each tick.
+    var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
 
     /// Registers a request to another node and returns the call ID that the response will carry.
     mutating func registerPeerCall(
@@ -66,23 +69,33 @@ var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
         in partition: PartitionID? = nil,
         until deadline: Instant
     ) -> UInt64 {
-        self.calls.insert(PeerCall(kind: kind, node: node, deadline: deadline, partition: partition))
+        self.calls.insert(
+            PeerCall(kind: kind, node: node, deadline: deadline, partition: partition)
+        )
     }
 
-    mutating func parkOperation(_ operation: Operation, from origin: OperationOrigin, until deadline: Instant) {
-        self.parked.append(AwaitingLeader(operation: operation, origin: origin, deadline: deadline))
+    mutating func parkOperation(
+        _ operation: Operation,
+        from origin: OperationOrigin,
+        until deadline: Instant
+    ) {
+        self.parked.append(
+            OperationAwaitingLeader(operation: operation, origin: origin, deadline: deadline)
+        )
     }
 
     /// Removes and returns all parked operations.
-    mutating func takeParkedOperations() -> [AwaitingLeader] {
+    mutating func takeParkedOperations() -> [OperationAwaitingLeader] {
         guard !self.parked.isEmpty else { return [] }
         defer { self.parked = [] }
         return self.parked
     }
 
-    mutating func holdForCatalog(_ request: AwaitingCatalog) { self.awaitingCatalog.append(request) }
+    mutating func holdUntilCatalogCatchesUp(_ request: OperationAwaitingCatalog) {
+        self.awaitingCatalog.append(request)
+    }
 
-    mutating func takeAwaitingCatalog() -> [AwaitingCatalog] {
+    mutating func takeOperationsAwaitingCatalog() -> [OperationAwaitingCatalog] {
         guard !self.awaitingCatalog.isEmpty else { return [] }
         defer { self.awaitingCatalog = [] }
         return self.awaitingCatalog
@@ -92,7 +105,9 @@ var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
     ///
     /// - Returns: The origins of the dropped requests.
     mutating func abandonAll() -> [OperationOrigin] {
-        var origins = self.takeParkedOperations().map(\.origin) + self.takeAwaitingCatalog().map(\.origin)
+        var origins =
+            self.takeParkedOperations().map(\.origin)
+            + self.takeOperationsAwaitingCatalog().map(\.origin)
         origins += self.changes.abandonAll().map(\.origin)
         for id in self.calls.ids(where: { _ in true }) {
             switch self.calls.remove(id)?.kind {

@@ -16,36 +16,52 @@ import Throttling
 /// it, proposes the result to Raft, and responds once the entry is applied. Writes to an MRSC table
 /// go through the shared log instead.
 enum ItemExecutor {
-    static func routeItemOperation(_ operation: Operation, _ origin: OperationOrigin, _ strong: inout StrongRequestController, _ context: inout NodeContext) throws(ServiceError) -> RouteAction {
-            let plan = try ItemOperationPlan(operation)
-            guard
-                let table = context.catalog.servingTableLayout(named: plan.table)
-            else { return .confirmMissing(.requestedResourceNotFound) }
-            guard plan.tableID == nil || plan.tableID == table.id else {
-                throw .requestedResourceNotFound
+    static func routeItemOperation(
+        _ operation: Operation,
+        _ origin: OperationOrigin,
+        _ strong: inout StrongRequestController,
+        _ context: inout NodeContext
+    ) throws(ServiceError) -> RouteAction {
+        let plan = try ItemOperationPlan(operation)
+        guard
+            let table = context.catalog.servingTableLayout(named: plan.table)
+        else { return .confirmMissing(.requestedResourceNotFound) }
+        guard plan.tableID == nil || plan.tableID == table.id else {
+            throw .requestedResourceNotFound
+        }
+        let key = try plan.validatedKey(for: table.schema)
+        try plan.validate(against: table)
+        guard let partition = context.catalog.map.partitionID(of: table.id, holding: key.bytes)
+        else {
+            return .confirmMissing(.requestedResourceNotFound)
+        }
+        let needsLeader = plan.needsLeader
+        let group =
+            plan.isRead
+            ? context.readableReplica(of: partition, isConsistent: needsLeader)
+            : context.writableReplica(of: partition)
+        guard let group else {
+            let node = context.catalog.map.partition(partition).flatMap {
+                context.forwardingTarget(for: $0)
             }
-            let key = try plan.validatedKey(for: table.schema)
-            try plan.validate(against: table)
-            guard let partition = context.catalog.map.partitionID(of: table.id, holding: key.bytes)
-            else {
-                return .confirmMissing(.requestedResourceNotFound)
-            }
-            let needsLeader = plan.needsLeader
-            let group =
-                plan.isRead ? context.readableReplica(of: partition, isConsistent: needsLeader) : context.writableReplica(of: partition)
-            guard let group else {
-                let node = context.catalog.map.partition(partition).flatMap { context.forwardingTarget(for: $0) }
-                return .forward(to: node)
-            }
-            if needsLeader, group.isStrong,
-                !plan.isRead || strong.needsFence(forReadOf: group, context.settings.bug)
-            {
-                return .submitToSharedLog(group)
-            }
-            guard case .get(let isConsistent, let projection) = plan.action else {
-return try self.executeWrite(plan, key: key, on: group, for: origin, &context)
-}
-return try self.executeGet(plan, key: key, isConsistent: isConsistent, projection: projection, on: group, &context)
+            return .forward(to: node)
+        }
+        if needsLeader, group.isStrong,
+            !plan.isRead || strong.needsFence(forReadOf: group, context.settings.bug)
+        {
+            return .submitToSharedLog(group)
+        }
+        guard case .get(let isConsistent, let projection) = plan.action else {
+            return try self.executeWrite(plan, key: key, on: group, for: origin, &context)
+        }
+        return try self.executeGet(
+            plan,
+            key: key,
+            isConsistent: isConsistent,
+            projection: projection,
+            on: group,
+            &context
+        )
     }
 
     private static func executeGet(
@@ -53,9 +69,16 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
         key: ItemKey,
         isConsistent: Bool,
         projection: ProjectionExpression?,
-        on group: PartitionReplica, _ context: inout NodeContext
+        on group: PartitionReplica,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
-        try context.admission.admitRequest(.read, at: key, group, context.catalog, now: context.turn.now)
+        try context.admission.admitRequest(
+            .read,
+            at: key,
+            group,
+            context.catalog,
+            now: context.turn.now
+        )
         let record: ItemRecord?
         do throws(StoreError) {
             record = try group.readRecord(key, &context.turn)
@@ -63,22 +86,38 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
             throw context.recordStoreFailure(error)
         }
         let halfUnits = Capacity.readHalfUnits(bytes: record?.size ?? 0, isConsistent: isConsistent)
-        context.admission.chargeCapacity(.read, halfUnits: halfUnits, at: key, group, now: context.turn.now)
-        return .respond(plan.makeGetItemResponse(for: record, projection: projection, halfUnits: halfUnits))
+        context.admission.chargeCapacity(
+            .read,
+            halfUnits: halfUnits,
+            at: key,
+            group,
+            now: context.turn.now
+        )
+        return .respond(
+            plan.makeGetItemResponse(for: record, projection: projection, halfUnits: halfUnits)
+        )
     }
 
-/// Evaluates a write on its partition's leader and proposes the result to Raft.
-///
-/// A write that changes nothing gets no log entry, so its result is valid only under the leader
-/// lease. Without the lease, the write is parked and routed again.
+    /// Evaluates a write on its partition's leader and proposes the result to Raft.
+    ///
+    /// A write that changes nothing gets no log entry, so its result is valid only under the leader
+    /// lease. Without the lease, the write is parked and routed again.
     private static func executeWrite(
         _ plan: ItemOperationPlan,
         key: ItemKey,
         on group: PartitionReplica,
-        for origin: OperationOrigin, _ context: inout NodeContext
+        for origin: OperationOrigin,
+        _ context: inout NodeContext
     )
-        throws(ServiceError)  -> RouteAction {
-        try context.admission.admitRequest(.write, at: key, group, context.catalog, now: context.turn.now)
+        throws(ServiceError) -> RouteAction
+    {
+        try context.admission.admitRequest(
+            .write,
+            at: key,
+            group,
+            context.catalog,
+            now: context.turn.now
+        )
         let hasLease = group.hasLeaderLease(context.turn.peers, now: context.turn.now)
         let decision: WriteEvaluation
         do throws(WriteError) {
@@ -87,70 +126,124 @@ return try self.executeGet(plan, key: key, isConsistent: isConsistent, projectio
             if case .store(let error) = error { throw context.recordStoreFailure(error) }
             guard hasLease else { return .park }
             if case .held = error {
-                context.requests.transactions.updateCounters(of: group.tableOrIndex) { $0.conflicts += 1 }
+                context.requests.transactions.updateCounters(of: group.tableOrIndex) {
+                    $0.conflicts += 1
+                }
             }
             throw ServiceError(error, plan)
         }
         switch decision {
         case .proposal(let proposal, let outcome):
-            self.chargeWrite(bytes: outcome.chargedSize, indexes: outcome.indexUnits, at: key, on: group, &context)
+            self.chargeWrite(
+                bytes: outcome.chargedSize,
+                indexes: outcome.indexUnits,
+                at: key,
+                on: group,
+                &context
+            )
             let index = try self.propose(proposal, to: group, &context)
-            
-            let response = self.response(to: plan, outcome, context)
+
+            let response = self.makeWriteResponse(to: plan, outcome, context)
             let note = plan.makeVersionInfo(for: outcome)
-            if context.settings.bug != nil, try self.bugSkipsCommit(at: key, on: group, &context) {
-return .respond(.success(response, note))
-}
+            if context.settings.bug != nil,
+                try self.injectedBugSkipsCommitWait(at: key, on: group, &context)
+            {
+                return .respond(.success(response, note))
+            }
             context.respondWhenApplied(index, in: group, with: .success(origin, response, note))
         case .unchanged(let outcome, let dependsOn):
             guard hasLease else { return .park }
-            self.chargeWrite(bytes: outcome.chargedSize, indexes: outcome.indexUnits, at: key, on: group, &context)
-            let response = self.response(to: plan, outcome, context)
+            self.chargeWrite(
+                bytes: outcome.chargedSize,
+                indexes: outcome.indexUnits,
+                at: key,
+                on: group,
+                &context
+            )
+            let response = self.makeWriteResponse(to: plan, outcome, context)
             let note = plan.makeVersionInfo(for: outcome)
-            if let dependsOn {
-                group.addLeaseWaiter(at: dependsOn, context.ticket(for: .success(origin, response, note)))
-            } else {
+            guard let dependsOn else {
                 return .acknowledge(.success(origin, response, note), of: group)
             }
+            group.addLeaseWaiter(
+                at: dependsOn,
+                context.registerPendingResponse(.success(origin, response, note))
+            )
         case .conditionFailed(let item, let timestamp, let dependsOn):
             guard hasLease else { return .park }
             // A failed condition is charged by the size of the existing item.
             self.chargeWrite(bytes: item?.size ?? 0, indexes: [], at: key, on: group, &context)
             let error = plan.makeConditionError(item: item, timestamp: timestamp)
             guard let dependsOn, context.settings.bug != .refusedBeforeCommit else { throw error }
-            group.addLeaseWaiter(at: dependsOn, context.ticket(for: .rejection(origin, error)))
+            group.addLeaseWaiter(
+                at: dependsOn,
+                context.registerPendingResponse(.rejection(origin, error))
+            )
         case .rejected(let error, let dependsOn):
             guard hasLease else { return .park }
             self.chargeWrite(bytes: 0, indexes: [], at: key, on: group, &context)
             let rejection = ServiceError(error, plan)
-            group.addLeaseWaiter(at: dependsOn, context.ticket(for: .rejection(origin, rejection)))
+            group.addLeaseWaiter(
+                at: dependsOn,
+                context.registerPendingResponse(.rejection(origin, rejection))
+            )
         }
         return .wait
     }
 
-/// Applies the injected bugs that respond to a proposed write before it has committed.
-private static func bugSkipsCommit(at key: ItemKey, on group: PartitionReplica, _ context: inout NodeContext) throws(ServiceError) -> Bool {
-if context.settings.bug == .throttledWriteHappens { try context.admission.admitRequest(.write, at: key, group, context.catalog, now: context.turn.now) }
-return context.settings.bug == .acknowledgedBeforeCommit
-}
+    /// Applies the injected bugs that respond to a proposed write before it has committed.
+    private static func injectedBugSkipsCommitWait(
+        at key: ItemKey,
+        on group: PartitionReplica,
+        _ context: inout NodeContext
+    ) throws(ServiceError) -> Bool {
+        if context.settings.bug == .throttledWriteHappens {
+            try context.admission.admitRequest(
+                .write,
+                at: key,
+                group,
+                context.catalog,
+                now: context.turn.now
+            )
+        }
+        return context.settings.bug == .acknowledgedBeforeCommit
+    }
 
     private static func chargeWrite(
         bytes: Int,
         indexes: [IndexWriteUnits],
         at key: ItemKey,
-        on group: PartitionReplica, _ context: inout NodeContext
+        on group: PartitionReplica,
+        _ context: inout NodeContext
     ) {
         let (halfUnits, now) = (Capacity.writeHalfUnits(bytes: bytes), context.turn.now)
-        context.admission.chargeWrite(halfUnits: halfUnits, indexes, at: key, group, context.catalog, now: now)
+        context.admission.chargeWrite(
+            halfUnits: halfUnits,
+            indexes,
+            at: key,
+            group,
+            context.catalog,
+            now: now
+        )
     }
 
-    private static func response(to plan: ItemOperationPlan, _ outcome: WriteOutcome, _ context: NodeContext) -> OperationResponse {
+    private static func makeWriteResponse(
+        to plan: ItemOperationPlan,
+        _ outcome: WriteOutcome,
+        _ context: NodeContext
+    ) -> OperationResponse {
         var response = plan.makeWriteResponse(for: outcome)
-        if plan.returnsCollectionSize { response.collection = self.collectionSize(plan, outcome, context) }
+        if plan.returnsCollectionSize {
+            response.collection = self.itemCollectionSize(plan, outcome, context)
+        }
         return .itemChanged(response)
     }
 
-    private static func collectionSize(_ plan: ItemOperationPlan, _ outcome: WriteOutcome, _ context: NodeContext) -> ItemCollectionSize? {
+    private static func itemCollectionSize(
+        _ plan: ItemOperationPlan,
+        _ outcome: WriteOutcome,
+        _ context: NodeContext
+    ) -> ItemCollectionSize? {
         guard let bytes = outcome.collectionBytes,
             let table = context.catalog.table(named: plan.table)
         else { return nil }
@@ -161,12 +254,13 @@ return context.settings.bug == .acknowledgedBeforeCommit
     /// Routes a batch of restored or imported items to its partition's leader.
     static func routeBulkLoad(
         _ request: LoadItemsRequest,
-        _ origin: OperationOrigin, _ context: inout NodeContext
+        _ origin: OperationOrigin,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         guard let table = context.catalog.table(named: request.table.name),
             table.isBeingLoaded || context.settings.bug == .lateLoadOverwrites,
             table.resourceID(in: context.settings.regionName).text == request.table.id,
-            let slice = try BulkLoadSlice(request, table, context.catalog.map)
+            let slice = try BulkLoadPartitionBatch(request, table, context.catalog.map)
         else { return .confirmMissing(.requestedResourceNotFound) }
         guard let group = context.writableReplica(of: slice.partition.id),
             table.options.globals.allSatisfy({ group.partition.maintainsIndex($0.id) })
@@ -182,15 +276,23 @@ return context.settings.bug == .acknowledgedBeforeCommit
         }
         guard let proposal else { throw .requestedResourceNotFound }
         let placing = context.catalog.placementVersion(of: table.id)
-        let response = OperationResponse.itemsLoaded(slice.items.count, placing: placing)
-        context.respondWhenApplied(try self.propose(proposal, to: group, &context), in: group, with: .success(origin, response, nil))
-    return .wait
-}
+        let response = OperationResponse.loadItemsResponse(
+            count: slice.items.count,
+            placementID: placing
+        )
+        context.respondWhenApplied(
+            try self.propose(proposal, to: group, &context),
+            in: group,
+            with: .success(origin, response, nil)
+        )
+        return .wait
+    }
 
     /// Appends a proposal to a replica's log, converting a failure to a client error.
     private static func propose(
         _ proposal: Proposal,
-        to group: PartitionReplica, _ context: inout NodeContext
+        to group: PartitionReplica,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> LogIndex {
         do throws(ProposalError) {
             return try group.propose(proposal, &context.turn)
@@ -237,14 +339,18 @@ extension WriteRequest {
 extension ItemOperationPlan {
     /// Builds the response to a GetItem that found `record`.
     @inline(__always)
-    func makeGetItemResponse(for record: ItemRecord?, projection: ProjectionExpression?, halfUnits: Int)
+    func makeGetItemResponse(
+        for record: ItemRecord?,
+        projection: ProjectionExpression?,
+        halfUnits: Int
+    )
         -> OperationOutcome
     {
         let item = record?.item
         var response = GetItemResponse(item: item)
         if let projection, let item { response.item = projection.apply(to: item) }
         if self.capacity != .none {
-            response.consumed = Capacity.consumedIfRequested(
+            response.consumed = Capacity.consumedCapacityIfRequested(
                 self.capacity,
                 table: self.table,
                 halfUnits: halfUnits
@@ -252,7 +358,8 @@ extension ItemOperationPlan {
         }
         return .success(
             self.isStatement ? .statement(.page(StatementPage(response))) : .getItem(response),
-            self.returnsVersions ? ItemVersionInfo(timestamp: record?.timestamp, write: item?.writeID) : nil
+            self.returnsVersions
+                ? ItemVersionInfo(timestamp: record?.timestamp, write: item?.writeID) : nil
         )
     }
 
@@ -291,7 +398,10 @@ extension ItemOperationPlan {
             item: self.returnsItemOnConditionFailure ? item : nil
         )
         if self.returnsVersions {
-            error.version = ItemVersionInfo(previousTimestamp: timestamp, previousWrite: item?.writeID)
+            error.version = ItemVersionInfo(
+                previousTimestamp: timestamp,
+                previousWrite: item?.writeID
+            )
         }
         return error
     }

@@ -40,7 +40,8 @@ struct ItemOperationPlan {
             }
         } catch {
             // For single writes, DynamoDB prefixes the message with an error count.
-            throw operation.isItemWrite ? .singleViolation(error.message) : .validation(error.message)
+            throw operation.isItemWrite
+                ? .singleValidationError(error.message) : .validation(error.message)
         }
     }
 
@@ -49,7 +50,10 @@ struct ItemOperationPlan {
         if request.projection != nil || request.attributesToGet != nil || !request.bindings.isEmpty
         {
             var names = try ExpressionPlaceholders(request.bindings)
-            projection = try names.parseProjection(request.projection, legacy: request.attributesToGet)
+            projection = try names.parseProjection(
+                request.projection,
+                legacy: request.attributesToGet
+            )
             try names.requireAllUsed()
         }
         self.table = request.table
@@ -87,7 +91,10 @@ struct ItemOperationPlan {
         if case .update(_, let text) = write.action {
             self.action = .update(try names.parseUpdate(text, legacy: write.attributeUpdates))
         }
-        self.condition = try names.parseCondition(write.options.condition, legacy: write.options.expected)
+        self.condition = try names.parseCondition(
+            write.options.condition,
+            legacy: write.options.expected
+        )
         try names.requireAllUsed()
     }
 }
@@ -129,7 +136,9 @@ extension ItemOperationPlan {
         guard !table.locals.isEmpty || !table.globals.isEmpty else { return }
         switch self.action {
         case .put(let item):
-            guard !item.isTooLarge(with: table.locals, table.schema) else { throw .itemTooLarge }
+            guard !item.exceedsSizeLimit(withIndexes: table.locals, schema: table.schema) else {
+                throw .itemTooLarge
+            }
         case .update(let update?):
             guard let values = update.assignedValues else { return }
             do throws(IndexKeyError) {

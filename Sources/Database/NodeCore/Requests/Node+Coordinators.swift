@@ -11,7 +11,9 @@ import RaftGroups
 /// Sends the parts of multi-partition operations and collects their results.
 extension Node {
     mutating func startCoordinator(_ coordinator: consuming RequestCoordinator) {
-        if self.staleReads.isActive { self.staleReads.prepareRewind(of: &coordinator, &self.context) }
+        if self.staleReads.isActive {
+            self.staleReads.prepareStaleRead(of: &coordinator, &self.context)
+        }
         self.advanceCoordinator(self.context.requests.coordinators.insert(coordinator))
     }
 
@@ -28,7 +30,7 @@ extension Node {
                 parts = $0.nextSubrequests(self.context.catalog, now: self.context.turn.now)
             }
             for part in parts {
-                self.dispatchPart(part, of: id)
+                self.dispatchSubrequest(part, of: id)
                 // A local part may have finished the operation.
                 guard self.context.requests.coordinators.contains(id) else { return }
             }
@@ -37,25 +39,38 @@ extension Node {
     }
 
     /// Executes a part locally or sends it to another node; without a target it stays unsent.
-    private mutating func dispatchPart(_ part: RequestCoordinator.Subrequest, of id: UInt64) {
+    private mutating func dispatchSubrequest(_ part: RequestCoordinator.Subrequest, of id: UInt64) {
         let partition = part.partition.id
-        if self.workExecutor.sharedLogLeader(for: part.work, in: partition, self.context) ?? self.workExecutor.replica(for: part.work, partition, self.context) != nil {
+        if self.workExecutor.sharedLogLeader(for: part.work, in: partition, self.context)
+            ?? self.workExecutor.eligibleReplica(for: part.work, partition, self.context) != nil
+        {
             self.context.requests.coordinators.update(id) { $0.markSent(part: part.part) }
-            let origin = PartitionWorkOrigin.part(coordinator: id, part: part.part)
-            return self.perform(part.work, on: partition, for: origin)
+            let origin = PartitionRequestOrigin.part(coordinator: id, part: part.part)
+            return self.executePartitionRequest(part.work, on: partition, for: origin)
         }
         guard let node = self.context.forwardingTarget(for: part.partition) else { return }
         self.context.requests.coordinators.update(id) { $0.markSent(part: part.part) }
         let kind = PeerCall.Kind.part(coordinator: id, part: part.part)
-        let call = self.context.requests.registerPeerCall(node, kind, in: partition, until: part.deadline)
+        let call = self.context.requests.registerPeerCall(
+            node,
+            kind,
+            in: partition,
+            until: part.deadline
+        )
         self.context.outbox.send(.work(call: call, partition, part.work), to: node)
     }
 
     /// Passes the result of a local or remote part to its coordinator.
-    mutating func handlePartResult(of id: UInt64, part: Int, _ result: PartitionWorkResult) {
+    mutating func handleSubrequestResult(of id: UInt64, part: Int, _ result: PartitionRequestResult)
+    {
         var shouldAdvance = false
         self.context.requests.coordinators.update(id) {
-            shouldAdvance = $0.handleResult(result, ofPart: part, self.context.catalog, self.context.settings.bug)
+            shouldAdvance = $0.handleResult(
+                result,
+                ofPart: part,
+                self.context.catalog,
+                self.context.settings.bug
+            )
         }
         if shouldAdvance { self.advanceCoordinator(id) } else { self.finishCoordinatorIfDone(id) }
     }
@@ -67,20 +82,34 @@ extension Node {
         else { return }
         guard let origin = coordinator.origin, let response = coordinator.response else { return }
         if case .notLeader = response, let (operation, deadline) = coordinator.retryRequest {
-            if case .transactWrite(let write) = coordinator { self.workExecutor.notifyTokenPartition(of: write, &self.context) }
-            return self.perform(.park, operation, origin, deadline)
+            if case .transactWrite(let write) = coordinator {
+                self.workExecutor.finalizeIdempotencyToken(of: write, &self.context)
+            }
+            return self.performRouteAction(.park, operation, origin, deadline)
         }
         for charge in coordinator.charges {
-            self.context.admission.chargeRemoteWork(charge, self.context.catalog, now: self.context.turn.now)
+            self.context.admission.chargeForOtherReplicas(
+                charge,
+                self.context.catalog,
+                now: self.context.turn.now
+            )
         }
         self.respond(to: origin, with: response)
         switch coordinator {
         case .transactWrite(let transaction):
-            self.workExecutor.notifyTokenPartition(of: transaction, &self.context)
+            self.workExecutor.finalizeIdempotencyToken(of: transaction, &self.context)
             guard transaction.repeated == nil else { break }
-            self.context.countTransaction(response, of: transaction.request.actions.map(\.table), isWrite: true)
+            self.context.countTransaction(
+                response,
+                of: transaction.request.actions.map(\.table),
+                isWrite: true
+            )
         case .transactGet(let transaction):
-            self.context.countTransaction(response, of: transaction.request.gets.map(\.table), isWrite: false)
+            self.context.countTransaction(
+                response,
+                of: transaction.request.gets.map(\.table),
+                isWrite: false
+            )
         case .scan, .search, .batchGet, .batchWrite, .stream, .recovery: break
         }
     }
@@ -88,7 +117,9 @@ extension Node {
     /// Retries the parts that found no leader.
     mutating func retryCoordinators() {
         guard self.context.requests.coordinators.count > 0 else { return }
-        for id in self.context.requests.coordinators.ids(where: \.isStalled) { self.advanceCoordinator(id) }
+        for id in self.context.requests.coordinators.ids(where: \.isStalled) {
+            self.advanceCoordinator(id)
+        }
     }
 
     /// The maximum number of concurrent recovery tasks per node.
@@ -100,7 +131,7 @@ extension Node {
         var inFlight = self.context.requests.recoveryTasks
         // Rotate the starting partition, so that slow recoveries do not starve the others.
         let slots = self.context.groups.partitions
-        let round = Int(self.context.turn.now.nanoseconds / NodeTiming.reconcileMembers)
+        let round = Int(self.context.turn.now.nanoseconds / FailoverTiming.reconcileMembers)
         let first = round % max(1, slots.count)
         for case let group? in slots[first...] + slots[..<first] {
             let abandoned = group.abandonedTransactions(now: self.context.turn.now)

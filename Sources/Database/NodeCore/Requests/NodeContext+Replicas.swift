@@ -27,7 +27,7 @@ extension NodeContext {
         if isConsistent || self.settings.readsFromLeader || self.settings.isImmediate {
             return self.leaseholder(of: partition)
         }
-        return group.canServeReads && self.holdsBackfill(group) ? group : nil
+        return group.canServeReads && self.isIndexBackfilled(on: group) ? group : nil
     }
 
     /// Returns the local replica if it is the leader and the partition accepts writes.
@@ -61,12 +61,13 @@ extension NodeContext {
         }
         if let hint = self.requests.leaderHints[partition.id], isUsable(hint) { return hint }
         let replicas = partition.replicas
-        return (replicas.first { isUsable($0.node) } ?? replicas.first { isReachable($0.node) })?.node
+        return (replicas.first { isUsable($0.node) } ?? replicas.first { isReachable($0.node) })?
+            .node
     }
 
     /// Returns whether a replica has its index's backfill, or needs none because the index is
     /// deleted.
-    private func holdsBackfill(_ group: PartitionReplica) -> Bool {
+    private func isIndexBackfilled(on group: PartitionReplica) -> Bool {
         if group.holdsBackfill || group.partition.descriptor.entriesOf == nil { return true }
         guard let (_, index) = self.catalog.findGlobalIndex(group.tableOrIndex) else { return true }
         return group.checkBackfillApplied(isExpected: index.isAdded && index.status != .deleting)

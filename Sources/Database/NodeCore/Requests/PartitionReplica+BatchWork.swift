@@ -8,7 +8,7 @@ import RaftGroups
 /// Executes a partition's part of scans and batches.
 extension PartitionReplica {
     /// One page of a scan over a range of keys, unfiltered.
-    func scanPage(_ range: ScanRange, _ turn: inout EventLoopContext) -> PartitionWorkResult {
+    func scanPage(_ range: ScanRange, _ turn: inout EventLoopContext) -> PartitionRequestResult {
         guard self.partition.range.covers(range.keys) else { return .failed }
         do throws(StoreError) {
             let page = try self.readPage(RangeRead(range), &turn)
@@ -46,7 +46,10 @@ extension PartitionReplica {
                 break
             }
         }
-        return (self.makeBatchReply(to: batch, rejection: rejection, isCounted: isCounted, turn), batch.costs)
+        return (
+            self.makeBatchReply(to: batch, rejection: rejection, isCounted: isCounted, turn),
+            batch.costs
+        )
     }
 
     private func makeBatchReply(
@@ -57,7 +60,7 @@ extension PartitionReplica {
     ) -> PartitionReply {
         let hasLease = self.hasLeaderLease(turn.peers, now: turn.now)
         let isTooLarge = rejection?.kind == .itemCollectionSizeLimitExceeded
-        let result: PartitionWorkResult =
+        let result: PartitionRequestResult =
             isTooLarge
             ? .collectionTooLarge : .written(count: batch.count, isCounted ? batch.costs : [])
         // A committed entry proves leadership, which also validates the batch's no-op writes.
@@ -70,21 +73,29 @@ extension PartitionReplica {
     }
 
     /// Proposes changes to a partition of a global index.
-    func receiveIndexBatch(_ batch: IndexUpdateBatch, _ turn: inout EventLoopContext) -> PartitionReply {
+    func receiveIndexBatch(_ batch: IndexUpdateBatch, _ turn: inout EventLoopContext)
+        -> PartitionReply
+    {
         guard self.partition.descriptor.entriesOf != nil else { return PartitionReply(.failed) }
-        return self.proposeBatch(&turn) { (turn) throws(StoreError) in try self.evaluateIndexBatch(batch, turn) }
+        return self.proposeBatch(&turn) { (turn) throws(StoreError) in
+            try self.evaluateIndexBatch(batch, turn)
+        }
     }
 
     /// Proposes records received from a parent partition.
-    func receiveTransferBatch(_ batch: PartitionTransferBatch, _ turn: inout EventLoopContext) -> PartitionReply {
-        self.proposeBatch(&turn) { (turn) throws(StoreError) in try self.evaluateTransferBatch(batch, turn) }
+    func receiveTransferBatch(_ batch: PartitionTransferBatch, _ turn: inout EventLoopContext)
+        -> PartitionReply
+    {
+        self.proposeBatch(&turn) { (turn) throws(StoreError) in
+            try self.evaluateTransferBatch(batch, turn)
+        }
     }
 
     private func proposeBatch(
         _ turn: inout EventLoopContext,
         evaluating decide: (EventLoopContext) throws(StoreError) -> IncomingBatchDecision
     ) -> PartitionReply {
-        let accepted = PartitionWorkResult.written(count: 0, [])
+        let accepted = PartitionRequestResult.written(count: 0, [])
         do throws(StoreError) {
             switch try decide(turn) {
             case .duplicate: return PartitionReply(accepted)

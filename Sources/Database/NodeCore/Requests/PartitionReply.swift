@@ -14,10 +14,10 @@ struct PartitionReply {
         case dependsOn(UInt64)
     }
 
-    var result: PartitionWorkResult
+    var result: PartitionRequestResult
     var condition = SendCondition.none
 
-    init(_ result: PartitionWorkResult, _ condition: SendCondition = .none) {
+    init(_ result: PartitionRequestResult, _ condition: SendCondition = .none) {
         self.result = result
         self.condition = condition
     }
@@ -26,7 +26,7 @@ struct PartitionReply {
 }
 
 /// The reason why a leader could not execute work.
-enum PartitionWorkError: Error {
+enum PartitionRequestError: Error {
     case store(StoreError)
     /// Nothing was proposed, so the work can be retried.
     case notProposed
@@ -37,7 +37,7 @@ enum PartitionWorkError: Error {
 }
 
 extension PartitionReply {
-    init(_ failure: PartitionWorkError, _ turn: inout EventLoopContext) {
+    init(_ failure: PartitionRequestError, _ turn: inout EventLoopContext) {
         switch failure {
         case .store(let error):
             // The node stops after this turn, so that a healthy replica becomes leader.
@@ -51,7 +51,9 @@ extension PartitionReply {
 
 extension PartitionReplica {
     /// Appends proposals in order, and returns the last index or nil if there were none.
-    func proposeAll(_ proposals: [Proposal], _ turn: inout EventLoopContext) throws(PartitionWorkError) -> LogIndex? {
+    func proposeAll(_ proposals: [Proposal], _ turn: inout EventLoopContext)
+        throws(PartitionRequestError) -> LogIndex?
+    {
         var last: LogIndex?
         for proposal in proposals {
             do throws(ProposalError) {

@@ -11,15 +11,15 @@ enum PendingResponse {
     /// A rejection that depends on uncommitted state.
     case rejection(OperationOrigin, ServiceError)
     /// The result of one partition's part of an operation.
-    indirect case work(PartitionWorkOrigin, PartitionWorkResult)
+    indirect case work(PartitionRequestOrigin, PartitionRequestResult)
     /// A batch from another region, and its acknowledgement.
     indirect case replication(ReplicationBatch, ReplicationResponse)
     /// A change of the catalog.
-    indirect case catalog(CatalogWaiter)
+    indirect case catalog(CatalogChangeRequester)
 }
 
 /// The requester of a catalog change.
-enum CatalogWaiter {
+enum CatalogChangeRequester {
     case client(CatalogRequest)
     case internalChange
 }
@@ -37,7 +37,8 @@ struct CatalogRequest {
     /// The response to send, or nil to send the table's description.
     var response: OperationResponse?
 
-    init(_ operation: TableOperation, _ origin: OperationOrigin, retryUntil: Instant, table: String) {
+    init(_ operation: TableOperation, _ origin: OperationOrigin, retryUntil: Instant, table: String)
+    {
         self.operation = operation
         self.origin = origin
         self.retryUntil = retryUntil
@@ -47,19 +48,27 @@ struct CatalogRequest {
 
 extension NodeContext {
     /// Stores a response and returns the ticket with which a replica releases it.
-    mutating func ticket(for pending: PendingResponse) -> PendingResponseID {
+    mutating func registerPendingResponse(_ pending: PendingResponse) -> PendingResponseID {
         PendingResponseID(self.requests.pending.insert(pending))
     }
 
     /// Holds a response until the newly proposed entry at `index` is applied.
     @inline(__always)
-    mutating func respondWhenApplied(_ index: LogIndex, in group: RaftGroupReplica, with pending: PendingResponse) {
-        let ticket = self.ticket(for: pending)
+    mutating func respondWhenApplied(
+        _ index: LogIndex,
+        in group: RaftGroupReplica,
+        with pending: PendingResponse
+    ) {
+        let ticket = self.registerPendingResponse(pending)
         group.addCommitWaiter(at: index, ticket: ticket)
         if self.settings.recordsWaits { self.recordWaitStart(ticket, for: index, in: group) }
     }
 
-    private mutating func recordWaitStart(_ ticket: PendingResponseID, for index: LogIndex, in group: RaftGroupReplica) {
+    private mutating func recordWaitStart(
+        _ ticket: PendingResponseID,
+        for index: LogIndex,
+        in group: RaftGroupReplica
+    ) {
         guard let party = self.requests.findWaiter(for: ticket) else { return }
         self.requests.waits.append(
             .proposed(ticket: ticket.number, party, group.id, index: index.value, at: self.turn.now)
@@ -73,10 +82,15 @@ extension NodeContext {
         )
     }
 
-/// Removes and returns the response whose log entry was applied or lost.
-@inline(__always) mutating func takeResponse(_ ticket: PendingResponseID, isApplied: Bool) -> PendingResponse {
-self.recordWaitEnd(ticket, isApplied: isApplied)
-guard let pending = self.requests.pending.remove(ticket.number) else { preconditionFailure("a ticket is used once") }
-return pending
-}
+    /// Removes and returns the response whose log entry was applied or lost.
+    @inline(__always) mutating func takePendingResponse(
+        _ ticket: PendingResponseID,
+        isApplied: Bool
+    ) -> PendingResponse {
+        self.recordWaitEnd(ticket, isApplied: isApplied)
+        guard let pending = self.requests.pending.remove(ticket.number) else {
+            preconditionFailure("a ticket is used once")
+        }
+        return pending
+    }
 }

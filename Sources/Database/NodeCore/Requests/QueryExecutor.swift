@@ -15,20 +15,28 @@ enum QueryExecutor {
     static func routeQuery(
         _ request: QueryRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ staleReads: StaleReadTracker, _ strong: inout StrongRequestController, _ context: inout NodeContext
+        _ retryUntil: Instant,
+        _ staleReads: StaleReadTracker,
+        _ strong: inout StrongRequestController,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         let plan = try QueryPlan(request)
         guard let table = context.catalog.servingTable(named: request.table),
-            !context.needsCatalogCheck(forIndex: request.index, of: table)
+            !context.catalogMayBeStale(forIndex: request.index, of: table)
         else { return .confirmMissing(.requestedResourceNotFound) }
         if let index = request.index {
-            try table.rejectVectorIndexRead(index, isQuery: true, isConsistent: request.consistentRead)
+            try table.rejectVectorIndexRead(
+                index,
+                isQuery: true,
+                isConsistent: request.consistentRead
+            )
         }
         let view = try ReadTarget(request.index, of: table)
         let read = try RangeRead(plan, view)
         try table.schema.rejectPathsIntoKeys(in: plan.projection)
         let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
-        guard let partition = context.catalog.map.partition(of: view.tableOrIndex, holding: first) else {
+        guard let partition = context.catalog.map.partition(of: view.tableOrIndex, holding: first)
+        else {
             return .confirmMissing(.requestedResourceNotFound)
         }
         let isStale =
@@ -47,7 +55,12 @@ enum QueryExecutor {
             )
             return .coordinate(.scan(walk))
         }
-        guard let group = context.readableReplica(of: partition.id, isConsistent: request.consistentRead) else {
+        guard
+            let group = context.readableReplica(
+                of: partition.id,
+                isConsistent: request.consistentRead
+            )
+        else {
             let node = context.forwardingTarget(for: partition)
             return .forward(to: node)
         }
@@ -56,18 +69,34 @@ enum QueryExecutor {
         }
         // Attribute the load to the whole partition key: a split within it would not divide it.
         let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
-        try context.admission.admitRequest(.read, at: collection, group, context.catalog, now: context.turn.now)
+        try context.admission.admitRequest(
+            .read,
+            at: collection,
+            group,
+            context.catalog,
+            now: context.turn.now
+        )
         let page = try self.readPage(read, group, &context)
         let halfUnits = Capacity.readHalfUnits(
             bytes: page.scannedBytes,
             fetchedBlocks: page.fetchedBlocks,
             isConsistent: request.consistentRead
         )
-        context.admission.chargeCapacity(.read, halfUnits: halfUnits, at: collection, group, now: context.turn.now)
+        context.admission.chargeCapacity(
+            .read,
+            halfUnits: halfUnits,
+            at: collection,
+            group,
+            now: context.turn.now
+        )
         return .succeed(.page(PageResponse(page, of: read, request, view)))
     }
 
-    private static func readPage(_ read: RangeRead, _ group: PartitionReplica, _ context: inout NodeContext) throws(ServiceError)
+    private static func readPage(
+        _ read: RangeRead,
+        _ group: PartitionReplica,
+        _ context: inout NodeContext
+    ) throws(ServiceError)
         -> RangeReadPage
     {
         do throws(StoreError) {
@@ -138,7 +167,8 @@ extension PageResponse {
         _ view: ReadTarget
     ) {
         var last = page.end == .exhausted ? nil : page.last
-        if let key = last, !view.mayHaveItems(after: key, in: read.bounds, isBackward: read.reverse) {
+        if let key = last, !view.mayHaveItems(after: key, in: read.bounds, isBackward: read.reverse)
+        {
             last = nil
         }
         self.init(

@@ -70,7 +70,7 @@ struct ReadTarget {
     ///
     /// - Throws: DynamoDB's validation error for a global index, which cannot fetch items.
     func needsItemFetch(
-        _ select: Select?,
+        _ select: SelectMode?,
         _ projection: ProjectionExpression?,
         isConsistent: Bool
     ) throws(ServiceError) -> Bool {
@@ -78,7 +78,7 @@ struct ReadTarget {
         if self.isGlobal, isConsistent {
             throw .validation("Consistent reads are not supported on global secondary indexes")
         }
-        guard let projected = definition.projectedNames(self.schema) else { return false }
+        guard let projected = definition.projectedAttributeNames(self.schema) else { return false }
         if select == .allAttributes {
             guard !self.isGlobal else {
                 throw .invalidParameter(
@@ -124,7 +124,7 @@ struct ReadTarget {
     /// This applies even if the query fetches items. It does not apply to scans.
     private func checkFilterIsProjected(_ filter: ConditionExpression?) throws(ExpressionError) {
         guard let filter, let index = self.index?.definition,
-            let projected = index.projectedNames(self.schema)
+            let projected = index.projectedAttributeNames(self.schema)
         else { return }
         let missing = filter.attributes.filter { !projected.contains($0) }
         guard !missing.isEmpty else { return }
@@ -144,7 +144,11 @@ struct ReadTarget {
             case nil:
                 return try KeyBounds(self.schema, partition: range.partition[0], sort: range.last)
             case .local(let number, let index)?:
-                return try index.localIndexKeyBounds(number: number, condition: range, tableSchema: self.schema)
+                return try index.localIndexKeyBounds(
+                    number: number,
+                    condition: range,
+                    tableSchema: self.schema
+                )
             case .global(let index)?: return try index.definition.globalIndexKeyBounds(range)
             }
         } catch {
@@ -168,7 +172,8 @@ struct ReadTarget {
         switch self.index {
         case nil: key.keyOnlyItem(schema: self.schema)
         case .local(_, let index)?: index.decodeLocalEntryKey(key.bytes, tableSchema: self.schema)
-        case .global(let index)?: index.definition.decodeGlobalEntryKey(key, tableSchema: self.schema)
+        case .global(let index)?:
+            index.definition.decodeGlobalEntryKey(key, tableSchema: self.schema)
         }
     }
 
@@ -223,7 +228,9 @@ extension ReadTarget {
     }
 
     /// Rejects the last possible key of a query as a start key, since no page returns it.
-    private static func rejectExhaustedStartKey(_ sort: SortKeyBounds, isSamePartition: Bool) throws(ServiceError) {
+    private static func rejectExhaustedStartKey(_ sort: SortKeyBounds, isSamePartition: Bool)
+        throws(ServiceError)
+    {
         switch sort {
         case .equal where !isSamePartition, .beginsWith where !isSamePartition: break
         case .all, .equal: throw .validation("The provided exclusive start key is invalid")
@@ -232,7 +239,8 @@ extension ReadTarget {
         }
     }
 
-    private func validatedStartKey(_ item: Item, emptyIn index: String?) throws(ServiceError) -> ItemKey
+    private func validatedStartKey(_ item: Item, emptyIn index: String?) throws(ServiceError)
+        -> ItemKey
     {
         var attributes = self.schema.attributes
         for attribute in self.keys.attributes where !attributes.contains(attribute) {

@@ -25,11 +25,11 @@ enum RequestCoordinator {
     struct Subrequest {
         var part: Int
         var partition: PlacedPartition
-        var work: PartitionWork
+        var work: PartitionRequest
         /// The time at which the call times out.
         var deadline: Instant
 
-        init(_ part: Int, _ partition: PlacedPartition, _ work: PartitionWork, until: Instant) {
+        init(_ part: Int, _ partition: PlacedPartition, _ work: PartitionRequest, until: Instant) {
             self.part = part
             self.partition = partition
             self.work = work
@@ -179,7 +179,7 @@ enum RequestCoordinator {
 
     /// Records a part's result, and returns whether more parts may be ready to send.
     mutating func handleResult(
-        _ result: PartitionWorkResult,
+        _ result: PartitionRequestResult,
         ofPart part: Int,
         _ catalog: Catalog,
         _ bug: InjectedBug?
@@ -223,10 +223,9 @@ enum SubrequestState {
 }
 
 /// The recipient of a partition's work result.
-public enum PartitionWorkOrigin {
+public enum PartitionRequestOrigin {
     case part(coordinator: UInt64, part: Int)
     case peer(NodeID, call: UInt64)
     /// A local leader that feeds an index or its child partitions.
     case feed(FeedBatchPartID)
 }
-

@@ -13,7 +13,8 @@ enum RequestForwarder {
         _ operation: Operation,
         _ origin: OperationOrigin,
         to node: NodeID?,
-        retryUntil: Instant, _ context: inout NodeContext
+        retryUntil: Instant,
+        _ context: inout NodeContext
     ) -> RouteAction {
         switch origin {
         case .peer, .peerStatement:
@@ -37,19 +38,30 @@ enum RequestForwarder {
                 preconditionFailure("statements come to requests that nodes can pass on")
             }
         }
-    return .wait
-}
+        return .wait
+    }
 
-    static func park(_ operation: Operation, _ origin: OperationOrigin, _ deadline: Instant, _ context: inout NodeContext) -> RouteAction {
+    static func holdUntilLeaderKnown(
+        _ operation: Operation,
+        _ origin: OperationOrigin,
+        _ deadline: Instant,
+        _ context: inout NodeContext
+    ) -> RouteAction {
         switch origin {
         case .peer, .peerStatement: return .respond(.notLeader(hint: nil))
-        case .client, .statement: context.requests.parkOperation(operation, from: origin, until: deadline)
+        case .client, .statement:
+            context.requests.parkOperation(operation, from: origin, until: deadline)
         }
-    return .wait
-}
+        return .wait
+    }
 
-/// Relays the response to a forwarded operation, or follows its hint to another leader.
-    static func nextStep(after reply: ForwardedResponse, to call: PeerCall, retryUntil: Instant, _ context: NodeContext) -> RouteAction {
+    /// Relays the response to a forwarded operation, or follows its hint to another leader.
+    static func nextStep(
+        after reply: ForwardedResponse,
+        to call: PeerCall,
+        retryUntil: Instant,
+        _ context: NodeContext
+    ) -> RouteAction {
         switch reply {
         case .http(let status, let fields, let body):
             return .respond(.relayed(status: status, fields: fields, body: body))
@@ -60,11 +72,10 @@ enum RequestForwarder {
                 return .fail(.internalServer)
             }
             // Follow a new hint immediately, so that a leader change costs only one hop.
-            if let hint, hint != call.node, hint != context.settings.id {
-                return .forward(to: hint)
-            } else {
+            guard let hint, hint != call.node, hint != context.settings.id else {
                 return .park
             }
+            return .forward(to: hint)
         }
     }
 
@@ -72,11 +83,12 @@ enum RequestForwarder {
     ///
     /// If the local catalog may be stale, the node first catches up with the catalog leader and
     /// routes the operation again.
-    static func confirmMissing(
+    static func confirmTableMissing(
         _ operation: Operation,
         _ origin: OperationOrigin,
         _ retryUntil: Instant,
-        _ error: ServiceError, _ context: inout NodeContext 
+        _ error: ServiceError,
+        _ context: inout NodeContext
     ) -> RouteAction {
         if context.isCatalogCurrent { return .fail(error) }
         guard let leader = context.catalogLeader, leader != context.settings.id,
@@ -85,10 +97,14 @@ enum RequestForwarder {
         let kind = PeerCall.Kind.fence(origin, operation, retryUntil: retryUntil)
         let call = context.requests.registerPeerCall(leader, kind, until: retryUntil)
         context.outbox.send(.catalogFence(call: call), to: leader)
-    return .wait
-}
+        return .wait
+    }
 
-    static func handleCatalogFence(from node: NodeID, call: UInt64, _ context: inout NodeContext) {
+    static func handleCatalogVersionRequest(
+        from node: NodeID,
+        call: UInt64,
+        _ context: inout NodeContext
+    ) {
         let index = context.leadsCatalog(now: context.turn.now) ? context.catalog.version : nil
         context.outbox.send(.catalogFenced(call: call, index: index), to: node)
     }

@@ -17,7 +17,8 @@ extension RequestPlanner {
     static func planBatchGet(
         _ request: BatchGetItemRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: NodeContext
+        _ retryUntil: Instant,
+        _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
         var plans: [BatchGetPlan] = []
         var parts: [BatchGetCoordinator.PartitionBatch] = []
@@ -73,7 +74,8 @@ extension RequestPlanner {
     /// - Throws: A validation error if a key is duplicated.
     static func groupByPartition(
         _ keys: [ItemKey],
-        of table: TableID, _ context: NodeContext
+        of table: TableID,
+        _ context: NodeContext
     ) throws(ServiceError) -> [(partition: PartitionID, positions: [Int])] {
         let sorted = keys.sorted()
         for (left, right) in zip(sorted, sorted.dropFirst()) where left == right {
@@ -81,7 +83,8 @@ extension RequestPlanner {
         }
         var found: [(partition: PartitionID, positions: [Int])] = []
         for (position, key) in keys.enumerated() {
-            guard let partition = context.catalog.map.partition(of: table, holding: key.bytes) else {
+            guard let partition = context.catalog.map.partition(of: table, holding: key.bytes)
+            else {
                 throw .requestedResourceNotFound
             }
             if let slot = found.firstIndex(where: { $0.partition == partition.id }) {

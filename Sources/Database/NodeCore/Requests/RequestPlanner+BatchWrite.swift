@@ -11,14 +11,20 @@ extension RequestPlanner {
     static func planBatchWrite(
         _ request: BatchWriteItemRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: NodeContext
+        _ retryUntil: Instant,
+        _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
         var parts: [BatchWriteCoordinator.PartitionBatch] = []
         for (index, share) in request.tables.enumerated() {
             guard let table = context.catalog.servingTable(named: share.table)
             else { return .confirmMissing(.requestedResourceNotFound) }
             try Self.checkIndexKeys(share.writes, of: table)
-            parts += try self.batchWriteParts(of: share.writes, in: table, tableIndex: index, context)
+            parts += try self.batchWriteParts(
+                of: share.writes,
+                in: table,
+                tableIndex: index,
+                context
+            )
         }
         let batch = BatchWriteCoordinator(
             origin: origin,
@@ -45,13 +51,16 @@ extension RequestPlanner {
             throw .invalidIndexKey(error, isComputed: false, isUpdate: false)
         }
         for case .put(let item) in writes
-        where item.isTooLarge(with: table.options.locals, table.schema) { throw .itemTooLarge }
+        where item.exceedsSizeLimit(withIndexes: table.options.locals, schema: table.schema) {
+            throw .itemTooLarge
+        }
     }
 
     private static func batchWriteParts(
         of writes: [BatchWrite],
         in table: TableRecord,
-        tableIndex index: Int, _ context: NodeContext
+        tableIndex index: Int,
+        _ context: NodeContext
     ) throws(ServiceError) -> [BatchWriteCoordinator.PartitionBatch] {
         var keys: [ItemKey] = []
         for write in writes {

@@ -14,15 +14,20 @@ enum RequestPlanner {
     static func planScan(
         _ request: ScanRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: NodeContext
+        _ retryUntil: Instant,
+        _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
         let plan = try ScanPlan(request)
         guard let table = context.catalog.servingTable(named: request.table),
-            !context.needsCatalogCheck(forIndex: request.index, of: table)
+            !context.catalogMayBeStale(forIndex: request.index, of: table)
         else { return .confirmMissing(.requestedResourceNotFound) }
         try table.schema.rejectPathsIntoKeys(in: plan.projection, filter: plan.filter)
         if let index = request.index {
-            try table.rejectVectorIndexRead(index, isQuery: false, isConsistent: request.consistentRead)
+            try table.rejectVectorIndexRead(
+                index,
+                isQuery: false,
+                isConsistent: request.consistentRead
+            )
         }
         let view = try ReadTarget(request.index, of: table)
         let fetches = try view.needsItemFetch(
@@ -60,11 +65,12 @@ enum RequestPlanner {
     static func planSearch(
         _ request: SearchVectorsRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: NodeContext
+        _ retryUntil: Instant,
+        _ context: NodeContext
     ) throws(ServiceError) -> RouteAction {
         let expressions = try request.parseExpressions()
         guard let table = context.catalog.servingTable(named: request.table),
-            !context.needsCatalogCheck(forIndex: request.index, of: table)
+            !context.catalogMayBeStale(forIndex: request.index, of: table)
         else { return .confirmMissing(.requestedResourceNotFound) }
         try table.schema.rejectPathsIntoKeys(in: expressions.1)
         let search = try VectorSearchCoordinator(
@@ -81,7 +87,8 @@ enum RequestPlanner {
     static func planStatement(
         _ statement: StatementOperation,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: inout NodeContext
+        _ retryUntil: Instant,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         if case .point(let point) = statement,
             let position = context.catalog.tablePosition(named: point.read.table),
@@ -89,12 +96,14 @@ enum RequestPlanner {
         {
             return .reroute(.getItem(get))
         }
-        let find = { [catalog = context.catalog] (name: String) in catalog.servingTable(named: name) }
+        let find = { [catalog = context.catalog] (name: String) in catalog.servingTable(named: name)
+        }
         if !context.isCatalogCurrent, statement.tables.contains(where: { find($0) == nil }) {
             return .confirmMissing(.requestedResourceNotFound)
         }
         if case .one(let request) = statement, case .select(let selection) = request.statement,
-            let table = find(selection.source.table), context.needsCatalogCheck(forIndex: selection.source.index, of: table)
+            let table = find(selection.source.table),
+            context.catalogMayBeStale(forIndex: selection.source.index, of: table)
         {
             return .confirmMissing(.requestedResourceNotFound)
         }

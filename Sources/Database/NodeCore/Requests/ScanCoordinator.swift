@@ -72,7 +72,9 @@ struct ScanCoordinator {
         // A query of a local index stays within one token, whose partition applies `after`.
         guard let after, target.localNumber == 0 || plan.bounds == nil else { return }
         // Tables with local indexes are cut between tokens only.
-        let boundary = target.localNumber > 0 ? KeyBoundary(target.hashToken(ofKey: after)) : KeyBoundary(key: after)
+        let boundary =
+            target.localNumber > 0
+            ? KeyBoundary(target.hashToken(ofKey: after)) : KeyBoundary(key: after)
         let rest =
             plan.isBackward
             ? KeyRange(start: keys.start, end: boundary) : KeyRange(start: boundary, end: keys.end)
@@ -87,7 +89,9 @@ struct ScanCoordinator {
             || self.bytes >= NodeLimits.pageBytes
     }
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         guard self.progress != .waiting, self.failure == nil, !self.isComplete else { return [] }
         // Each partition of a strong table takes a round trip to another region.
         if self.progress == .open, self.plan.isConsistent,
@@ -100,7 +104,10 @@ struct ScanCoordinator {
             return []
         }
         guard let remaining = self.remaining else { return [] }
-        let partitions = catalog.map.partitions(of: self.target.tableOrIndex, overlapping: remaining)
+        let partitions = catalog.map.partitions(
+            of: self.target.tableOrIndex,
+            overlapping: remaining
+        )
         guard let partition = self.plan.isBackward ? partitions.last : partitions.first,
             let requested = partition.range.intersection(remaining)
         else {
@@ -119,12 +126,16 @@ struct ScanCoordinator {
             fetchesItems: self.plan.fetchesItems
         )
         range.isBackward = self.plan.isBackward
-        let page = PartitionWork.page(range, isConsistent: self.plan.isConsistent)
+        let page = PartitionRequest.page(range, isConsistent: self.plan.isConsistent)
         return [.init(0, partition, page, until: self.deadline)]
     }
 
     /// Adds a partition's result, and returns whether the next part can be requested at once.
-    mutating func handlePageResult(_ result: PartitionWorkResult, _ catalog: Catalog, _ bug: InjectedBug?) -> Bool {
+    mutating func handlePageResult(
+        _ result: PartitionRequestResult,
+        _ catalog: Catalog,
+        _ bug: InjectedBug?
+    ) -> Bool {
         var result = result
         if case .notLeader = result {
             guard bug == .scanSkipsPartition else {
@@ -224,7 +235,8 @@ extension ScanCoordinator.Plan {
             scannedCount: scanned.count
         )
         if let last = last.map({ ItemKey(trusted: $0) }),
-            self.bounds.map({ view.mayHaveItems(after: last, in: $0, isBackward: self.isBackward) }) != false
+            self.bounds.map({ view.mayHaveItems(after: last, in: $0, isBackward: self.isBackward) })
+                != false
         {
             response.lastEvaluatedKey = view.lastEvaluatedKey(for: last)
         }

@@ -26,7 +26,8 @@ struct ShardReader {
     ) throws(ServiceError) -> StreamResponse {
         func findSubShard(of shard: StreamShard) -> Int? {
             shard.subShards.indices.first {
-                ShardName(openedAt: shard.openedAt(subShard: $0), partition: partition.number) == name
+                ShardName(openedAt: shard.openedAt(subShard: $0), partition: partition.number)
+                    == name
             }
         }
         guard let shard = group.shards.first(where: { findSubShard(of: $0) != nil }),
@@ -58,7 +59,15 @@ struct ShardReader {
             }
         }
         let number = shard.start | UInt64(subShardIndex) << Self.subShardShift
-        return .iterator(self.makeIterator(partition: partition, shard: number, position: position, since: since, stream: stream.arn))
+        return .iterator(
+            self.makeIterator(
+                partition: partition,
+                shard: number,
+                position: position,
+                since: since,
+                stream: stream.arn
+            )
+        )
     }
 
     private func makeIterator(
@@ -91,7 +100,8 @@ struct ShardReader {
         let shards = group.partition.streams.all
         let subShardIndex = Int(iterator.shard >> Self.subShardShift)
         let start = iterator.shard & (1 << Self.subShardShift - 1)
-        guard let shard = shards.first(where: { $0.start == start }), subShardIndex < shard.subShards.count
+        guard let shard = shards.first(where: { $0.start == start }),
+            subShardIndex < shard.subShards.count
         else {
             let isTrimmed = shards.first.map { start < $0.start } ?? group.lineage.isRetired
             throw isTrimmed
@@ -119,12 +129,19 @@ struct ShardReader {
         let images = stream.map { shard.images.intersection(StreamImages($0.view)) }
         // Times never decrease along a log, so only a prefix needs to be dropped.
         let wanted = page.records.drop { $0.at < iterator.since }
-        let changes = wanted.filter { shard.subShards[subShardIndex].keys.contains($0.key.bytes) }.map {
-            StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
-        }
+        let changes = wanted.filter { shard.subShards[subShardIndex].keys.contains($0.key.bytes) }
+            .map {
+                StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
+            }
         let since = wanted.isEmpty ? iterator.since : WallTime(nanoseconds: 0)
         let next = page.next.map {
-            self.makeIterator(partition: PartitionID(iterator.partition), shard: iterator.shard, position: $0, since: since, stream: arn)
+            self.makeIterator(
+                partition: PartitionID(iterator.partition),
+                shard: iterator.shard,
+                position: $0,
+                since: since,
+                stream: arn
+            )
         }
         return .records(changes, next: next)
     }

@@ -9,15 +9,16 @@ import RaftGroups
 
 /// DynamoDB Streams: a shard is read by the leader of its partition.
 enum StreamExecutor {
-    static func routeStream(
+    static func routeStreamOperation(
         _ stream: StreamOperation,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: inout NodeContext
+        _ retryUntil: Instant,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         switch stream {
         case .describe(let name, let after, let parent, let limit):
-            guard let (table, stream) = self.stream(name, context) else {
-                return .confirmMissing(.noStream(name.arn))
+            guard let (table, stream) = self.findStream(name, context) else {
+                return .confirmMissing(.streamNotFound(name.arn))
             }
             let summary = table.summary(ofStream: stream.enabledAt, in: context.settings.regionName)
             let coordinator = DescribeStreamCoordinator(
@@ -27,12 +28,12 @@ enum StreamExecutor {
                 after: after,
                 parent: parent,
                 limit: limit,
-                context.catalog.partitionsWithWrites(of: table.id).map(\.id),
+                context.catalog.servingAndRetiredPartitions(of: table.id).map(\.id),
                 deadline: retryUntil
             )
             return .coordinate(.stream(coordinator))
         case .iterator(let name, let shard, let start):
-            guard let (table, stream) = self.stream(name, context) else {
+            guard let (table, stream) = self.findStream(name, context) else {
                 return .confirmMissing(.streamAbsent)
             }
             let partition = context.catalog.raftGroups(of: table.id).first {
@@ -43,7 +44,9 @@ enum StreamExecutor {
                 // The shard may come from a split that this node has not applied yet.
                 return .confirmMissing(.shardAbsent)
             }
-            guard let group = context.leaseholder(of: partition.id) else { return .forward(to: context.forwardingTarget(for: partition)) }
+            guard let group = context.leaseholder(of: partition.id) else {
+                return .forward(to: context.forwardingTarget(for: partition))
+            }
             do throws(ServiceError) {
                 let response = try self.shardReader(context).getShardIterator(
                     shard,
@@ -62,7 +65,9 @@ enum StreamExecutor {
         }
     }
 
-    private static func stream(_ name: DynamoResourceARN, _ context: NodeContext) -> (TableRecord, StreamDescription)? {
+    private static func findStream(_ name: DynamoResourceARN, _ context: NodeContext) -> (
+        TableRecord, StreamDescription
+    )? {
         guard name.region == context.settings.regionName else { return nil }
         for table in context.catalog.liveOrDeletedTables(named: name.table) {
             let keptFor = context.settings.shardLimits.keptFor
@@ -75,7 +80,8 @@ enum StreamExecutor {
 
     private static func readShard(
         _ iterator: ShardIterator,
-        _ limit: Int, _ context: inout NodeContext
+        _ limit: Int,
+        _ context: inout NodeContext
     ) throws(ServiceError) -> RouteAction {
         guard iterator.region == context.settings.region.rank else {
             throw .validation("Invalid ShardIterator")
@@ -88,12 +94,23 @@ enum StreamExecutor {
         guard let partition = context.catalog.placement(of: id),
             let table = context.catalog.baseTable(ofPartition: id)
         else { return .confirmMissing(.streamAbsent) }
-        guard let group = context.leaseholder(of: partition.id) else { return .forward(to: context.forwardingTarget(for: partition)) }
+        guard let group = context.leaseholder(of: partition.id) else {
+            return .forward(to: context.forwardingTarget(for: partition))
+        }
         do throws(ServiceError) {
-            let response = try self.shardReader(context).getRecords(from: iterator, limit: limit, of: table, group)
+            let response = try self.shardReader(context).getRecords(
+                from: iterator,
+                limit: limit,
+                of: table,
+                group
+            )
             if case .records(let records, _) = response {
                 let bytes = records.reduce(0) { $0 + $1.size }
-                context.admission.usage.recordStreamRead(records: records.count, bytes: bytes, of: table.id)
+                context.admission.usage.recordStreamRead(
+                    records: records.count,
+                    bytes: bytes,
+                    of: table.id
+                )
             }
             return .succeed(.stream(response))
         } catch {
@@ -112,7 +129,7 @@ enum StreamExecutor {
 }
 
 extension ServiceError {
-    fileprivate static func noStream(_ arn: String) -> ServiceError {
+    fileprivate static func streamNotFound(_ arn: String) -> ServiceError {
         ServiceError(.resourceNotFound, "Requested resource not found: Stream: \(arn) not found")
     }
 

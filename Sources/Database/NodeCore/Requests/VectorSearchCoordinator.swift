@@ -81,7 +81,9 @@ struct VectorSearchCoordinator {
         }
     }
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         guard self.progress != .waiting, self.failure == nil, let remaining else { return [] }
         if self.progress == .open { self.deadline = now + NodeLimits.requestTimeout }
         self.progress = .stalled
@@ -91,7 +93,8 @@ struct VectorSearchCoordinator {
         }
         if self.readThisTurn.at != now { self.readThisTurn = (now, 0) }
         guard self.readThisTurn.bytes < NodeLimits.searchBytesPerTurn else { return [] }
-        guard let partition = catalog.map.partitions(of: self.indexID, overlapping: remaining).first,
+        guard
+            let partition = catalog.map.partitions(of: self.indexID, overlapping: remaining).first,
             let keys = partition.range.intersection(remaining)
         else {
             self.failure = .indexNotFound(self.request.index)
@@ -108,7 +111,7 @@ struct VectorSearchCoordinator {
     }
 
     /// Ranks a page, and returns whether the next one can be requested at once.
-    mutating func handlePageResult(_ result: PartitionWorkResult, _ catalog: Catalog) -> Bool {
+    mutating func handlePageResult(_ result: PartitionRequestResult, _ catalog: Catalog) -> Bool {
         self.progress = .stalled
         if case .notLeader = result { return false }
         guard case .page(let entries, let next, let bytes) = result else {
@@ -137,7 +140,7 @@ struct VectorSearchCoordinator {
             return
         }
         let distance = self.index.distance
-        let score = distance.score(self.request.vector, vector)
+        let score = distance.score(between: self.request.vector, and: vector)
         let position = self.matches.lastIndex { !distance.isCloser(score, than: $0.score) }
         let rank = position.map { $0 + 1 } ?? 0
         guard rank < self.request.topK else { return }
@@ -172,10 +175,11 @@ struct VectorSearchCoordinator {
     }
 }
 
-
 extension TableRecord {
     /// Rejects a Query or Scan of a vector index.
-    func rejectVectorIndexRead(_ name: String, isQuery: Bool, isConsistent: Bool) throws(ServiceError) {
+    func rejectVectorIndexRead(_ name: String, isQuery: Bool, isConsistent: Bool)
+        throws(ServiceError)
+    {
         guard self.options.globals.contains(where: { $0.isVector && $0.name == name }) else {
             return
         }

@@ -20,10 +20,12 @@ struct ItemHistoryQuery {
     var entriesMax: UInt64
 
     /// Returns the changes that the partition's log still has, newest first.
-    func findChanges(on group: PartitionReplica, _ catalog: Catalog, _ turn: EventLoopContext) throws(StoreError)
+    func findChanges(on group: PartitionReplica, _ catalog: Catalog, _ turn: EventLoopContext)
+        throws(StoreError)
         -> [ItemHistoryChange]
     {
-        guard let table = catalog.table(group.tableOrIndex), let view = try? ReadTarget(self.index, of: table)
+        guard let table = catalog.table(group.tableOrIndex),
+            let view = try? ReadTarget(self.index, of: table)
         else { return [] }
         func coversKey(_ key: ItemKey) -> Bool { self.ranges.contains { $0.contains(key.bytes) } }
         let entriesMax = min(self.entriesMax, NodeLimits.historyEntries)
@@ -65,7 +67,9 @@ extension ItemHistoryQuery {
         self.entriesMax = try reader.readVarint()
         self.ranges = []
         for _ in 0..<(try reader.readCount()) {
-            self.ranges.append(KeyBounds(from: try reader.readSizedBytes(), to: try reader.readSizedBytes()))
+            self.ranges.append(
+                KeyBounds(from: try reader.readSizedBytes(), to: try reader.readSizedBytes())
+            )
         }
     }
 }

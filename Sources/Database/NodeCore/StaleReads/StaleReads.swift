@@ -10,7 +10,7 @@ import RequestFaults
 /// The clients' reads that are to return an earlier state.
 struct StaleReadTracker {
     struct Request {
-        let effect: RequestEffect
+        let effect: RequestFaultEffect
         /// Its table and key restrict the changes that may be undone.
         let filter: RequestFilter
         var isStale = false
@@ -27,7 +27,7 @@ struct StaleReadTracker {
         }
 
         let origin: OperationOrigin
-        let rewind: any StaleReadRewinder
+        let rewind: any StaleResponseBuilder
         let outcome: OperationOutcome
         let deadline: Instant
         var parts: [PartitionQuery]
@@ -35,7 +35,7 @@ struct StaleReadTracker {
 
     var requests: [RequestID: Request] = [:]
     /// The reads in progress, of which a statement can have several.
-    var rewinds: [OperationOrigin: any StaleReadRewinder] = [:]
+    var rewinds: [OperationOrigin: any StaleResponseBuilder] = [:]
     var lookups = SlotMap<HistoryLookup>()
 
     var isActive: Bool { !self.requests.isEmpty }
@@ -45,32 +45,45 @@ struct StaleReadTracker {
 ///
 /// 1. The read executes as usual, so it is validated, throttled and charged.
 /// 2. The leaders of its partitions return the latest changes of the items that it covered.
-/// 3. A ``StaleReadRewinder`` undoes the latest change that affects the response.
+/// 3. A ``StaleResponseBuilder`` undoes the latest change that affects the response.
 extension StaleReadTracker {
-    private func staleClient(of origin: OperationOrigin, _ context: NodeContext) -> RequestID? {
+    private func staleReadRequestID(of origin: OperationOrigin, _ context: NodeContext)
+        -> RequestID?
+    {
         switch origin {
         case .client(let id): self.requests[id] == nil ? nil : id
         case .statement(let id, _):
-            context.requests.statements.requestOrigin(of: id).flatMap { self.staleClient(of: $0, context) }
+            context.requests.statements.requestOrigin(of: id).flatMap {
+                self.staleReadRequestID(of: $0, context)
+            }
         case .peer, .peerStatement: nil
         }
     }
 
     /// Whether an eventually consistent read of a table or index is to be stale.
-    func shouldServeStale(_ origin: OperationOrigin, isOfGlobalIndex: Bool = false, _ context: NodeContext) -> Bool {
-        guard let id = self.staleClient(of: origin, context) else { return false }
+    func shouldServeStale(
+        _ origin: OperationOrigin,
+        isOfGlobalIndex: Bool = false,
+        _ context: NodeContext
+    ) -> Bool {
+        guard let id = self.staleReadRequestID(of: origin, context) else { return false }
         let effect = self.requests[id]?.effect
         return effect == .staleRead || effect == .staleIndex && isOfGlobalIndex
     }
 
     /// Prepares to rewind a GetItem; routing reports whatever is wrong with it.
-    mutating func prepareRewind(of operation: Operation, _ origin: OperationOrigin, _ context: inout NodeContext) {
+    mutating func prepareStaleRead(
+        of operation: Operation,
+        _ origin: OperationOrigin,
+        _ context: inout NodeContext
+    ) {
         guard case .getItem = operation, self.shouldServeStale(origin, context),
-            let plan = try? ItemOperationPlan(operation), case .get(false, let projection) = plan.action,
+            let plan = try? ItemOperationPlan(operation),
+            case .get(false, let projection) = plan.action,
             let table = context.catalog.servingTableLayout(named: plan.table),
             let key = try? plan.validatedKey(for: table.schema)
         else { return }
-        self.rewinds[origin] = GetItemRewinder(
+        self.rewinds[origin] = StaleGetItemBuilder(
             plan: plan,
             projection: projection,
             table: table.id,
@@ -79,24 +92,31 @@ extension StaleReadTracker {
     }
 
     /// Prepares to rewind a page or a batch, which then reads more than its client asked for.
-    mutating func prepareRewind(of coordinator: inout RequestCoordinator, _ context: inout NodeContext) {
+    mutating func prepareStaleRead(
+        of coordinator: inout RequestCoordinator,
+        _ context: inout NodeContext
+    ) {
         switch coordinator {
         case .scan(var scan)
         where !scan.plan.isConsistent
             && self.shouldServeStale(scan.origin, isOfGlobalIndex: scan.target.isGlobal, context):
-            let rewind = PageReadRewinder(widening: &scan)
+            let rewind = StalePageBuilder(widening: &scan)
             self.rewinds[scan.origin] = rewind
             coordinator = .scan(scan)
         case .batchGet(var batch) where self.shouldServeStale(batch.origin, context):
-            let rewind = BatchGetRewinder(widening: &batch, context.catalog)
+            let rewind = StaleBatchGetBuilder(widening: &batch, context.catalog)
             self.rewinds[batch.origin] = rewind
             coordinator = .batchGet(batch)
         default: break
         }
     }
 
-/// Holds the response of a stale read, and returns the ID of the lookup that will release it.
-    mutating func holdForHistory(_ origin: OperationOrigin, _ outcome: OperationOutcome, _ context: inout NodeContext) -> UInt64? {
+    /// Holds the response of a stale read, and returns the ID of the lookup that will release it.
+    mutating func startHistoryLookup(
+        _ origin: OperationOrigin,
+        _ outcome: OperationOutcome,
+        _ context: inout NodeContext
+    ) -> UInt64? {
         var response: OperationResponse?
         if case .success(let found, _) = outcome { response = found }
         let isSuccess = if case .relayed(200, _, _) = outcome { true } else { response != nil }
@@ -121,15 +141,19 @@ extension StaleReadTracker {
     }
 
     /// Sends the queries that are not in flight, and responds once all are done or time is up.
-    mutating func advanceLookup(_ id: UInt64, _ context: inout NodeContext) -> (OperationOrigin, OperationOutcome)? {
+    mutating func advanceHistoryLookup(_ id: UInt64, _ context: inout NodeContext) -> (
+        OperationOrigin, OperationOutcome
+    )? {
         guard var lookup = self.lookups[id] else { return nil }
         let isLate = lookup.deadline <= context.turn.now
         for number in lookup.parts.indices where lookup.parts[number].state == .stalled && !isLate {
             let query = lookup.parts[number].query
-            if let changes = self.history(for: query, &context) {
+            if let changes = self.readItemHistory(for: query, &context) {
                 (lookup.parts[number].state, lookup.parts[number].changes) = (.done, changes)
             } else if let partition = context.catalog.placement(of: query.partition) {
-                guard let node = lookup.parts[number].leader.take() ?? context.forwardingTarget(for: partition)
+                guard
+                    let node = lookup.parts[number].leader.take()
+                        ?? context.forwardingTarget(for: partition)
                 else { continue }
                 lookup.parts[number].state = .waiting
                 let call = context.requests.registerPeerCall(
@@ -144,14 +168,17 @@ extension StaleReadTracker {
         }
         guard isLate || lookup.parts.allSatisfy({ $0.state == .done }) else {
             self.lookups.update(id) { $0 = lookup }
-return nil
+            return nil
         }
         self.lookups.remove(id)
-        return (lookup.origin, self.finishLookup(lookup, &context))
+        return (lookup.origin, self.finishHistoryLookup(lookup, &context))
     }
 
-    private mutating func finishLookup(_ lookup: StaleReadTracker.HistoryLookup, _ context: inout NodeContext) -> OperationOutcome {
-        let client = self.staleClient(of: lookup.origin, context)
+    private mutating func finishHistoryLookup(
+        _ lookup: StaleReadTracker.HistoryLookup,
+        _ context: inout NodeContext
+    ) -> OperationOutcome {
+        let client = self.staleReadRequestID(of: lookup.origin, context)
         let filter = client.flatMap { self.requests[$0]?.filter } ?? RequestFilter()
         let candidates = lookup.parts.filter { filter.table ?? $0.table == $0.table }
             .flatMap { part in part.changes.map { UndoCandidate(part.table, $0) } }
@@ -162,13 +189,18 @@ return nil
                 }
             }
             .sorted { $0.change.time > $1.change.time }
-        let (outcome, isStale) = lookup.rewind.makeStaleResponse(from: lookup.outcome, undoing: candidates)
+        let (outcome, isStale) = lookup.rewind.makeStaleResponse(
+            from: lookup.outcome,
+            undoing: candidates
+        )
         if isStale, let client { self.requests[client]?.isStale = true }
         return outcome
     }
 
     /// Runs a query; returns nil unless this node leads the partition.
-    private func history(for query: ItemHistoryQuery, _ context: inout NodeContext) -> [ItemHistoryChange]? {
+    private func readItemHistory(for query: ItemHistoryQuery, _ context: inout NodeContext)
+        -> [ItemHistoryChange]?
+    {
         guard let group = context.leaseholder(of: query.partition) else { return nil }
         do throws(StoreError) {
             return try query.findChanges(on: group, context.catalog, context.turn)
@@ -181,23 +213,24 @@ return nil
     /// Responds to the ``ItemHistoryQuery`` of another node.
     func handleHistoryQuery(_ bytes: [UInt8], _ context: inout NodeContext) -> OperationOutcome {
         guard let query = try? ItemHistoryQuery(decoding: bytes) else {
-            return .failure( .internalServer)
+            return .failure(.internalServer)
         }
-        guard let changes = self.history(for: query, &context) else {
-            return  .notLeader(hint: context.groups[query.partition]?.leader?.node)
+        guard let changes = self.readItemHistory(for: query, &context) else {
+            return .notLeader(hint: context.groups[query.partition]?.leader?.node)
         }
         var writer = ByteWriter()
         writer.writeList(changes) { $1.encode(into: &$0) }
         return .relayed(status: 200, fields: [], body: writer.bytes)
     }
 
-/// Records a partition's history, and returns whether the lookup can continue at once.
+    /// Records a partition's history, and returns whether the lookup can continue at once.
     mutating func handleHistoryResponse(
         _ outcome: ForwardedResponse?,
         _ id: UInt64,
         part: Int,
-        from node: NodeID, _ context: inout NodeContext
-) -> Bool {
+        from node: NodeID,
+        _ context: inout NodeContext
+    ) -> Bool {
         var (state, leader, changes) = (SubrequestState.done, NodeID?.none, [ItemHistoryChange]())
         switch outcome {
         case .http(_, _, let body):

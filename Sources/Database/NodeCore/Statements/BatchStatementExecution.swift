@@ -118,7 +118,9 @@ struct BatchStatementExecution {
         if let rejection = rejection ?? write.indexKeyError(record) {
             return .rejected(BatchStatementResult(table: statement.table, error: rejection))
         }
-        validator.items.append((statement.table, write.key.projected(schema.attributes.map(\.name))))
+        validator.items.append(
+            (statement.table, write.key.projected(schema.attributes.map(\.name)))
+        )
         var request = Request(operation: .write(write), table: statement.table)
         if case .insert = statement { request.isInsert = true }
         request.returnsItem = write.options.returnsItemOnConditionFailure
@@ -184,7 +186,10 @@ struct BatchStatementExecution {
         case .success(.getItem(let found), _):
             return (BatchStatementResult(table: request.table, item: found.item), found.consumed)
         case .success(.itemChanged(let changed), _):
-            return (BatchStatementResult(table: request.table, item: changed.attributes), changed.consumed)
+            return (
+                BatchStatementResult(table: request.table, item: changed.attributes),
+                changed.consumed
+            )
         case .failure(let error):
             var shown = error.asStatementError(isInsert: request.isInsert)
             if !request.returnsItem { shown.item = nil }
@@ -194,7 +199,10 @@ struct BatchStatementExecution {
         }
     }
 
-    private static func addCapacity(_ share: ConsumedCapacity, to consumed: inout [ConsumedCapacity]) {
+    private static func addCapacity(
+        _ share: ConsumedCapacity,
+        to consumed: inout [ConsumedCapacity]
+    ) {
         guard let index = consumed.firstIndex(where: { $0.table == share.table }) else {
             return consumed.append(share)
         }

@@ -93,7 +93,7 @@ struct ResolvedSelectSource {
             partitionKey: definition.keys.partition[0],
             sortKey: definition.keys.sort.first
         )
-        return (keys, global != nil, definition.projectedNames(table.schema))
+        return (keys, global != nil, definition.projectedAttributeNames(table.schema))
     }
 
     /// The key of the selected item, or nil if the statement can match several.

@@ -15,13 +15,19 @@ struct RunningStatements {
         var requests: [(origin: OperationOrigin, operation: Operation)] = []
         var deadline = now
         self.executions.update(id) { run in
-            requests = run.nextOperations(now: now).map { (.statement(id, part: $0.part), $0.operation) }
+            requests = run.nextOperations(now: now).map {
+                (.statement(id, part: $0.part), $0.operation)
+            }
             deadline = run.deadline
         }
         return (requests, deadline)
     }
 
-    mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int, statement id: UInt64) {
+    mutating func handleResponse(
+        _ response: OperationOutcome,
+        ofPart part: Int,
+        statement id: UInt64
+    ) {
         self.executions.update(id) { $0.handleResponse(response, ofPart: part) }
     }
 
@@ -29,8 +35,11 @@ struct RunningStatements {
 
     /// Removes a finished statement and returns its response, or returns nil if it is still
     /// running.
-    mutating func removeIfFinished(_ id: UInt64) -> (origin: OperationOrigin, response: OperationOutcome)? {
-        guard let response = self.executions[id]?.response, let run = self.executions.remove(id) else { return nil }
+    mutating func removeIfFinished(_ id: UInt64) -> (
+        origin: OperationOrigin, response: OperationOutcome
+    )? {
+        guard let response = self.executions[id]?.response, let run = self.executions.remove(id)
+        else { return nil }
         return (run.origin, response)
     }
 }

@@ -102,7 +102,9 @@ struct SelectExecution {
         case .success(.page(let found), _):
             self.scannedBytes += found.scannedBytes
             self.addItems(found.items ?? [], counted: found.scannedCount, consumed: found.consumed)
-            guard let key = found.lastEvaluatedKey else { return self.advanceToNextKeyRead(lastKey: nil) }
+            guard let key = found.lastEvaluatedKey else {
+                return self.advanceToNextKeyRead(lastKey: nil)
+            }
             self.finishPage(at: self.branch, key: key, lastKey: key)
         case .failure(let error): self.handleReadError(error)
         case .success, .relayed, .notLeader: self.handleReadError(.internalServer)

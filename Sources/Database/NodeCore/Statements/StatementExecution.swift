@@ -43,7 +43,9 @@ struct StatementExecution {
         self.state.nextOperations(isOverdue: now >= self.deadline)
     }
 
-    mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int) { self.state.handleResponse(response, ofPart: part) }
+    mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int) {
+        self.state.handleResponse(response, ofPart: part)
+    }
 
     /// The client's response, or nil while operations are in flight.
     var response: OperationOutcome? { self.state.response }
@@ -62,9 +64,10 @@ private enum StatementExecutionState {
         _ table: (String) -> TableRecord?
     ) throws(ServiceError) {
         switch operation {
-        case .point(let point): self = try Self(.one(try point.fullyParsed()), table)
+        case .point(let point): self = try Self(.one(try point.parseAsStatementRequest()), table)
         case .batch(let batch): self = .batch(try BatchStatementExecution(batch, table))
-        case .transaction(let request): self = .transaction(try TransactionStatementExecution(request, table))
+        case .transaction(let request):
+            self = .transaction(try TransactionStatementExecution(request, table))
         case .one(let request):
             switch request.statement {
             case .select(let selection):
@@ -93,7 +96,9 @@ private enum StatementExecutionState {
             table,
             returnsItemOnConditionFailure: request.returnsItemOnConditionFailure
         )
-        if let name = request.statement.updatedKeyAttribute(in: table.schema) { throw .cannotUpdateKey(name) }
+        if let name = request.statement.updatedKeyAttribute(in: table.schema) {
+            throw .cannotUpdateKey(name)
+        }
         write.options.returnConsumedCapacity = request.returnConsumedCapacity
         return write
     }
@@ -120,7 +125,8 @@ private enum StatementExecutionState {
 
     mutating func handleResponse(_ response: OperationOutcome, ofPart part: Int) {
         switch consume self {
-        case .write(_, let isInsert): self = .written(Self.makeWriteResponse(response, isInsert: isInsert))
+        case .write(_, let isInsert):
+            self = .written(Self.makeWriteResponse(response, isInsert: isInsert))
         case .written(let first): self = .written(first)
         case .select(var select):
             select.handleResponse(response)
@@ -134,7 +140,9 @@ private enum StatementExecutionState {
         }
     }
 
-    private static func makeWriteResponse(_ response: OperationOutcome, isInsert: Bool) -> OperationOutcome {
+    private static func makeWriteResponse(_ response: OperationOutcome, isInsert: Bool)
+        -> OperationOutcome
+    {
         switch response {
         case .success(.itemChanged(let changed), _):
             let page = StatementPage(

@@ -5,8 +5,11 @@ import PartiQL
 import PartitionStore
 
 extension TranslatedClause {
-    fileprivate mutating func appendComparison(_ name: [UInt8], _ comparison: String, _ value: AttributeValue)
-    {
+    fileprivate mutating func appendComparison(
+        _ name: [UInt8],
+        _ comparison: String,
+        _ value: AttributeValue
+    ) {
         self.append(name: name)
         self.append(comparison)
         self.append(value: value)
@@ -48,7 +51,12 @@ extension GetItemRequest {
 }
 
 extension QueryRequest {
-    init(_ selection: SelectStatement, _ plan: ReadPlan, _ branch: PlannedKeyLookup, _ keys: KeySchema) {
+    init(
+        _ selection: SelectStatement,
+        _ plan: ReadPlan,
+        _ branch: PlannedKeyLookup,
+        _ keys: KeySchema
+    ) {
         let condition = TranslatedClause(branch, keys)
         let filter = plan.isFiltered ? selection.condition?.clause : nil
         self.init(table: selection.source.table, keyCondition: condition.text)
@@ -114,7 +122,11 @@ extension ItemWrite {
     }
 
     /// Sets a condition on the item's existence, and merges in the bindings of another clause.
-    private mutating func setExistenceCondition(_ function: String, _ schema: KeySchema, _ other: TranslatedClause? = nil) {
+    private mutating func setExistenceCondition(
+        _ function: String,
+        _ schema: KeySchema,
+        _ other: TranslatedClause? = nil
+    ) {
         var clause = TranslatedClause("k")
         clause.append(function + "(")
         clause.append(name: schema.partitionKey.name)

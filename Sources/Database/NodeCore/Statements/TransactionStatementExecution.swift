@@ -112,7 +112,8 @@ private struct TransactionStatementValidator {
         )
         if let record {
             do throws(ServiceError) {
-                reason = try self.translateStatement(statement, member, record, at: position) ?? .none
+                reason =
+                    try self.translateStatement(statement, member, record, at: position) ?? .none
             } catch {
                 throw error.withStatementPosition(position)
             }
@@ -127,7 +128,9 @@ private struct TransactionStatementValidator {
         }
     }
 
-    private func checkSupportedClauses(_ statement: Statement, tableExists: Bool) throws(ServiceError) {
+    private func checkSupportedClauses(_ statement: Statement, tableExists: Bool)
+        throws(ServiceError)
+    {
         switch statement {
         case .select(let selection):
             if let rejection = selection.deferredError { throw ServiceError(rejection) }
@@ -175,9 +178,12 @@ private struct TransactionStatementValidator {
                 )
             }
             self.gets.append(TransactGet(table: selection.source.table, key: key))
-            self.projections.append(try selection.list.map(ProjectionExpression.init(preservingPaths:)))
+            self.projections.append(
+                try selection.list.map(ProjectionExpression.init(preservingPaths:))
+            )
         case .exists(let selection):
-            guard let (key, isConditional) = try? selection.condition?.extractPrimaryKey(schema), isConditional
+            guard let (key, isConditional) = try? selection.condition?.extractPrimaryKey(schema),
+                isConditional
             else {
                 throw .validation(
                     "EXISTS() must contain a single item read with additional condition"

@@ -25,14 +25,18 @@ struct MRSCTeardownController {
     private var waiting: [(table: TableID, request: CatalogRequest, deadline: Instant)] = []
 
     /// Registers a request, or returns false if one is already waiting for the table.
-    mutating func registerRequest(_ request: CatalogRequest, of table: TableID, now: Instant) -> Bool {
+    mutating func registerRequest(_ request: CatalogRequest, of table: TableID, now: Instant)
+        -> Bool
+    {
         guard !self.waiting.contains(where: { $0.table == table }) else { return false }
         self.waiting.append((table, request, now + QuorumLimits.requestTimeout))
         return true
     }
 
     /// Removes and returns the requests that are decided or have timed out.
-    mutating func takeFinishedRequests(_ catalog: Catalog, now: Instant) -> [(CatalogRequest, Outcome)] {
+    mutating func takeFinishedRequests(_ catalog: Catalog, now: Instant) -> [(
+        CatalogRequest, Outcome
+    )] {
         var ended: [(CatalogRequest, Outcome)] = []
         self.waiting.removeAll { id, request, deadline in
             guard let table = catalog.table(id), table.isServing(in: catalog.region), !table.isLost
@@ -50,7 +54,7 @@ struct MRSCTeardownController {
 
     /// Returns the logs that must choose a survivor, for a waiting request or to replace a lost
     /// one.
-    func logsNeedingSurvivor(_ catalog: Catalog, _ groups: RaftReplicaRegistry)
+    func logsNeedingSurvivingRegion(_ catalog: Catalog, _ groups: RaftReplicaRegistry)
         -> [(partition: PlacedPartition, log: UInt64)]
     {
         let vacant = catalog.tables.filter { table in
@@ -60,7 +64,8 @@ struct MRSCTeardownController {
             let named = catalog.partitions(of: table.id).first.flatMap {
                 groups[partition: $0.id]?.survivor
             }
-            return named.map { global[$0] == nil } ?? global.areAllReplicasDeleting(in: catalog.region)
+            return named.map { global[$0] == nil }
+                ?? global.areAllReplicasDeleting(in: catalog.region)
         }
         return (self.waiting.compactMap { catalog.table($0.table) } + vacant).compactMap { table in
             guard let first = catalog.partitions(of: table.id).first, let global = table.global
@@ -70,7 +75,9 @@ struct MRSCTeardownController {
     }
 
     /// Returns reports for the catalog leader on the logs that chose this region.
-    static func makeSurvivorReports(_ catalog: Catalog, _ groups: RaftReplicaRegistry) -> [Message] {
+    static func makeSurvivingRegionReports(_ catalog: Catalog, _ groups: RaftReplicaRegistry)
+        -> [Message]
+    {
         groups.partitions.compactMap { group in
             guard let group, group.survivor == catalog.region,
                 let table = catalog.table(group.tableOrIndex), let global = table.global,

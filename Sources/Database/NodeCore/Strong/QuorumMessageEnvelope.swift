@@ -45,7 +45,9 @@ extension QuorumMessageEnvelope {
 
     /// Returns the addressed partition in the local region.
     func findPartition(in catalog: Catalog) -> PlacedPartition? {
-        guard let position = catalog.tablePosition(named: self.table, globalID: self.id) else { return nil }
+        guard let position = catalog.tablePosition(named: self.table, globalID: self.id) else {
+            return nil
+        }
         let partitions = catalog.map.partitions(
             of: catalog.tables[position].id,
             overlapping: self.keys
@@ -57,9 +59,13 @@ extension QuorumMessageEnvelope {
 extension ChangeFeedSubscribers.SharedLogConfig {
     /// Returns nil unless the table's partitions in this region use shared logs.
     init?(_ table: TableRecord, in region: RegionID) {
-        guard let global = table.global, let strong = global.strong, global.usesCrossRegionLog(in: region)
+        guard let global = table.global, let strong = global.strong,
+            global.usesCrossRegionLog(in: region)
         else { return nil }
-        let electorate = VotingRegions(voters: strong.voters, present: global.replicas.map(\.region))
+        let electorate = VotingRegions(
+            voters: strong.voters,
+            present: global.replicas.map(\.region)
+        )
         self.init(id: global.id.sharedLog, electorate)
         self.isWitness = strong.witness == region
         self.mayOpen = table.status != .creating

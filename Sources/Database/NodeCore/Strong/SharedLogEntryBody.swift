@@ -42,7 +42,9 @@ extension SharedLogEntryBody {
         }
         while !reader.isAtEnd {
             var write = try ItemWrite(decoding: &reader)
-            if try reader.readBool() { write.options.expected = try LegacyConditions(decoding: &reader) }
+            if try reader.readBool() {
+                write.options.expected = try LegacyConditions(decoding: &reader)
+            }
             for _ in 0..<(try reader.readCount()) {
                 let attribute = try reader.readSizedBytes()
                 let action: LegacyUpdate.Action = try reader.readEnum()

@@ -29,13 +29,17 @@ struct SharedLogWrite {
             turn.failure = .newerFormat("an entry of a shared log")
             return nil
         }
-        admission.capacity.findOrCreateAccount(home, .write, catalog, turn.now)
+        admission.capacity.findOrCreateLimiter(home, .write, catalog, turn.now)
         for (offset, (bytes, write)) in zip(keys, shared.writes).enumerated() {
             let key = ItemKey(trusted: bytes)
-            guard let plan = try? ItemOperationPlan(write), group.partition.range.contains(bytes) else {
+            guard let plan = try? ItemOperationPlan(write), group.partition.range.contains(bytes)
+            else {
                 break
             }
-            let timestamp = HybridTimestamp(time: submission.time + UInt64(offset), region: submission.origin)
+            let timestamp = HybridTimestamp(
+                time: submission.time + UInt64(offset),
+                region: submission.origin
+            )
             guard
                 let outcome = group.executeSharedLogWrite(
                     WriteRequest(plan, key),

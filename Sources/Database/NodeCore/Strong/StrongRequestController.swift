@@ -19,7 +19,7 @@ struct StrongRequestController {
     /// A request in a form that can be routed again.
     enum Request {
         case operation(Operation, OperationOrigin, retryUntil: Instant)
-        case work(PartitionWork, PartitionID, PartitionWorkOrigin)
+        case work(PartitionRequest, PartitionID, PartitionRequestOrigin)
     }
 
     /// The node's next step for a request.
@@ -67,11 +67,20 @@ struct StrongRequestController {
             let position = catalog.tablePosition(of: group.tableOrIndex)
         else { return .retry(request, isFenced: false) }
         let (keys, writes) = request.extractWrites(schema: catalog.tables[position].schema)
-        var content = SharedLogSubmission.Content.fence
+        var content = SharedLogSubmission.Payload.fence
         if let first = keys.first {
-            if let rejection = admission.findRejection(.write, at: first, group, catalog, now: turn.now) {
-                let result = admission.throttleKeys(keys, rejection, group)
-                return request.makeRejection(error: ServiceError(rejection.throttle), result: result)
+            if let rejection = admission.findRejection(
+                .write,
+                at: first,
+                group,
+                catalog,
+                now: turn.now
+            ) {
+                let result = admission.rejectKeysAsThrottled(keys, rejection, group)
+                return request.makeRejection(
+                    error: ServiceError(rejection.throttle),
+                    result: result
+                )
             }
             let indexes = catalog.tables[position].options.globals.map(\.definition)
             let body = SharedLogEntryBody(writes: writes, indexes: indexes).encoded
@@ -83,18 +92,33 @@ struct StrongRequestController {
             }
             content = .writes(keys: keys.map(\.bytes), body: body)
         }
-        group.submitToSharedLog(content, ticket: PendingResponseID(self.waiting.insert(request)), &turn)
+        group.submitToSharedLog(
+            content,
+            ticket: PendingResponseID(self.waiting.insert(request)),
+            &turn
+        )
         return nil
     }
 
-    mutating func handleRejection(_ ticket: PendingResponseID, _ rejection: SubmissionRejection) -> Action {
+    mutating func handleRejection(_ ticket: PendingResponseID, _ rejection: SubmissionRejection)
+        -> Action
+    {
         let request = self.waiting.remove(ticket.number)!
         switch rejection {
         // In a batch, the writes are returned as unprocessed, as for a transaction conflict.
-        case .conflict: return request.makeRejection(error: .replicatedWriteConflict, result: .written(count: 0, []))
-        case .overloaded: return request.makeRejection(error: ServiceError(.backlogFull), result: .failed)
+        case .conflict:
+            return request.makeRejection(
+                error: .replicatedWriteConflict,
+                result: .written(count: 0, [])
+            )
+        case .overloaded:
+            return request.makeRejection(error: ServiceError(.backlogFull), result: .failed)
         case .unavailable: return request.makeRejection(error: .noQuorum, result: .failed)
-        case .unknown: return request.makeRejection(error: .noQuorum, result: request.isRead ? .failed : .unknown)
+        case .unknown:
+            return request.makeRejection(
+                error: .noQuorum,
+                result: request.isRead ? .failed : .unknown
+            )
         }
     }
 
@@ -112,7 +136,14 @@ struct StrongRequestController {
             let isOver = !group.appliesSharedWrites
             var done: [SharedLogWrite] = []
             if !isOver, let submission = entry.submission {
-                guard let all = SharedLogWrite.executeEntry(submission, group, &admission, catalog, &turn)
+                guard
+                    let all = SharedLogWrite.executeEntry(
+                        submission,
+                        group,
+                        &admission,
+                        catalog,
+                        &turn
+                    )
                 else { break }
                 done = all
             }
@@ -187,7 +218,9 @@ extension StrongRequestController.Request {
         }
     }
 
-    func makeRejection(error: ServiceError, result: PartitionWorkResult) -> StrongRequestController.Action {
+    func makeRejection(error: ServiceError, result: PartitionRequestResult)
+        -> StrongRequestController.Action
+    {
         switch self {
         case .operation(_, let origin, _): .respond(.rejection(origin, error), after: nil)
         case .work(_, _, let origin): .respond(.work(origin, result), after: nil)

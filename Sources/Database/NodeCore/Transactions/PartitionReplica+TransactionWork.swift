@@ -11,25 +11,42 @@ extension PartitionReplica {
     /// Executes one step of a transaction.
     ///
     /// With a `throttle`, nothing is prepared, but an idempotent retry is still recognized.
-    func executeTransactionStep(_ work: TransactionWork, throttle: ThrottlingReason? = nil, _ turn: inout EventLoopContext)
+    func executeTransactionStep(
+        _ work: TransactionStepRequest,
+        throttle: ThrottlingReason? = nil,
+        _ turn: inout EventLoopContext
+    )
         -> PartitionReply
     {
         guard self.allowsTransactionStep(work) else { return .notLeader }
-        do throws(PartitionWorkError) {
+        do throws(PartitionRequestError) {
             switch work {
-            case .prepare(let work): return try self.prepareTransaction(work, throttle: throttle, &turn)
+            case .prepare(let work):
+                return try self.prepareTransaction(work, throttle: throttle, &turn)
             case .commit(let id, let writes, let details, let decidedAt):
-                return try self.commitTransaction(id, writes: writes, details: details, decidedAt: decidedAt, &turn)
+                return try self.commitTransaction(
+                    id,
+                    writes: writes,
+                    details: details,
+                    decidedAt: decidedAt,
+                    &turn
+                )
             case .cancel(let id):
                 let last = try self.cancelTransaction(id, recordsDecision: false, &turn)
                 return self.makeTransactionReply(.cancelled, after: last, turn)
             case .resolve(let ids):
                 var last: LogIndex?
                 var decided: [DecidedTransaction] = []
-                for id in ids { decided.append(try self.resolveTransaction(id, lastIndex: &last, &turn)) }
+                for id in ids {
+                    decided.append(try self.resolveTransaction(id, lastIndex: &last, &turn))
+                }
                 return self.makeTransactionReply(.resolved(decided), after: last, turn)
             case .applyDecisions(let decided):
-                return self.makeTransactionReply(.done, after: try self.applyCommitDecisions(decided, &turn), turn)
+                return self.makeTransactionReply(
+                    .done,
+                    after: try self.applyCommitDecisions(decided, &turn),
+                    turn
+                )
             case .deleteRecords(let ids):
                 let last = try self.proposeAll([self.makeProposal(deletingDecisions: ids)], &turn)
                 return self.makeTransactionReply(.done, after: last, turn)
@@ -44,7 +61,7 @@ extension PartitionReplica {
                 self.releaseIdempotencyToken(use, by: id)
                 return PartitionReply(.transaction(.done))
             case .recordToken(let use, let id):
-                self.markTokenUsed(use, by: id)
+                self.markIdempotencyTokenUsed(use, by: id)
                 return PartitionReply(.transaction(.done))
             }
         } catch {
@@ -53,7 +70,7 @@ extension PartitionReplica {
     }
 
     /// Returns whether work is allowed; a closing partition only finishes existing transactions.
-    private func allowsTransactionStep(_ work: TransactionWork) -> Bool {
+    private func allowsTransactionStep(_ work: TransactionStepRequest) -> Bool {
         switch work {
         case .prepare(let work): self.acceptsWrites && (work.isOnePhase || !self.lineage.isDraining)
         case .read, .claimToken, .releaseToken, .recordToken: self.acceptsWrites
@@ -73,15 +90,23 @@ extension PartitionReplica {
         if let entry { return PartitionReply(.transaction(result), .applied(entry)) }
         guard self.hasLeaderLease(turn.peers, now: turn.now) else { return .notLeader }
         let isLatest = self.applied.value >= self.lastProposed
-        return PartitionReply(.transaction(result), isLatest ? .none : .dependsOn(self.lastProposed))
+        return PartitionReply(
+            .transaction(result),
+            isLatest ? .none : .dependsOn(self.lastProposed)
+        )
     }
 
     // MARK: Prepare and commit
 
-    private func prepareTransaction(_ work: PrepareRequest, throttle: ThrottlingReason?, _ turn: inout EventLoopContext)
-        throws(PartitionWorkError) -> PartitionReply
+    private func prepareTransaction(
+        _ work: PrepareRequest,
+        throttle: ThrottlingReason?,
+        _ turn: inout EventLoopContext
+    )
+        throws(PartitionRequestError) -> PartitionReply
     {
-        guard self.tableOrIndex == work.table, let share = self.resolveTransactionKeys(of: work) else {
+        guard self.tableOrIndex == work.table, let share = self.resolveTransactionKeys(of: work)
+        else {
             return PartitionReply(.failed)
         }
         // If this partition owns the token, claim it to detect concurrent requests with other
@@ -107,9 +132,11 @@ extension PartitionReplica {
             return PartitionReply(.throttled(throttle))
         case .proposals(let proposals, let outcomes):
             let table = self.partition.descriptor
-            let responses = zip(outcomes, share.actions).map { TransactionActionResult($0, of: $1, table) }
+            let responses = zip(outcomes, share.actions).map {
+                TransactionActionResult($0, of: $1, table)
+            }
             let last: LogIndex?
-            do throws(PartitionWorkError) {
+            do throws(PartitionRequestError) {
                 last = try self.proposeAll(proposals, &turn)
             } catch {
                 // Make the client back off instead of retrying on an overloaded node.
@@ -121,7 +148,9 @@ extension PartitionReplica {
             }
             return self.makeTransactionReply(.prepared(responses), after: last, turn)
         case .rejected(let verdicts, let dependsOn):
-            var responses = zip(verdicts, work.actions).map { TransactionActionResult($0, to: $1.write) }
+            var responses = zip(verdicts, work.actions).map {
+                TransactionActionResult($0, to: $1.write)
+            }
             responses.omitItems(beyond: NodeLimits.transactionBytes)
             // A rejection is a consistent read, so it requires the lease.
             guard self.hasLeaderLease(turn.peers, now: turn.now) else { return .notLeader }
@@ -162,11 +191,17 @@ extension PartitionReplica {
         details: TransactionCommitInfo?,
         decidedAt: WallTime?,
         _ turn: inout EventLoopContext
-    ) throws(PartitionWorkError) -> PartitionReply {
+    ) throws(PartitionRequestError) -> PartitionReply {
         let bug = turn.settings.bug
         let kept = bug == .decisionUnsaved ? nil : details
         var at = details == nil ? nil : turn.clocks.unskewed
-        let left = try self.evaluateCommit(id, writes: writes, details: kept, decidedAt: at ?? decidedAt, &turn)
+        let left = try self.evaluateCommit(
+            id,
+            writes: writes,
+            details: kept,
+            decidedAt: at ?? decidedAt,
+            &turn
+        )
         if case .proposals(let proposals, let timestamps) = left {
             let last = try self.proposeAll(proposals, &turn)
             return self.makeTransactionReply(.committed(timestamps, at: at), after: last, turn)
@@ -190,7 +225,7 @@ extension PartitionReplica {
         _ id: TransactionID,
         recordsDecision: Bool,
         _ turn: inout EventLoopContext
-    ) throws(PartitionWorkError) -> LogIndex? {
+    ) throws(PartitionRequestError) -> LogIndex? {
         let proposal = self.evaluateRollback(id, recordsAbort: recordsDecision, turn)
         return try self.proposeAll(proposal.map { [$0] } ?? [], &turn)
     }
@@ -202,7 +237,7 @@ extension PartitionReplica {
         _ id: TransactionID,
         lastIndex last: inout LogIndex?,
         _ turn: inout EventLoopContext
-    ) throws(PartitionWorkError) -> DecidedTransaction {
+    ) throws(PartitionRequestError) -> DecidedTransaction {
         let decision = try self.readCommitDecision(on: id, turn)
         let settled = DecidedTransaction(
             id,
@@ -223,11 +258,13 @@ extension PartitionReplica {
     private func applyCommitDecisions(
         _ transactions: [DecidedTransaction],
         _ turn: inout EventLoopContext
-    ) throws(PartitionWorkError) -> LogIndex? {
+    ) throws(PartitionRequestError) -> LogIndex? {
         var last: LogIndex?
         for transaction in transactions {
             guard transaction.isCommitted else {
-                last = try self.cancelTransaction(transaction.id, recordsDecision: false, &turn) ?? last
+                last =
+                    try self.cancelTransaction(transaction.id, recordsDecision: false, &turn)
+                    ?? last
                 continue
             }
             let left = try self.evaluateCommit(
@@ -250,7 +287,7 @@ extension PartitionReplica {
         details: TransactionCommitInfo?,
         decidedAt: WallTime?,
         _ turn: inout EventLoopContext
-    ) throws(PartitionWorkError) -> IntentResolution {
+    ) throws(PartitionRequestError) -> IntentResolution {
         do throws(StoreError) {
             return try self.evaluateIntentCommit(
                 id,
@@ -269,7 +306,7 @@ extension PartitionReplica {
     private func readCommitDecision(
         on id: TransactionID,
         _ turn: EventLoopContext
-    ) throws(PartitionWorkError) -> TransactionDecision? {
+    ) throws(PartitionRequestError) -> TransactionDecision? {
         do throws(StoreError) {
             return try self.transactionDecision(for: id, turn)
         } catch {
@@ -278,10 +315,10 @@ extension PartitionReplica {
     }
 
     private func claimRequestToken(
-        _ use: IdempotencyTokenUse,
+        _ use: IdempotencyTokenAndHash,
         by id: TransactionID,
         _ turn: EventLoopContext
-    ) throws(PartitionWorkError) -> UInt64 {
+    ) throws(PartitionRequestError) -> UInt64 {
         do throws(StoreError) {
             return try self.claimIdempotencyToken(use, by: id, turn)
         } catch {
@@ -293,7 +330,7 @@ extension PartitionReplica {
         at keys: [[UInt8]],
         returnsItems: Bool,
         _ turn: inout EventLoopContext
-    ) throws(PartitionWorkError) -> PartitionReply {
+    ) throws(PartitionRequestError) -> PartitionReply {
         guard self.canServeConsistentReads(turn.peers, now: turn.now) else { return .notLeader }
         let found: [TransactionalItemRead?]?
         do throws(StoreError) {

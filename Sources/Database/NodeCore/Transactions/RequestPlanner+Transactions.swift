@@ -13,7 +13,8 @@ extension RequestPlanner {
     static func planTransactWrite(
         _ request: TransactWriteItemsRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: inout NodeContext
+        _ retryUntil: Instant,
+        _ context: inout NodeContext
     ) -> RouteAction {
         do throws(ServiceError) {
             if context.features.hasStrongTables {
@@ -31,7 +32,7 @@ extension RequestPlanner {
                 return .park
             }
             let token = request.token.map {
-                IdempotencyTokenUse(token: $0, fingerprint: request.fingerprint)
+                IdempotencyTokenAndHash(token: $0, fingerprint: request.fingerprint)
             }
             let tokenPartition = token.flatMap {
                 context.catalog.map.partition(of: plan.parts[0].table, for: $0.placementHash)?.id
@@ -50,7 +51,11 @@ extension RequestPlanner {
             )
             return .coordinate(.transactWrite(coordinator))
         } catch {
-            context.countTransaction(.failure(error), of: request.actions.map(\.table), isWrite: true)
+            context.countTransaction(
+                .failure(error),
+                of: request.actions.map(\.table),
+                isWrite: true
+            )
             return .fail(error)
         }
     }
@@ -58,7 +63,8 @@ extension RequestPlanner {
     static func planTransactGet(
         _ request: TransactGetItemsRequest,
         _ origin: OperationOrigin,
-        _ retryUntil: Instant, _ context: inout NodeContext
+        _ retryUntil: Instant,
+        _ context: inout NodeContext
     ) -> RouteAction {
         do throws(ServiceError) {
             if context.features.hasStrongTables {
@@ -89,7 +95,6 @@ extension RequestPlanner {
         }
     }
 }
-
 
 extension TransactWriteItemsRequest {
     /// A hash of all parameters, which distinguishes requests that use the same token.

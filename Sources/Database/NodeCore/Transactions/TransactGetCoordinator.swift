@@ -59,11 +59,17 @@ struct TransactGetCoordinator {
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         guard self.response == nil else { return [] }
         var work: [RequestCoordinator.Subrequest] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
-            guard !catalog.isReplacedByChildren(self.parts[index].partition, in: self.parts[index].table)
+            guard
+                !catalog.isReplacedByChildren(
+                    self.parts[index].partition,
+                    in: self.parts[index].table
+                )
             else {
                 self.response = .notLeader(hint: nil)
                 return []
@@ -76,9 +82,9 @@ struct TransactGetCoordinator {
                 self.response = .failure(.internalServer)
                 return []
             }
-            let read = TransactionWork.read(
+            let read = TransactionStepRequest.read(
                 keys: self.parts[index].positions.map { self.keys[$0].bytes },
-                tellsItems: !self.isSecondRead
+                returnsItems: !self.isSecondRead
             )
             work.append(.init(index, partition, .transaction(read), until: self.deadline))
         }
@@ -88,7 +94,11 @@ struct TransactGetCoordinator {
     mutating func markSent(part: Int) { self.parts[part].state = .waiting }
 
     /// Records a partition's result, and returns whether the next read may start at once.
-    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int, _ bug: InjectedBug?) -> Bool {
+    mutating func handleResult(
+        _ result: PartitionRequestResult,
+        ofPart part: Int,
+        _ bug: InjectedBug?
+    ) -> Bool {
         if case .transaction(.oversized) = result {
             self.response = .failure(Self.oversized)
             return false
@@ -96,7 +106,8 @@ struct TransactGetCoordinator {
         var observations: [TransactionalItemRead?] = []
         switch result {
         case .transaction(.observations(let found)): observations = found
-        case .throttled(let throttle): self.throttles.recordThrottle(throttle, at: self.parts[part].positions)
+        case .throttled(let throttle):
+            self.throttles.recordThrottle(throttle, at: self.parts[part].positions)
         default:
             // Reads are safe to retry, possibly with another leader.
             self.parts[part].state = .stalled
@@ -104,8 +115,11 @@ struct TransactGetCoordinator {
         }
         self.parts[part].state = .done
         for (position, observation) in zip(self.parts[part].positions, observations) {
-            let known = self.isSecondRead ? self.observations[position]?.version : observation?.version
-            if observation == nil || observation?.version != known { self.conflicts.append(position) }
+            let known =
+                self.isSecondRead ? self.observations[position]?.version : observation?.version
+            if observation == nil || observation?.version != known {
+                self.conflicts.append(position)
+            }
             if !self.isSecondRead { self.observations[position] = observation }
         }
         guard self.parts.allSatisfy({ $0.state == .done }) else { return false }
@@ -170,11 +184,15 @@ struct TransactGetCoordinator {
             return part.isEmpty ? nil : part
         }
         var text = ResponseSizeBudget(itemBytes: bytes)
-        guard shown.allSatisfy({ text.reserveSpace(for: $0) }) else { return .failure(Self.oversized) }
+        guard shown.allSatisfy({ text.reserveSpace(for: $0) }) else {
+            return .failure(Self.oversized)
+        }
         var response = TransactGetItemsResponse(items: shown)
         if self.request.reportsVersions {
             response.versions = zip(self.observations, items).map { observation, item in
-                guard case .timestamped(let timestamp) = observation?.version else { return ItemVersionInfo() }
+                guard case .timestamped(let timestamp) = observation?.version else {
+                    return ItemVersionInfo()
+                }
                 return ItemVersionInfo(timestamp: timestamp, write: item?.writeID)
             }
         }
@@ -183,7 +201,7 @@ struct TransactGetCoordinator {
             let own = self.request.gets.indices.filter { self.request.gets[$0].table == get.table }
             let halfUnits = own.reduce(0) { $0 + (self.observations[$1]?.halfUnits ?? 0) }
             guard
-                var consumed = Capacity.consumedIfRequested(
+                var consumed = Capacity.consumedCapacityIfRequested(
                     self.request.returnConsumedCapacity,
                     table: get.table,
                     halfUnits: halfUnits

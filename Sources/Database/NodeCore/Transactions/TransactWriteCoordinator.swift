@@ -65,7 +65,7 @@ struct TransactWriteCoordinator {
     let request: TransactWriteItemsRequest
     private let actions: [TransactionActionPlan]
     private let keys: [ItemKey]
-    let token: IdempotencyTokenUse?
+    let token: IdempotencyTokenAndHash?
     /// The partition that records uses of the idempotency token.
     let tokenPartition: PartitionID?
     /// Whether all global tables in the transaction have the same regions.
@@ -100,7 +100,7 @@ struct TransactWriteCoordinator {
         _ actions: [TransactionActionPlan],
         _ plan: TransactionPlan,
         _ origin: OperationOrigin,
-        token: IdempotencyTokenUse?,
+        token: IdempotencyTokenAndHash?,
         tokenPartition: PartitionID?,
         time: UInt64,
         nonce: UInt64,
@@ -138,7 +138,7 @@ struct TransactWriteCoordinator {
     }
 
     /// The notification for the token's partition once the transaction has finished.
-    var finalTokenWork: TransactionWork? {
+    var finalTokenWork: TransactionStepRequest? {
         guard let token = self.token else { return nil }
         switch self.response {
         case .success where self.isTokenElsewhere: return .recordToken(token, self.id)
@@ -152,7 +152,9 @@ struct TransactWriteCoordinator {
 
     // MARK: Parts
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         while true {
             let phase = self.phase
             let work = self.subrequestsForPhase(catalog, now: now)
@@ -160,7 +162,9 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private mutating func subrequestsForPhase(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    private mutating func subrequestsForPhase(_ catalog: Catalog, now: Instant)
+        -> [RequestCoordinator.Subrequest]
+    {
         guard self.phase != .over else { return [] }
         guard now < self.finalDeadline else {
             // Recovery on the partitions takes over from here.
@@ -194,7 +198,12 @@ struct TransactWriteCoordinator {
                 continue
             }
             work.append(
-                .init(index, partition, .transaction(self.transactionStep(forPart: index)), until: deadline)
+                .init(
+                    index,
+                    partition,
+                    .transaction(self.transactionStep(forPart: index)),
+                    until: deadline
+                )
             )
         }
         return work
@@ -222,7 +231,9 @@ struct TransactWriteCoordinator {
         return isHopeless || now >= since + NodeLimits.conflictTimeout
     }
 
-    private mutating func makeTokenClaim(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    private mutating func makeTokenClaim(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         precondition(self.isTokenElsewhere, "only a token outside the home partition is claimed")
         let deadline = self.startedAt + NodeLimits.tokenTimeout
         guard self.tokenProgress == .unsent else { return [] }
@@ -237,16 +248,16 @@ struct TransactWriteCoordinator {
             self.phase = .preparing
             return []
         }
-        let claim = PartitionWork.transaction(.claimToken(token, self.id))
+        let claim = PartitionRequest.transaction(.claimToken(token, self.id))
         return [.init(self.parts.count, partition, claim, until: deadline)]
     }
 
-    private func transactionStep(forPart index: Int) -> TransactionWork {
+    private func transactionStep(forPart index: Int) -> TransactionStepRequest {
         switch self.phase {
         case .preparing:
             .prepare(
                 PrepareRequest(
-                    TransactionTag(self.id, writes: self.writeCount),
+                    OriginTransactionInfo(self.id, writes: self.writeCount),
                     home: self.home,
                     token: index == 0 ? self.token : nil,
                     isOnePhase: self.isOnePhase,
@@ -318,7 +329,8 @@ struct TransactWriteCoordinator {
         }
         // Keep an earlier rejection of the whole request, which is more informative.
         if !isGone, self.rejection == nil {
-            self.rejection = (timedOut ? self.timeoutError(forPart: index) : .requestedResourceNotFound)
+            self.rejection =
+                (timedOut ? self.timeoutError(forPart: index) : .requestedResourceNotFound)
                 .map { .error($0) }
         }
         self.advancePhase()
@@ -338,7 +350,11 @@ struct TransactWriteCoordinator {
     // MARK: Partition results
 
     /// Records a part's result, and returns whether there is more to send now.
-    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int, _ bug: InjectedBug?) -> Bool {
+    mutating func handleResult(
+        _ result: PartitionRequestResult,
+        ofPart part: Int,
+        _ bug: InjectedBug?
+    ) -> Bool {
         if part == self.parts.count { return self.handleTokenResult(result) }
         precondition(self.parts[part].progress == .sent, "an answer that nobody waits for")
         switch self.phase {
@@ -353,7 +369,7 @@ struct TransactWriteCoordinator {
         return self.phase != phase && self.phase != .over && self.phase != .preparing
     }
 
-    private mutating func handleTokenResult(_ result: PartitionWorkResult) -> Bool {
+    private mutating func handleTokenResult(_ result: PartitionRequestResult) -> Bool {
         guard self.phase == .checkingToken else { return false }
         if case .notLeader = result {
             self.tokenProgress = .unsent
@@ -367,7 +383,7 @@ struct TransactWriteCoordinator {
         return true
     }
 
-    private mutating func handlePrepareResult(_ result: PartitionWorkResult, of part: Int) {
+    private mutating func handlePrepareResult(_ result: PartitionRequestResult, of part: Int) {
         var progress = ParticipantState.rejected
         switch result {
         case .transaction(.prepared(let results)):
@@ -410,7 +426,11 @@ struct TransactWriteCoordinator {
     }
 
     /// Handles the home partition's report that the token is already in use.
-    private mutating func handleUsedToken(_ record: IdempotencyTokenRecord, isRunning: Bool, part: Int) {
+    private mutating func handleUsedToken(
+        _ record: IdempotencyTokenRecord,
+        isRunning: Bool,
+        part: Int
+    ) {
         self.parts[part].progress = .rejected
         if record.fingerprint != self.token?.fingerprint {
             self.rejection = .error(.tokenMismatch)
@@ -421,7 +441,11 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private mutating func handleDecisionResult(_ result: PartitionWorkResult, of part: Int, _ bug: InjectedBug?) {
+    private mutating func handleDecisionResult(
+        _ result: PartitionRequestResult,
+        of part: Int,
+        _ bug: InjectedBug?
+    ) {
         precondition(part == 0, "only the home partition decides")
         switch result {
         case .transaction(.committed(let timestamps, let decidedAt)):
@@ -439,7 +463,7 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private mutating func handlePhaseTwoResult(_ result: PartitionWorkResult, of part: Int) {
+    private mutating func handlePhaseTwoResult(_ result: PartitionRequestResult, of part: Int) {
         switch result {
         case .transaction(.committed(let timestamps, _)):
             self.recordTimestamps(timestamps, of: part)

@@ -13,7 +13,9 @@ extension TransactionActionResult {
         self.cost = WriteCost(outcome)
         self.readUnits = outcome.readUnits
         if outcome.collectionBytes != nil, let schema = table?.schema {
-            self.collectionKey = action.key.keyOnlyItem(schema: schema).projected([schema.partitionKey.name])
+            self.collectionKey = action.key.keyOnlyItem(schema: schema).projected([
+                schema.partitionKey.name
+            ])
         }
         let isWrite = if case .check = action.action { false } else { true }
         self.isChange =
@@ -37,7 +39,10 @@ extension TransactionActionResult {
                 ServiceError.conditionFailed(item: nil).message,
                 item: action.options.returnsItemOnConditionFailure ? item : nil
             )
-            self.reason.version = ItemVersionInfo(previousTimestamp: timestamp, previousWrite: item?.writeID)
+            self.reason.version = ItemVersionInfo(
+                previousTimestamp: timestamp,
+                previousWrite: item?.writeID
+            )
         case .rejected(let error): self.setReason(for: error)
         }
     }

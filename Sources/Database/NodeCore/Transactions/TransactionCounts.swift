@@ -40,7 +40,12 @@ struct TransactionCounts {
     }
 
     /// Counts a transaction's outcome; `tables` lists the table of each action.
-    mutating func recordOutcome(_ response: OperationOutcome, of tables: [String], isWrite: Bool, _ catalog: Catalog) {
+    mutating func recordOutcome(
+        _ response: OperationOutcome,
+        of tables: [String],
+        isWrite: Bool,
+        _ catalog: Catalog
+    ) {
         var reasons: [CancellationReason]?
         switch response {
         case .success: guard isWrite else { return }

@@ -18,7 +18,7 @@ struct TransactionRecovery {
 
     private struct PartitionStep {
         let partition: PartitionID
-        let work: TransactionWork
+        let work: TransactionStepRequest
         var state = SubrequestState.stalled
     }
 
@@ -71,7 +71,9 @@ struct TransactionRecovery {
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator.Subrequest] {
+    mutating func nextSubrequests(_ catalog: Catalog, now: Instant) -> [RequestCoordinator
+        .Subrequest]
+    {
         guard now < self.deadline else {
             self.isFinished = true
             return []
@@ -88,13 +90,16 @@ struct TransactionRecovery {
                 {
                     // The partition with the intents decides and records the outcome, so that a
                     // coordinator with a different decision does not consider this part committed.
-                    self.parts[index] = PartitionStep(partition: partition, work: self.parts[index].work)
+                    self.parts[index] = PartitionStep(
+                        partition: partition,
+                        work: self.parts[index].work
+                    )
                     return self.nextSubrequests(catalog, now: now)
                 }
                 self.parts[index].state = .done
                 continue
             }
-            let request = PartitionWork.transaction(self.parts[index].work)
+            let request = PartitionRequest.transaction(self.parts[index].work)
             work.append(.init(index, partition, request, until: self.deadline))
         }
         if work.isEmpty, self.advancePhase() { return self.nextSubrequests(catalog, now: now) }
@@ -104,7 +109,7 @@ struct TransactionRecovery {
     mutating func markSent(part: Int) { self.parts[part].state = .waiting }
 
     /// Records a part's result, and returns whether there is more to send.
-    mutating func handleResult(_ result: PartitionWorkResult, ofPart part: Int) -> Bool {
+    mutating func handleResult(_ result: PartitionRequestResult, ofPart part: Int) -> Bool {
         switch result {
         case .transaction(.resolved(let decided)):
             self.parts[part].state = .done

@@ -53,7 +53,8 @@ public struct TransactionReport: Sendable {
         self.arrivals = arrivals
         // Items written before the replica's last change may have arrived in a backfill.
         let joined = catalog.tables.compactMap { table in
-            table.isGlobal ? table.global?.timestamp(of: .replica(catalog.region)).time : nil
+            table.isGlobal
+                ? table.global?.lastChangeTimestamp(of: .replica(catalog.region)).time : nil
         }
         self.completeSince = max(arrivals.evictedUntil, joined.max() ?? 0)
     }

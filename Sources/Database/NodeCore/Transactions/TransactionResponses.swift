@@ -4,7 +4,11 @@ import PartitionStore
 
 extension TransactWriteItemsResponse {
     /// Builds the response to a committed transaction or to its idempotent retry.
-    init(_ request: TransactWriteItemsRequest, _ results: [TransactionActionResult], repeated: IdempotencyTokenRecord?) {
+    init(
+        _ request: TransactWriteItemsRequest,
+        _ results: [TransactionActionResult],
+        repeated: IdempotencyTokenRecord?
+    ) {
         self.init()
         var tables: [String] = []
         for action in request.actions where !tables.contains(action.table) {
@@ -14,7 +18,7 @@ extension TransactWriteItemsResponse {
             let own = request.actions.indices.filter { request.actions[$0].table == table }
             if let repeated {
                 self.addConsumedCapacity(
-                    Capacity.consumedIfRequested(
+                    Capacity.consumedCapacityIfRequested(
                         request.returnConsumedCapacity,
                         table: table,
                         halfUnits: own.reduce(0) { $0 + repeated.retryHalfUnits(ofAction: $1) }
@@ -44,10 +48,15 @@ extension TransactWriteItemsResponse {
             }
             if !sizes.isEmpty { self.collections.append(.init(table: table, sizes: sizes)) }
         }
-        if request.reportsVersions { self.versions = results.map { $0.versionInfo ?? ItemVersionInfo() } }
+        if request.reportsVersions {
+            self.versions = results.map { $0.versionInfo ?? ItemVersionInfo() }
+        }
     }
 
-    private mutating func addConsumedCapacity(_ consumed: ConsumedCapacity?, kind: ConsumedCapacity.Kind) {
+    private mutating func addConsumedCapacity(
+        _ consumed: ConsumedCapacity?,
+        kind: ConsumedCapacity.Kind
+    ) {
         guard var consumed else { return }
         consumed.kind = kind
         self.consumed.append(consumed)

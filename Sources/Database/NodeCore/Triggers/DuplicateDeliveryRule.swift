@@ -7,7 +7,7 @@ public import RequestFaults
 ///
 /// Each node counts the batches of the partitions that it leads.
 public struct DuplicateDeliveryRule: Sendable {
-    public struct Hit: Sendable {
+    public struct MatchedBatch: Sendable {
         /// The batch's position among the matched batches.
         public let number: UInt64
         public let table: String
@@ -23,7 +23,7 @@ public struct DuplicateDeliveryRule: Sendable {
     public let filter: RequestFilter
     public private(set) var counter: FaultHitCounter
     /// The latest hits, oldest first.
-    public private(set) var hits: [Hit] = []
+    public private(set) var hits: [MatchedBatch] = []
 
     public init(id: String, _ filter: RequestFilter, _ counter: FaultHitCounter) {
         (self.id, self.filter, self.counter) = (id, filter, counter)
@@ -42,8 +42,9 @@ public struct DuplicateDeliveryRule: Sendable {
         else { return false }
         self.counter.endReservation(isHit: true)
         if self.hits.count == Self.hitsMax { self.hits.removeFirst() }
-        self.hits.append(Hit(number: number, table: table, key: first.key, records: batch.count))
+        self.hits.append(
+            MatchedBatch(number: number, table: table, key: first.key, records: batch.count)
+        )
         return true
     }
 }
-

@@ -92,7 +92,8 @@ struct TriggerController {
             wanted += self.openReaders(for: table, catalog, groups, &turn)
         }
         // Cancel the calls of closed readers; the next reader repeats them.
-        for reader in self.readers where !wanted.contains(where: { $0.hasSameIdentity(as: reader) }) {
+        for reader in self.readers where !wanted.contains(where: { $0.hasSameIdentity(as: reader) })
+        {
             for call in reader.calls where self.calls.remove(call) != nil {
                 outbox.addEffect(.cancelInvocation(call))
             }
@@ -108,7 +109,7 @@ struct TriggerController {
     ) -> [TriggerStreamReader] {
         var wanted: [TriggerStreamReader] = []
         let triggers = table.streamReaders.filter(\.settings.isEnabled)
-        for partition in catalog.partitionsWithWrites(of: table.id) {
+        for partition in catalog.servingAndRetiredPartitions(of: table.id) {
             guard let group = groups[partition: partition.id], group.isReadyLeader else { continue }
             let done = catalog.lineage.retiredPartition(partition.id)?.triggersDone ?? []
             for trigger in triggers where !done.contains(trigger.number) {
@@ -118,7 +119,9 @@ struct TriggerController {
                     continue
                 }
                 do throws(StreamReadError) {
-                    if let reader = try TriggerStreamReader(trigger, group) { wanted.append(reader) }
+                    if let reader = try TriggerStreamReader(trigger, group) {
+                        wanted.append(reader)
+                    }
                 } catch {
                     Self.handleReadError(error, &turn)
                 }
@@ -169,18 +172,29 @@ struct TriggerController {
             } catch {
                 Self.handleReadError(error, &turn)
             }
-            defer { self.checkpointIfDue(readerIndex: index, group, catalogVersion: catalog.version, &turn) }
+            defer {
+                self.checkpointIfDue(
+                    readerIndex: index,
+                    group,
+                    catalogVersion: catalog.version,
+                    &turn
+                )
+            }
             let bug = turn.settings.bug
             guard
                 Self.canInvokeFunctions(for: partition, groups, turn.peers, now: turn.now)
                     || bug == .callWithoutLease,
-                !self.awaitsFailureReports(self.readers[index]),
-                !group.lineage.blocksTrigger(self.readers[index].trigger.number)
+                !self.isAtFailureReportLimit(self.readers[index]),
+                !group.lineage.mustTriggerAwaitAncestors(self.readers[index].trigger.number)
                     || bug == .heirOvertakesTrigger
             else { continue }
             for event in self.readers[index].discardExpired(wall: turn.wall, now: turn.now, bug) {
                 // A failure report is not retried, because its destination may not exist.
-                outbox.addEffect(.invokeFunction(self.makeInvocation(event, readerIndex: index, table: table, turn.clocks)))
+                outbox.addEffect(
+                    .invokeFunction(
+                        self.makeInvocation(event, readerIndex: index, table: table, turn.clocks)
+                    )
+                )
             }
             let due = self.readers[index].collectDueEvents(now: turn.now, wall: turn.wall)
             for (served, (lane, event)) in due.enumerated() {
@@ -205,13 +219,14 @@ struct TriggerController {
         _ peers: ClusterPeers,
         now: Instant
     ) -> Bool {
-        groups[partition]?.hasLeaderLease(peers, now: now) == true && groups[.catalog]?.leader != nil
+        groups[partition]?.hasLeaderLease(peers, now: now) == true
+            && groups[.catalog]?.leader != nil
     }
 
     /// Returns whether a reader must wait because too many failure reports are in flight.
     ///
     /// Other readers' reports block it only once the node-wide limit is reached.
-    private func awaitsFailureReports(_ reader: TriggerStreamReader) -> Bool {
+    private func isAtFailureReportLimit(_ reader: TriggerStreamReader) -> Bool {
         guard self.reportCount >= TriggerLimits.reportsMax, reader.trigger.settings.onFailure != nil
         else { return false }
         guard self.reportCount < TriggerLimits.allReportsMax else { return true }
@@ -229,7 +244,11 @@ struct TriggerController {
     ) -> LambdaInvocation {
         let (reader, now) = (self.readers[index], clocks.now)
         var event = event
-        var call = Invocation(partition: reader.partition, trigger: reader.trigger.number, began: now)
+        var call = Invocation(
+            partition: reader.partition,
+            trigger: reader.trigger.number,
+            began: now
+        )
         let settings = reader.trigger.settings
         var function = settings.function
         switch event {
@@ -254,14 +273,21 @@ struct TriggerController {
 
     /// Returns whether a call is still needed and cannot be out of order; failure reports have no
     /// order.
-    func mayStartInvocation(_ id: UInt64, _ groups: RaftReplicaRegistry, _ peers: ClusterPeers, now: Instant) -> Bool {
+    func mayStartInvocation(
+        _ id: UInt64,
+        _ groups: RaftReplicaRegistry,
+        _ peers: ClusterPeers,
+        now: Instant
+    ) -> Bool {
         guard let call = self.calls[id] else { return false }
-        return call.isReport || Self.canInvokeFunctions(for: call.partition, groups, peers, now: now)
+        return call.isReport
+            || Self.canInvokeFunctions(for: call.partition, groups, peers, now: now)
     }
 
     /// Cancels a call that has not left the node, and makes its batch due again.
     mutating func cancelInvocation(_ id: UInt64) {
-        guard let call = self.calls.remove(id), let index = self.readerIndex(of: call.trigger, in: call.partition)
+        guard let call = self.calls.remove(id),
+            let index = self.readerIndex(of: call.trigger, in: call.partition)
         else { return }
         self.readers[index].cancelInvocation(id)
     }
@@ -305,7 +331,8 @@ struct TriggerController {
         let duplicate = self.readers[index].scheduleRedelivery(after: response, of: id) { batch in
             // Every rule counts the batch, and the oldest that is due repeats it.
             rules.indices.reduce(false) { isHit, rule in
-                rules[rule].shouldDuplicate(batch, of: table.name, in: region, isAvailable: !isHit) || isHit
+                rules[rule].shouldDuplicate(batch, of: table.name, in: region, isAvailable: !isHit)
+                    || isHit
             }
         }
         self.duplicateRules = rules
@@ -313,7 +340,9 @@ struct TriggerController {
         let trigger = self.readers[index].trigger
         if trigger.export == nil {
             self.deliveries?.append(
-                contentsOf: outcome.processed.compactMap { TriggerDeliveryRecord($0, call.partition, table) }
+                contentsOf: outcome.processed.compactMap {
+                    TriggerDeliveryRecord($0, call.partition, table)
+                }
             )
         }
         let rejection: String? = if case .rejected(let text) = response { text } else { nil }
@@ -328,7 +357,9 @@ struct TriggerController {
                 error: rejection ?? self.readers[index].counters.lastError
             )
         )
-        return outcome.failureReports.map { self.makeInvocation($0, readerIndex: index, table: table, clocks) }
+        return outcome.failureReports.map {
+            self.makeInvocation($0, readerIndex: index, table: table, clocks)
+        }
     }
 
     private mutating func checkpointIfDue(
@@ -338,8 +369,13 @@ struct TriggerController {
         _ turn: inout EventLoopContext
     ) {
         let bug = turn.settings.bug
-        guard let reached = self.readers[index].makeCheckpointIfDue(now: turn.now, catalog: catalog, bug),
-            group.proposeCheckpoint(reached, &turn)
+        guard
+            let reached = self.readers[index].makeCheckpointIfDue(
+                now: turn.now,
+                catalog: catalog,
+                bug
+            ),
+            group.proposeReaderCheckpoint(reached, &turn)
         else { return }
         self.readers[index].markCheckpointed(reached, now: turn.now)
     }
@@ -359,7 +395,7 @@ struct TriggerController {
             table.streamReaders.map { trigger in
                 TriggerOverview(
                     description: trigger.description(in: self.region, table: table),
-                    partitions: catalog.partitionsWithWrites(of: table.id).count,
+                    partitions: catalog.servingAndRetiredPartitions(of: table.id).count,
                     hasEnded: catalog.table(table.id) == nil
                         || trigger.export == nil
                             && trigger.stream != table.settings.stream?.enabledAt,
@@ -369,7 +405,12 @@ struct TriggerController {
         }
     }
 
-    func makeStatusReports(_ catalog: Catalog, _ groups: RaftReplicaRegistry, _ peers: ClusterPeers, now: Instant)
+    func makeStatusReports(
+        _ catalog: Catalog,
+        _ groups: RaftReplicaRegistry,
+        _ peers: ClusterPeers,
+        now: Instant
+    )
         -> [TriggerReport]
     {
         self.readers.compactMap { reader in
@@ -385,7 +426,12 @@ struct TriggerController {
     }
 
     /// Returns the final counters of triggers that have finished retired partitions.
-    private func reportRetiredPartitions(_ catalog: Catalog, _ groups: RaftReplicaRegistry, _ peers: ClusterPeers, now: Instant)
+    private func reportRetiredPartitions(
+        _ catalog: Catalog,
+        _ groups: RaftReplicaRegistry,
+        _ peers: ClusterPeers,
+        now: Instant
+    )
         -> [TriggerReport]
     {
         catalog.lineage.retired.flatMap { retired -> [TriggerReport] in

@@ -18,7 +18,11 @@ public struct TriggerCounters: Equatable, Sendable {
     public internal(set) var hasMissed = false
 
     /// Records the response to a batch and the number of its changes that were processed.
-    mutating func recordResponse(_ response: FunctionResponse, processed: Int, of batch: TriggerDeliveryQueue.Batch) {
+    mutating func recordResponse(
+        _ response: FunctionResponse,
+        processed: Int,
+        of batch: TriggerDeliveryQueue.Batch
+    ) {
         self.processed += UInt64(processed)
         switch response {
         case .done where processed == batch.changes.count: self.lastError = nil

@@ -149,7 +149,8 @@ public struct TriggerDeliveryQueue: Sendable {
     }
 
     /// Removes and returns the next batch's leading changes that exceed the maximum record age.
-    public mutating func removeExpiredChanges(_ settings: TriggerSettings, wall: WallTime) -> Batch? {
+    public mutating func removeExpiredChanges(_ settings: TriggerSettings, wall: WallTime) -> Batch?
+    {
         guard settings.ageMax >= 0, var batch = self.batches.first else { return nil }
         let age = UInt64(settings.ageMax) * 1_000_000_000
         let count = batch.changes.prefix { $0.at.nanoseconds + age < wall.nanoseconds }.count

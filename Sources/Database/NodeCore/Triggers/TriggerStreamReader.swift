@@ -18,7 +18,7 @@ public struct TriggerStreamReader: Sendable {
     private(set) var lanes: [TriggerDeliveryQueue]
     /// The position before which all changes are queued or finished.
     private(set) var read: StreamPosition
-    /// Like `readNewChanges`, but advanced only by changes, so that a checkpoint entry does not cause
+    /// Like `read`, but advanced only by changes, so that a checkpoint entry does not cause
     /// another.
     private var seen: StreamPosition
     /// The last log entry in which a new reader skips changes older than its trigger.
@@ -151,7 +151,7 @@ public struct TriggerStreamReader: Sendable {
     }
 
     private func passesFilters(_ change: StreamedChange, of sourceARN: String) -> Bool {
-        let tree = change.filterRecord(sourceARN: sourceARN)
+        let tree = change.recordForFilterMatching(sourceARN: sourceARN)
         return self.trigger.settings.filters.contains { $0.matches(tree) }
     }
 
@@ -163,19 +163,24 @@ public struct TriggerStreamReader: Sendable {
     // MARK: Calls
 
     /// Discards expired changes before any call starts, and returns their failure reports.
-    mutating func discardExpired(wall: WallTime, now: Instant, _ bug: InjectedBug?) -> [FunctionEvent] {
+    mutating func discardExpired(wall: WallTime, now: Instant, _ bug: InjectedBug?)
+        -> [FunctionEvent]
+    {
         self.lanes.indices.flatMap { lane -> [FunctionEvent] in
             guard self.lanes[lane].nextDueBatch(now: now) != nil else { return [] }
             let failed =
                 self.isShardGone && bug != .poisonKept ? self.lanes[lane].removeFailedBatch() : nil
             if failed?.window?.isOver == true { self.window = nil }
-            let batch = failed ?? self.lanes[lane].removeExpiredChanges(self.trigger.settings, wall: wall)
+            let batch =
+                failed ?? self.lanes[lane].removeExpiredChanges(self.trigger.settings, wall: wall)
             return batch.map { self.discardBatch($0, reason: .tooOld) } ?? []
         }
     }
 
     /// Returns the lanes that are due for an invocation, with their events.
-    mutating func collectDueEvents(now: Instant, wall: WallTime) -> [(lane: Int, event: FunctionEvent)] {
+    mutating func collectDueEvents(now: Instant, wall: WallTime) -> [(
+        lane: Int, event: FunctionEvent
+    )] {
         guard let shard else { return [] }
         let name = ShardName(openedAt: shard.openedAt, partition: self.partition.number)
         self.makeBatches(now: now, wall: wall)
@@ -267,7 +272,11 @@ public struct TriggerStreamReader: Sendable {
         if let lost = self.lanes[lane].handleResponse(response, self.trigger.settings, now: now) {
             if lost.window?.isOver == true { self.window = nil }
             let isReported = if case .done = response { true } else { false }
-            outcome.failureReports = self.discardBatch(lost, reason: .retriesExhausted, isReported: isReported)
+            outcome.failureReports = self.discardBatch(
+                lost,
+                reason: .retriesExhausted,
+                isReported: isReported
+            )
         }
         return outcome
     }
@@ -278,7 +287,7 @@ public struct TriggerStreamReader: Sendable {
     /// sub-shard gets its own.
     private mutating func discardBatch(
         _ batch: TriggerDeliveryQueue.Batch,
-        reason: AbandonedBatch.Reason,
+        reason: DiscardedTriggerBatch.Reason,
         isReported: Bool = false
     ) -> [FunctionEvent] {
         self.counters.abandoned += UInt64(batch.changes.count)
@@ -289,7 +298,13 @@ public struct TriggerStreamReader: Sendable {
             let time = shard.openedAt(subShard: subShard)
             let name = ShardName(openedAt: time, partition: self.partition.number)
             let changes = zip(batch.changes, subShards).filter { $1 == subShard }.map(\.0)
-            var lost = AbandonedBatch(reason, calls: batch.calls, function: function, name, changes)
+            var lost = DiscardedTriggerBatch(
+                reason,
+                calls: batch.calls,
+                function: function,
+                name,
+                changes
+            )
             lost.isReported = isReported
             if FailureDestination(arn: destination)?.service == .s3 { lost.payload = changes }
             return .abandoned(lost)
@@ -297,7 +312,8 @@ public struct TriggerStreamReader: Sendable {
     }
 
     private func subShardIndex(of change: StreamedChange, in shard: StreamShard) -> Int {
-        guard shard.subShards.count > 1, let schema, let key = try? ItemKey(schema, from: change.key)
+        guard shard.subShards.count > 1, let schema,
+            let key = try? ItemKey(schema, from: change.key)
         else { return 0 }
         return shard.subShards.firstIndex { $0.keys.contains(key.bytes) } ?? 0
     }
@@ -318,11 +334,14 @@ public struct TriggerStreamReader: Sendable {
     }
 
     /// Returns the checkpoint to propose now, if one is due.
-    public func makeCheckpointIfDue(now: Instant, catalog: UInt64, _ bug: InjectedBug? = nil) -> StreamReaderCheckpoint? {
+    public func makeCheckpointIfDue(now: Instant, catalog: UInt64, _ bug: InjectedBug? = nil)
+        -> StreamReaderCheckpoint?
+    {
         let first = bug == .placeBeforeFunction ? nil : self.first
         let position =
             first.map {
-                self.shard?.position(ofSequenceNumber: $0.sequence) ?? StreamPosition(number: $0.sequence)
+                self.shard?.position(ofSequenceNumber: $0.sequence)
+                    ?? StreamPosition(number: $0.sequence)
             } ?? self.seen
         let state = self.checkpointState
         // Do not checkpoint while skipping, because a resumed reader skips nothing.

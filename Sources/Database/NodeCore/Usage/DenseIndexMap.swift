@@ -41,7 +41,9 @@ struct DenseIndexMap: Sendable {
         let former = self.slots
         self.slots = [Slot](repeating: Slot(), count: max(8, 4 * former.count))
         self.shift = UInt64(64 - self.slots.count.trailingZeroBitCount)
-        for slot in former where slot.position >= 0 { self.slots[self.findSlot(for: slot.number)] = slot }
+        for slot in former where slot.position >= 0 {
+            self.slots[self.findSlot(for: slot.number)] = slot
+        }
     }
 
     /// Hashes two numbers into one key, with the collision rate of random numbers.

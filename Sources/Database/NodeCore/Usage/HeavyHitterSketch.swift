@@ -92,7 +92,8 @@ public struct HeavyHitterSketch: Sendable {
             )
         )
         self.keyBytes &+= key.bytes.count
-        if position &+ 1 >= 2 &* self.kept || self.keyBytes > 2 &* self.kept &* Self.keyBytesPerCounter
+        if position &+ 1 >= 2 &* self.kept
+            || self.keyBytes > 2 &* self.kept &* Self.keyBytesPerCounter
         {
             self.evictLighterHalf()
         }
@@ -105,7 +106,9 @@ public struct HeavyHitterSketch: Sendable {
 
     @inline(never)
     private mutating func evictLighterHalf() {
-        let most = self.counters.indices.map { self.observedWeight(at: $0) &+ self.counters[$0].error }
+        let most = self.counters.indices.map {
+            self.observedWeight(at: $0) &+ self.counters[$0].error
+        }
         self.floor = Self.medianWeight(of: most, from: self.floor)
         var staying: [Counter] = []
         self.index = DenseIndexMap()
@@ -154,7 +157,10 @@ public struct HeavyHitterSketch: Sendable {
             let seen = self.observedWeight(at: position)
             self.tables[table].total += seen
             self.tables[table].keyCount += 1
-            var out = HeapEntry(upperBound: seen + self.counters[position].error, position: position)
+            var out = HeapEntry(
+                upperBound: seen + self.counters[position].error,
+                position: position
+            )
             if lists[table].heap.count < lists[table].length {
                 lists[table].heap.insert(out)
                 continue

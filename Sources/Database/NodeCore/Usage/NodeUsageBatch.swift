@@ -45,8 +45,12 @@ public struct HotKeyRanking: Sendable {
     public let keys: [Key]
     public let ranking: HeavyHitterSketch.Ranking
 
-    init?(_ ranking: HeavyHitterSketch.Ranking, _ rule: Rule, among names: [String], _ catalog: Catalog)
-    {
+    init?(
+        _ ranking: HeavyHitterSketch.Ranking,
+        _ rule: Rule,
+        among names: [String],
+        _ catalog: Catalog
+    ) {
         guard let (table, index) = catalog.findTableAndIndex(for: ranking.table) else { return nil }
         let notation = KeyTextCodec(table.schema, index: index?.definition)
         let isOfItems = rule == .accessedItems || rule == .throttledItems
@@ -59,7 +63,8 @@ public struct HotKeyRanking: Sendable {
             let key = counter.key
             let partition = catalog.map.partition(of: ranking.table, holding: key.bytes)
             return Key(
-                text: isOfItems ? notation.formatKey(key.bytes) : notation.formatPartitionKey(of: key),
+                text: isOfItems
+                    ? notation.formatKey(key.bytes) : notation.formatPartitionKey(of: key),
                 ordinal: partition.flatMap { catalog.partitionNumber(of: $0.id) },
                 counter: counter
             )
@@ -76,6 +81,6 @@ extension Catalog {
 
     /// Returns a partition's number as `atoll partitions` shows it.
     func partitionNumber(of partition: PartitionID) -> Int? {
-        self.map.servingIndex(of: partition).map { $0 + 1 }
+        self.map.servingPartitionIndex(of: partition).map { $0 + 1 }
     }
 }

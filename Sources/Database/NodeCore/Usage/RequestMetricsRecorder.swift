@@ -62,13 +62,20 @@ public struct RequestMetricsRecorder: Sendable {
     public var isEmpty: Bool { self.rows.isEmpty && self.userErrors == 0 }
 
     /// Counts a finished request; a successful item response is not inspected.
-    public mutating func recordRequest(_ subject: TrackedRequest, outcome response: OperationOutcome, status: Int, latency: Nanoseconds)
-    {
+    public mutating func recordRequest(
+        _ subject: TrackedRequest,
+        outcome response: OperationOutcome,
+        status: Int,
+        latency: Nanoseconds
+    ) {
         switch subject {
-        case .other(let operation): self.recordOperation(operation, outcome: response, latency: latency)
+        case .other(let operation):
+            self.recordOperation(operation, outcome: response, latency: latency)
         case .item(let kind, let table):
             let result = status == 200 ? .success : RequestResultKind(response)
-            if self.prepareToRecord(result) { self.recordResult(kind, table: table, result: result, latency: latency) }
+            if self.prepareToRecord(result) {
+                self.recordResult(kind, table: table, result: result, latency: latency)
+            }
         }
     }
 
@@ -82,28 +89,86 @@ public struct RequestMetricsRecorder: Sendable {
     }
 
     /// Counts a finished request; `operation` is nil if it could not be parsed.
-    public mutating func recordOperation(_ operation: Operation?, outcome response: OperationOutcome, latency: Nanoseconds) {
+    public mutating func recordOperation(
+        _ operation: Operation?,
+        outcome response: OperationOutcome,
+        latency: Nanoseconds
+    ) {
         let result = RequestResultKind(response)
         guard self.prepareToRecord(result), let operation else { return }
         switch operation {
-        case .getItem(let request): self.recordResult(.getItem, table: request.table, result: result, latency: latency)
-        case .write(let write): self.recordResult(OperationKind(write.action), table: write.table, result: result, latency: latency)
+        case .getItem(let request):
+            self.recordResult(.getItem, table: request.table, result: result, latency: latency)
+        case .write(let write):
+            self.recordResult(
+                OperationKind(write.action),
+                table: write.table,
+                result: result,
+                latency: latency
+            )
         case .query(let request):
-            self.recordResult(.query, table: request.table, result: result, latency: latency, items: response.itemCount)
+            self.recordResult(
+                .query,
+                table: request.table,
+                result: result,
+                latency: latency,
+                items: response.itemCount
+            )
         case .scan(let request):
-            self.recordResult(.scan, table: request.table, result: result, latency: latency, items: response.itemCount)
-        case .searchVectors(let request): self.recordResult(.searchVectors, table: request.table, result: result, latency: latency)
+            self.recordResult(
+                .scan,
+                table: request.table,
+                result: result,
+                latency: latency,
+                items: response.itemCount
+            )
+        case .searchVectors(let request):
+            self.recordResult(
+                .searchVectors,
+                table: request.table,
+                result: result,
+                latency: latency
+            )
         case .batchGetItem(let request):
-            self.recordPerTable(.batchGetItem, tables: request.tables.map(\.table), outcome: response, result: result, latency: latency)
+            self.recordPerTable(
+                .batchGetItem,
+                tables: request.tables.map(\.table),
+                outcome: response,
+                result: result,
+                latency: latency
+            )
         case .batchWriteItem(let request):
-            self.recordPerTable(.batchWriteItem, tables: request.tables.map(\.table), outcome: response, result: result, latency: latency)
+            self.recordPerTable(
+                .batchWriteItem,
+                tables: request.tables.map(\.table),
+                outcome: response,
+                result: result,
+                latency: latency
+            )
         case .transactGetItems(let request):
-            self.recordPerTable(.transactGetItems, tables: request.gets.map(\.table), outcome: response, result: result, latency: latency)
+            self.recordPerTable(
+                .transactGetItems,
+                tables: request.gets.map(\.table),
+                outcome: response,
+                result: result,
+                latency: latency
+            )
         case .transactWriteItems(let request):
-            self.recordPerTable(.transactWriteItems, tables: request.actions.map(\.table), outcome: response, result: result, latency: latency)
-        case .statement(let statement): self.recordStatement(statement, outcome: response, result: result, latency: latency)
+            self.recordPerTable(
+                .transactWriteItems,
+                tables: request.actions.map(\.table),
+                outcome: response,
+                result: result,
+                latency: latency
+            )
+        case .statement(let statement):
+            self.recordStatement(statement, outcome: response, result: result, latency: latency)
         case .stream(.records(let iterator, _)):
-            let position = self.findOrCreateRow(.getRecords, table: "", partition: PartitionID(iterator.partition))
+            let position = self.findOrCreateRow(
+                .getRecords,
+                table: "",
+                partition: PartitionID(iterator.partition)
+            )
             self.rows[position].recordResult(result, latency: latency)
         case .stream, .table, .load, .immediate: break
         }
@@ -117,13 +182,39 @@ public struct RequestMetricsRecorder: Sendable {
     ) {
         switch statement {
         case .point(let point):
-            self.recordResult(.select, table: point.read.table, result: result, latency: latency, items: response.selectedCount)
+            self.recordResult(
+                .select,
+                table: point.read.table,
+                result: result,
+                latency: latency,
+                items: response.selectedCount
+            )
         case .one(let request):
             let kind = OperationKind(request.statement)
             let items = kind == .select ? response.selectedCount : nil
-            self.recordResult(kind, table: request.statement.table, result: result, latency: latency, items: items)
-        case .batch: self.recordPerTable(.batchExecuteStatement, tables: statement.tables, outcome: response, result: result, latency: latency)
-        case .transaction: self.recordPerTable(.executeTransaction, tables: statement.tables, outcome: response, result: result, latency: latency)
+            self.recordResult(
+                kind,
+                table: request.statement.table,
+                result: result,
+                latency: latency,
+                items: items
+            )
+        case .batch:
+            self.recordPerTable(
+                .batchExecuteStatement,
+                tables: statement.tables,
+                outcome: response,
+                result: result,
+                latency: latency
+            )
+        case .transaction:
+            self.recordPerTable(
+                .executeTransaction,
+                tables: statement.tables,
+                outcome: response,
+                result: result,
+                latency: latency
+            )
         }
     }
 
@@ -149,15 +240,22 @@ public struct RequestMetricsRecorder: Sendable {
     ) {
         if result == .conflict, case .failure(let error) = response {
             for (table, reason) in zip(tables, error.reasons)
-            where reason.code == .transactionConflict { self.recordResult(kind, table: table, result: result, latency: latency) }
+            where reason.code == .transactionConflict {
+                self.recordResult(kind, table: table, result: result, latency: latency)
+            }
             return
         }
-        for (position, table) in tables.enumerated() where tables.firstIndex(of: table) == position {
+        for (position, table) in tables.enumerated() where tables.firstIndex(of: table) == position
+        {
             self.recordResult(kind, table: table, result: result, latency: latency)
         }
     }
 
-    private mutating func findOrCreateRow(_ kind: OperationKind, table: String, partition: PartitionID?) -> Int {
+    private mutating func findOrCreateRow(
+        _ kind: OperationKind,
+        table: String,
+        partition: PartitionID?
+    ) -> Int {
         if self.latest < self.rows.count, self.rows[self.latest].kind == kind, partition == nil,
             self.rows[self.latest].table == table
         {
@@ -165,7 +263,9 @@ public struct RequestMetricsRecorder: Sendable {
         }
         var name = table
         let hash = partition?.number ?? name.withUTF8 { XXHash64.hash(UnsafeRawBufferPointer($0)) }
-        let position = self.index.findOrAssignIndex(for: DenseIndexMap.combineHashes(UInt64(kind.rawValue), hash))
+        let position = self.index.findOrAssignIndex(
+            for: DenseIndexMap.combineHashes(UInt64(kind.rawValue), hash)
+        )
         if position == self.rows.count {
             self.rows.append(OperationMetrics(table: table, partition: partition, kind: kind))
         }

@@ -53,7 +53,13 @@ struct UsageLedger {
         }
         guard let key = charge.key else { return }
         let (reads, writes) = use == .read ? (halfUnits, 0) : (0, halfUnits)
-        self.accessedKeys.recordAccess(key, hash: key.token, of: table, reads: reads, writes: writes)
+        self.accessedKeys.recordAccess(
+            key,
+            hash: key.token,
+            of: table,
+            reads: reads,
+            writes: writes
+        )
         guard !self.watched.isEmpty, let hash = self.hashItemKey(key, of: table) else { return }
         self.accessedItems.recordAccess(key, hash: hash, of: table, reads: reads, writes: writes)
     }
@@ -75,7 +81,13 @@ struct UsageLedger {
         }
         guard let key else { return }
         let (reads, writes): (UInt64, UInt64) = use == .read ? (1, 0) : (0, 1)
-        self.throttledKeys.recordAccess(key, hash: key.token, of: table, reads: reads, writes: writes)
+        self.throttledKeys.recordAccess(
+            key,
+            hash: key.token,
+            of: table,
+            reads: reads,
+            writes: writes
+        )
         guard let hash = self.hashItemKey(key, of: table) else { return }
         self.throttledItems.recordAccess(key, hash: hash, of: table, reads: reads, writes: writes)
     }
@@ -99,7 +111,8 @@ struct UsageLedger {
         self.cells[position].arrivals[arrivals].bytes += UInt64(bytes)
     }
 
-    mutating func recordReplicationLag(_ lags: Histogram, from source: RegionID, of table: TableID) {
+    mutating func recordReplicationLag(_ lags: Histogram, from source: RegionID, of table: TableID)
+    {
         let position = self.findOrCreateCounters(of: table, partition: nil)
         let arrivals = self.cells[position].inboundStatsIndex(for: source)
         self.cells[position].arrivals[arrivals].lags.merge(lags)
@@ -107,7 +120,9 @@ struct UsageLedger {
 
     @inline(__always)
     private mutating func findOrCreateCounters(of table: TableID, partition: PartitionID?) -> Int {
-        let position = self.index.findOrAssignIndex(for: DenseIndexMap.combineHashes(table.number, partition?.number ?? 0))
+        let position = self.index.findOrAssignIndex(
+            for: DenseIndexMap.combineHashes(table.number, partition?.number ?? 0)
+        )
         if position == self.cells.count {
             self.cells.append(UsageCounters(id: table, partition: partition))
         }
@@ -124,8 +139,9 @@ struct UsageLedger {
     }
 
     /// Returns the first `count` encoded values, each of which is terminated by two zero bytes.
-    private static func leadingKeyValues(_ count: Int, of bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>
-    {
+    private static func leadingKeyValues(_ count: Int, of bytes: ArraySlice<UInt8>) -> ArraySlice<
+        UInt8
+    > {
         var (end, left) = (bytes.startIndex, count)
         while left > 0, end + 1 < bytes.endIndex {
             let isEnd = bytes[end] == 0 && bytes[end + 1] == 0
@@ -137,18 +153,21 @@ struct UsageLedger {
 
     // MARK: Names
 
-    /// Returns whether ``resolveNames(_:)`` has work to do.
+    /// Returns whether ``resolveTableNames(_:)`` has work to do.
     func needsNameResolution(catalogVersion: UInt64) -> Bool {
         self.namedCount < self.cells.count || catalogVersion != self.catalogVersion
     }
 
     /// Names new cells immediately, because their table may be deleted before they are collected.
-    mutating func resolveNames(_ catalog: Catalog) {
+    mutating func resolveTableNames(_ catalog: Catalog) {
         for position in self.namedCount..<self.cells.count {
-            guard let (table, index) = catalog.findTableAndIndex(for: self.cells[position].id) else { continue }
+            guard let (table, index) = catalog.findTableAndIndex(for: self.cells[position].id)
+            else { continue }
             self.cells[position].table = table.name
             self.cells[position].index = index?.name
-            self.cells[position].ordinal = self.cells[position].partition.flatMap(catalog.partitionNumber)
+            self.cells[position].ordinal = self.cells[position].partition.flatMap(
+                catalog.partitionNumber
+            )
         }
         self.namedCount = self.cells.count
         if self.cells.count + self.endedRankings.count > Self.cellsMax {
@@ -171,7 +190,8 @@ struct UsageLedger {
         self.watched = [:]
         var rules: [TableID: [String]] = [:]
         for id in candidates.sorted() {
-            guard let (table, index) = catalog.findTableAndIndex(for: id), !table.insightsRuleNames(of: id).isEmpty
+            guard let (table, index) = catalog.findTableAndIndex(for: id),
+                !table.insightsRuleNames(of: id).isEmpty
             else { continue }
             let count = index?.definition.keys.sort.count
             self.watched[id] = count.map { ItemKeyLayout.index(sortKeyCount: $0) } ?? .table
@@ -188,7 +208,7 @@ struct UsageLedger {
 
     /// Returns and resets the usage; key counts keep accumulating unless `withKeys` is set.
     mutating func takeUsageBatch(withKeys: Bool, _ catalog: Catalog) -> NodeUsageBatch {
-        self.resolveNames(catalog)
+        self.resolveTableNames(catalog)
         var page = NodeUsageBatch(cells: self.takeCounters(), hasGap: self.hasDropped)
         page.rankings = self.endedRankings
         (self.hasDropped, self.endedRankings) = (false, [])

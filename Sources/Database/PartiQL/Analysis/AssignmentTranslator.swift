@@ -38,11 +38,21 @@ struct AssignmentTranslator {
     private mutating func translate(_ change: DMLClauses.SetOrRemove) throws(StatementError) {
         switch change {
         case .remove(let term):
-            self.addAction(TranslatedAction(kind: .remove, path: try self.translateTargetPath(term)))
+            self.addAction(
+                TranslatedAction(kind: .remove, path: try self.translateTargetPath(term))
+            )
         case .set(let term, let value):
             let path = try self.translateTargetPath(term)
-            if let section = try self.translateSetFunction(of: path, term: value) { return self.addAction(section) }
-            self.addAction(TranslatedAction(kind: .set, path: path, operand: try self.translateAssignedValue(value)))
+            if let section = try self.translateSetFunction(of: path, term: value) {
+                return self.addAction(section)
+            }
+            self.addAction(
+                TranslatedAction(
+                    kind: .set,
+                    path: path,
+                    operand: try self.translateAssignedValue(value)
+                )
+            )
         }
     }
 
@@ -69,7 +79,10 @@ struct AssignmentTranslator {
         let function = String(decoding: name, as: UTF8.self).uppercased()
         guard function == "SET_ADD" || function == "SET_DELETE" else { return nil }
         guard arguments.count == 2 else {
-            throw self.values.makeError("\(function) must have exactly two arguments", at: term.span)
+            throw self.values.makeError(
+                "\(function) must have exactly two arguments",
+                at: term.span
+            )
         }
         guard try self.values.translatePath(arguments[0]) == path else {
             throw self.values.makeError(
@@ -95,13 +108,21 @@ struct AssignmentTranslator {
         "size",
     ]
 
-    private mutating func translateAssignedValue(_ term: Term) throws(StatementError) -> AssignedValue {
+    private mutating func translateAssignedValue(_ term: Term) throws(StatementError)
+        -> AssignedValue
+    {
         if let path = try self.values.translatePath(term) { return .path(path) }
         if let value = try self.values.translateValue(term) { return .value(value) }
         switch term.shape {
         case .infix(let symbol, let left, let right):
-            guard symbol == .plus || symbol == .minus else { throw self.unsupportedOperatorError(symbol) }
-            return .sum(symbol, try self.translateAssignedValue(left), try self.translateAssignedValue(right))
+            guard symbol == .plus || symbol == .minus else {
+                throw self.unsupportedOperatorError(symbol)
+            }
+            return .sum(
+                symbol,
+                try self.translateAssignedValue(left),
+                try self.translateAssignedValue(right)
+            )
         case .prefix(let symbol, let inner):
             guard symbol != .not else { throw self.unsupportedOperatorError(symbol) }
             _ = try self.translateAssignedValue(inner)
@@ -110,7 +131,8 @@ struct AssignmentTranslator {
                     + "\(symbol.rawValue), number of operands: 1",
                 at: term.span
             )
-        case .call(let name, let arguments): return try self.translateCall(name, arguments: arguments, at: term.span)
+        case .call(let name, let arguments):
+            return try self.translateCall(name, arguments: arguments, at: term.span)
         case .isType:
             throw StatementError(
                 "IS operator is not supported in update expressions",
@@ -162,7 +184,8 @@ struct AssignmentTranslator {
     private var clause: TranslatedClause {
         var clause = TranslatedClause("u")
         for (kind, name) in [
-            (TranslatedAction.Kind.set, "SET "), (.add, "ADD "), (.delete, "DELETE "), (.remove, "REMOVE "),
+            (TranslatedAction.Kind.set, "SET "), (.add, "ADD "), (.delete, "DELETE "),
+            (.remove, "REMOVE "),
         ] {
             for (index, section) in self.sections.filter({ $0.kind == kind }).enumerated() {
                 clause.append(index > 0 ? ", " : clause.text.isEmpty ? name : " " + name)

@@ -35,13 +35,16 @@ struct LiteralTranslator {
         }
         switch term.shape {
         case .text(let bytes): return .string(bytes)
-        case .number(let digits): return .number(try self.parseNumber(digits, path: path, at: term.span))
+        case .number(let digits):
+            return .number(try self.parseNumber(digits, path: path, at: term.span))
         case .bool(let value): return .bool(value)
         case .null: return .null
         case .list(let terms):
             var elements: [AttributeValue] = []
             for (index, element) in terms.enumerated() {
-                elements.append(try self.translateLiteral(element, path: "\(path)[\(index)]", depth: depth + 1))
+                elements.append(
+                    try self.translateLiteral(element, path: "\(path)[\(index)]", depth: depth + 1)
+                )
             }
             return .list(elements)
         case .bag(let terms): return try self.translateSet(terms, path: path)
@@ -95,7 +98,11 @@ struct LiteralTranslator {
         for member in members {
             let name = try self.translateMapKey(member.key, path: path)
             let text = String(decoding: name, as: UTF8.self)
-            let value = try self.translateLiteral(member.value, path: "\(path).\(text)", depth: depth + 1)
+            let value = try self.translateLiteral(
+                member.value,
+                path: "\(path).\(text)",
+                depth: depth + 1
+            )
             entries.append((name, value))
         }
         let map = AttributeMap(entries)

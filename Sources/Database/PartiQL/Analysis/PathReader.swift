@@ -61,13 +61,16 @@ extension LiteralTranslator {
         return name
     }
 
-    private func translatePathStep(_ step: Term.PathAccessor) throws(StatementError) -> AttributePath.Step {
+    private func translatePathStep(_ step: Term.PathAccessor) throws(StatementError)
+        -> AttributePath.Step
+    {
         switch step {
         case .name(let name): return .name(try self.validatePathComponent(name))
         case .all(let span): throw self.makeError("Unexpected path component", at: span)
         case .element(let term):
             switch term.shape {
-            case .name(let name), .text(let name): return .name(try self.validatePathComponent(name))
+            case .name(let name), .text(let name):
+                return .name(try self.validatePathComponent(name))
             case .number(let digits):
                 if digits.first == UInt8(ascii: "-") {
                     let text = String(decoding: digits, as: UTF8.self)

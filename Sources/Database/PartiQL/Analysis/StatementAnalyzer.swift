@@ -9,7 +9,9 @@ extension Statement {
         parameters: [AttributeValue] = []
     ) throws(StatementError) {
         let term = try SyntaxParser.parse(text)
-        var reader = StatementAnalyzer(values: LiteralTranslator(text: text, parameters: parameters))
+        var reader = StatementAnalyzer(
+            values: LiteralTranslator(text: text, parameters: parameters)
+        )
         self = try reader.analyzeStatement(term)
     }
 }
@@ -59,7 +61,9 @@ struct StatementAnalyzer {
 
     /// Rejects parameters that have no matching `?`.
     private func checkParameterCount() throws(StatementError) {
-        guard self.values.usedParameterCount == self.values.parameters.count else { throw .wrongParameterCount }
+        guard self.values.usedParameterCount == self.values.parameters.count else {
+            throw .wrongParameterCount
+        }
     }
 
     // MARK: Tables
@@ -163,7 +167,9 @@ struct StatementAnalyzer {
     }
 
     /// The attributes of a SELECT as a projection expression.
-    private func analyzeSelectList(_ terms: [Term]) throws(StatementError) -> (TranslatedClause, [[UInt8]]) {
+    private func analyzeSelectList(_ terms: [Term]) throws(StatementError) -> (
+        TranslatedClause, [[UInt8]]
+    ) {
         var clause = TranslatedClause("l")
         var attributes: [[UInt8]] = []
         var leaves: Set<[UInt8]> = []
@@ -212,7 +218,9 @@ struct StatementAnalyzer {
 
     // MARK: Changes
 
-    private mutating func analyzeWriteStatement(_ clauses: DMLClauses) throws(StatementError) -> Statement {
+    private mutating func analyzeWriteStatement(_ clauses: DMLClauses) throws(StatementError)
+        -> Statement
+    {
         guard clauses.kind != .insert else { return .insert(try self.analyzeInsert(clauses)) }
         guard !clauses.isAliased else { throw Self.aliased }
         let names = try self.tableAndIndexNames(in: clauses.target)
@@ -227,7 +235,10 @@ struct StatementAnalyzer {
         // Parameters are counted as they are written, whatever is looked at first.
         if let term = clauses.condition { change.condition = try self.analyzeWhere(term) }
         if clauses.kind == .update {
-            let (update, targets) = try AssignmentTranslator.translateAll(clauses.changes, literals: &self.values)
+            let (update, targets) = try AssignmentTranslator.translateAll(
+                clauses.changes,
+                literals: &self.values
+            )
             try Self.validateClause(update) { (names) throws(ExpressionError) in
                 _ = try UpdateExpression(parsing: update.text, &names)
             }
@@ -238,7 +249,9 @@ struct StatementAnalyzer {
         return clauses.kind == .update ? .update(change) : .delete(change)
     }
 
-    private mutating func analyzeInsert(_ clauses: DMLClauses) throws(StatementError) -> InsertStatement {
+    private mutating func analyzeInsert(_ clauses: DMLClauses) throws(StatementError)
+        -> InsertStatement
+    {
         guard let item = clauses.item else {
             throw StatementError(
                 "Unsupported operation: Inserting multiple items in a single statement is not "

@@ -55,12 +55,18 @@ struct WhereTranslator {
         case .prefix(.not, let inner): return try self.translateNot(inner)
         case .infix(let symbol, let left, let right):
             return try self.translateComparison(symbol, left: left, right: right)
-        case .between(let value, let low, let high): return try self.translateBetween(value, low: low, high: high)
+        case .between(let value, let low, let high):
+            return try self.translateBetween(value, low: low, high: high)
         case .isType(let value, let type): return try self.translateTypeTest(value, type: type)
         default:
             let before = self.clause.names.count
             let paths = try self.translateOperand(term)
-            return Self.beginsWithPredicate(term, paths: paths, clause: self.clause, namesBefore: before) ?? Self.nonKeyPredicate(paths)
+            return Self.beginsWithPredicate(
+                term,
+                paths: paths,
+                clause: self.clause,
+                namesBefore: before
+            ) ?? Self.nonKeyPredicate(paths)
         }
     }
 
@@ -75,7 +81,9 @@ struct WhereTranslator {
         _ term: Term,
         parenthesizing loose: Operator
     ) throws(StatementError) -> KeyPredicate {
-        guard case .infix(loose, _, _) = term.shape else { return try self.translateCondition(term) }
+        guard case .infix(loose, _, _) = term.shape else {
+            return try self.translateCondition(term)
+        }
         self.clause.append("(")
         let logic = try self.translateCondition(term)
         self.clause.append(")")
@@ -233,7 +241,8 @@ struct WhereTranslator {
 
     // MARK: Operands
 
-    private func unsupportedOperatorError(_ symbol: Operator, at span: Range<Int>) -> StatementError {
+    private func unsupportedOperatorError(_ symbol: Operator, at span: Range<Int>) -> StatementError
+    {
         StatementError(
             "Unsupported operator in Condition Expression. Operator: \(symbol.rawValue)",
             at: span
@@ -253,7 +262,8 @@ struct WhereTranslator {
             return []
         }
         switch term.shape {
-        case .call(let name, let arguments): return try self.translateCall(name, arguments: arguments, at: term.span)
+        case .call(let name, let arguments):
+            return try self.translateCall(name, arguments: arguments, at: term.span)
         case .missing:
             throw StatementError("MISSING must be compared using IS operator", at: term.span)
         case .prefix(let symbol, _) where symbol != .not:

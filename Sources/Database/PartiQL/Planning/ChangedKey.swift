@@ -3,12 +3,14 @@ public import DataModel
 extension WhereCondition {
     /// Returns the key of the single item selected, and whether the condition has further
     /// predicates.
-    public func extractPrimaryKey(_ schema: KeySchema) throws(StatementError) -> (key: Item, isConditional: Bool)
-    {
+    public func extractPrimaryKey(_ schema: KeySchema) throws(StatementError) -> (
+        key: Item, isConditional: Bool
+    ) {
         var key = AttributeMap()
         var isConditional = false
         for condition in self.logic.conjuncts {
-            guard case .bounds(let name, .equal(let value)) = condition, schema.isKey(name) else {
+            guard case .bounds(let name, .equal(let value)) = condition, schema.isKeyAttribute(name)
+            else {
                 isConditional = true
                 continue
             }
@@ -46,8 +48,9 @@ extension UpdateOrDeleteStatement {
     }
 
     /// Returns the changed item's key, and whether `WHERE` has further predicates.
-    public func extractPrimaryKey(_ schema: KeySchema) throws(StatementError) -> (key: Item, isConditional: Bool)
-    {
+    public func extractPrimaryKey(_ schema: KeySchema) throws(StatementError) -> (
+        key: Item, isConditional: Bool
+    ) {
         guard let condition = self.condition else { throw .incompleteKey }
         return try condition.extractPrimaryKey(schema)
     }
@@ -68,7 +71,9 @@ extension InsertStatement {
                         + String(decoding: attribute.name, as: UTF8.self)
                 )
             }
-            guard value.type == attribute.type.attributeType else { throw .keyTypeMismatch(attribute) }
+            guard value.type == attribute.type.attributeType else {
+                throw .keyTypeMismatch(attribute)
+            }
         }
     }
 }

@@ -79,7 +79,9 @@ struct PlannedKeyLookups {
         switch logic {
         case .and:
             var parts: [[Conjunction]] = []
-            for part in logic.conjuncts { parts.append(try self.disjunctiveNormalForm(of: part, keys: keys)) }
+            for part in logic.conjuncts {
+                parts.append(try self.disjunctiveNormalForm(of: part, keys: keys))
+            }
             // Join the single conjunctions first, so that each is joined once instead of per
             // branch.
             var product = [Conjunction()]
@@ -88,16 +90,18 @@ struct PlannedKeyLookups {
             }
             return product
         case .or(let left, let right):
-            guard logic.names.contains(where: keys.isKey) else { return [Conjunction()] }
-            return try self.disjunctiveNormalForm(of: left, keys: keys) + self.disjunctiveNormalForm(of: right, keys: keys)
-        case .bounds(let name, let bounds): return [self.makeConjunction(name: name, bounds: bounds, keys: keys)]
+            guard logic.names.contains(where: keys.isKeyAttribute) else { return [Conjunction()] }
+            return try self.disjunctiveNormalForm(of: left, keys: keys)
+                + self.disjunctiveNormalForm(of: right, keys: keys)
+        case .bounds(let name, let bounds):
+            return [self.makeConjunction(name: name, bounds: bounds, keys: keys)]
         case .isIn(let name, let values):
-            guard keys.isKey(name) else { return [Conjunction()] }
+            guard keys.isKeyAttribute(name) else { return [Conjunction()] }
             return values.map { self.makeConjunction(name: name, bounds: .equal($0), keys: keys) }
         case .other(let names, _):
-            return [Conjunction(isUnkeyed: names.contains(where: keys.isKey))]
+            return [Conjunction(isUnkeyed: names.contains(where: keys.isKeyAttribute))]
         case .filter(let names):
-            return [Conjunction(filteredKeys: names.filter(keys.isKey))]
+            return [Conjunction(filteredKeys: names.filter(keys.isKeyAttribute))]
         }
     }
 
@@ -106,7 +110,7 @@ struct PlannedKeyLookups {
         bounds: SortKeyBounds,
         keys: KeySchema
     ) -> Conjunction {
-        guard keys.isKey(name) else { return Conjunction() }
+        guard keys.isKeyAttribute(name) else { return Conjunction() }
         guard name == keys.partitionKey.name else { return Conjunction(sort: [bounds]) }
         guard case .equal(let value) = bounds else { return Conjunction(isUnkeyed: true) }
         return Conjunction(partition: [value])

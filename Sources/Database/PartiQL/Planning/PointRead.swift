@@ -45,18 +45,28 @@ public struct PointRead: Equatable, Sendable {
     /// Returns the requested key, or nil unless it is exactly the table's primary key.
     public func primaryKey(for schema: KeySchema) -> Item? {
         guard let sortKey = schema.sortKey else {
-            guard self.second == nil, self.first.matchesKeyAttribute(schema.partitionKey) else { return nil }
+            guard self.second == nil, self.first.matchesKeyAttribute(schema.partitionKey) else {
+                return nil
+            }
             return Self.makeKeyItem(self.first, nil)
         }
         guard let second else { return nil }
-        let isInOrder = self.first.matchesKeyAttribute(schema.partitionKey) && second.matchesKeyAttribute(sortKey)
-        guard isInOrder || second.matchesKeyAttribute(schema.partitionKey) && self.first.matchesKeyAttribute(sortKey) else {
+        let isInOrder =
+            self.first.matchesKeyAttribute(schema.partitionKey)
+            && second.matchesKeyAttribute(sortKey)
+        guard
+            isInOrder
+                || second.matchesKeyAttribute(schema.partitionKey)
+                    && self.first.matchesKeyAttribute(sortKey)
+        else {
             return nil
         }
         return Self.makeKeyItem(self.first, second)
     }
 
-    private static func makeKeyItem(_ first: EqualityPredicate, _ second: EqualityPredicate?) -> Item? {
+    private static func makeKeyItem(_ first: EqualityPredicate, _ second: EqualityPredicate?)
+        -> Item?
+    {
         var writer = PackedValueWriter(reserving: 64)
         writer.beginItem()
         writer.writeName(first.name)
@@ -97,7 +107,8 @@ public struct PointRead: Equatable, Sendable {
         }
 
         mutating func parseEquality() -> EqualityPredicate? {
-            guard let name = self.parseName(), self.accept(.equal), let value = self.parseValue() else {
+            guard let name = self.parseName(), self.accept(.equal), let value = self.parseValue()
+            else {
                 return nil
             }
             return EqualityPredicate(name: name, value: value)

@@ -22,13 +22,13 @@ public struct ReadPlan: Equatable, Sendable {
         isIndex: Bool
     ) throws(StatementError) {
         let logic = selection.condition?.logic
-        if let name = logic?.nested.first(where: keys.isKey) {
+        if let name = logic?.nested.first(where: keys.isKeyAttribute) {
             throw StatementError(
                 "Key attributes must be scalars; list random access '[]' and map lookup '.' are "
                     + "not allowed: Key \(Self.decodeUTF8(name))"
             )
         }
-        if let term = selection.order.first(where: { !keys.isKey($0.attribute) }) {
+        if let term = selection.order.first(where: { !keys.isKeyAttribute($0.attribute) }) {
             throw StatementError(
                 "Attribute \(Self.decodeUTF8(term.attribute)) in ORDER BY clause must be part of the "
                     + "primary key"
@@ -48,14 +48,16 @@ public struct ReadPlan: Equatable, Sendable {
         self.isDescending = Self.isDescending(selection.order, keys)
     }
 
-    private static func decodeUTF8(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+    private static func decodeUTF8(_ name: [UInt8]) -> String {
+        String(decoding: name, as: UTF8.self)
+    }
 
     /// Whether nothing is left for a filter.
     private static func usesOnlyKeys(_ logic: KeyPredicate, _ keys: KeySchema) -> Bool {
         switch logic {
         case .and(let left, let right), .or(let left, let right):
             self.usesOnlyKeys(left, keys) && self.usesOnlyKeys(right, keys)
-        case .bounds(let name, _), .isIn(let name, _): keys.isKey(name)
+        case .bounds(let name, _), .isIn(let name, _): keys.isKeyAttribute(name)
         case .other, .filter: false
         }
     }
@@ -78,7 +80,9 @@ public struct ReadPlan: Equatable, Sendable {
     ) throws(StatementError) {
         if let sortKey = keys.sortKey {
             let isPrefix = if case .beginsWith = branch.sort { true } else { false }
-            for value in branch.sort.values { try StatementError.checkKeyType(value.type, against: sortKey) }
+            for value in branch.sort.values {
+                try StatementError.checkKeyType(value.type, against: sortKey)
+            }
             guard !isPrefix || sortKey.type == .string else { throw .keyTypeMismatch(sortKey) }
         }
         try StatementError.checkKeyType(branch.partition.type, against: keys.partitionKey)
@@ -166,7 +170,9 @@ extension StatementError {
     }
 
     /// Rejects a value whose type does not match a key attribute.
-    static func checkKeyType(_ type: AttributeType, against key: KeyAttribute) throws(StatementError) {
+    static func checkKeyType(_ type: AttributeType, against key: KeyAttribute)
+        throws(StatementError)
+    {
         guard type != key.type.attributeType else { return }
         guard ScalarKeyType(type) == nil else { throw self.keyTypeMismatch(key) }
         throw StatementError(

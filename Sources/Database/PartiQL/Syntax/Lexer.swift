@@ -42,7 +42,10 @@ struct Lexer {
         switch first {
         case 0x41...0x5A, 0x61...0x7A, UInt8(ascii: "_"), UInt8(ascii: "$"):
             while let byte = self.peek(), Self.isIdentifierByte(byte) { self.offset += 1 }
-            self.addToken(PartiQLKeywords.tokenKind(of: self.text[start..<self.offset]) ?? .name, from: start)
+            self.addToken(
+                PartiQLKeywords.tokenKind(of: self.text[start..<self.offset]) ?? .name,
+                from: start
+            )
         case 0x30...0x39:
             try self.scanNumber(from: start)
         case UInt8(ascii: ".") where self.peek(1).map(Self.isDigit) == true:
@@ -118,7 +121,9 @@ struct Lexer {
         while let byte = self.peek() {
             self.offset += 1
             guard byte == quote else { continue }
-            guard kind != .ion, self.peek() == quote else { return self.addToken(kind, from: start) }
+            guard kind != .ion, self.peek() == quote else {
+                return self.addToken(kind, from: start)
+            }
             self.offset += 1
         }
         throw self.makeSyntaxError(from: start)

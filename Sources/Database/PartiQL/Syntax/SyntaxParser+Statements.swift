@@ -12,12 +12,18 @@ extension SyntaxParser {
         case .update:
             self.advance()
             let target = try self.parseSimplePath()
-            return Term(shape: .statement(try self.parseUpdateOrDelete(.update, target)), span: span)
+            return Term(
+                shape: .statement(try self.parseUpdateOrDelete(.update, target)),
+                span: span
+            )
         case .delete:
             self.advance()
             guard self.accept(.from) else { throw self.syntaxError("Expected FROM after DELETE") }
             let target = try self.parseSimplePath()
-            return Term(shape: .statement(try self.parseUpdateOrDelete(.delete, target)), span: span)
+            return Term(
+                shape: .statement(try self.parseUpdateOrDelete(.delete, target)),
+                span: span
+            )
         case .insert where self.peekToken(1).kind == .into:
             self.advance()
             self.advance()
@@ -73,7 +79,8 @@ extension SyntaxParser {
         .set, .remove, .update, .delete, .select, .from, .where,
     ]
 
-    private mutating func parseSelectList(_ isAliased: inout Bool) throws(StatementError) -> [Term]? {
+    private mutating func parseSelectList(_ isAliased: inout Bool) throws(StatementError) -> [Term]?
+    {
         var list: [Term] = []
         var star: Range<Int>?
         repeat {
@@ -117,13 +124,17 @@ extension SyntaxParser {
     private mutating func parseSourceAliases(_ isAliased: inout Bool) throws(StatementError) {
         try self.parseAlias(&isAliased)
         for (kind, word) in [(TokenKind.atWord, "AT"), (.by, "BY")] where self.accept(kind) {
-            guard self.isName else { throw self.syntaxError("Expected identifier for \(word)-alias") }
+            guard self.isName else {
+                throw self.syntaxError("Expected identifier for \(word)-alias")
+            }
             _ = self.consumeName()
             isAliased = true
         }
     }
 
-    private mutating func parseOrderBy() throws(StatementError) -> [(term: Term, isDescending: Bool)] {
+    private mutating func parseOrderBy() throws(StatementError) -> [(
+        term: Term, isDescending: Bool
+    )] {
         try self.expect(.by, "BY")
         var order: [(term: Term, isDescending: Bool)] = []
         repeat {
@@ -145,7 +156,9 @@ extension SyntaxParser {
         for (kind, name) in all where self.accept(kind) {
             if kind == .group { try self.expect(.by, "BY") }
             let span = self.token.span
-            repeat { _ = try self.parseExpression(above: 6) } while kind == .group && self.accept(.comma)
+            repeat {
+                _ = try self.parseExpression(above: 6)
+            } while kind == .group && self.accept(.comma)
             clauses.unsupported = clauses.unsupported ?? (name, span)
         }
     }
@@ -295,9 +308,13 @@ extension SyntaxParser {
 
     /// Parses the rest of `CASE [value] WHEN … THEN … [ELSE …] END` after `CASE`.
     private mutating func parseCase() throws(StatementError) {
-        func isNextKeyword(_ word: String) -> Bool { self.lowercasedText(of: self.token).elementsEqual(word.utf8) }
+        func isNextKeyword(_ word: String) -> Bool {
+            self.lowercasedText(of: self.token).elementsEqual(word.utf8)
+        }
         if !isNextKeyword("when") { _ = try self.parseExpression() }
-        guard isNextKeyword("when") else { throw self.syntaxError("Expected a WHEN clause in CASE") }
+        guard isNextKeyword("when") else {
+            throw self.syntaxError("Expected a WHEN clause in CASE")
+        }
         while isNextKeyword("when") {
             self.advance()
             _ = try self.parseExpression()

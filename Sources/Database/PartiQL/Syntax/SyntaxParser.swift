@@ -86,7 +86,8 @@ struct SyntaxParser {
     mutating func consumeName() -> [UInt8] {
         let token = self.token
         self.advance()
-        return token.kind == .quotedName ? self.unquotedText(of: token) : Array(self.text[token.span])
+        return token.kind == .quotedName
+            ? self.unquotedText(of: token) : Array(self.text[token.span])
     }
 
     var isName: Bool { self.token.kind == .name || self.token.kind == .quotedName }
@@ -147,7 +148,8 @@ struct SyntaxParser {
         let shape: Term.Kind
         switch infix.kind {
         case .is: return try self.parseTypeTest(of: left)
-        case .in where self.peekToken(1).kind == .leftParenthesis && self.peekToken(2).kind != .select:
+        case .in
+        where self.peekToken(1).kind == .leftParenthesis && self.peekToken(2).kind != .select:
             self.advance()
             let span = self.token.span
             self.advance()
@@ -302,7 +304,8 @@ struct SyntaxParser {
         case .at where self.peekToken(1).kind == .name || self.peekToken(1).kind == .quotedName:
             self.advance()
             return Term(shape: .name(self.consumeName()), span: token.span)
-        case .leftParenthesis, .leftBracket, .leftAngles, .leftCurly: return try self.parseContainer()
+        case .leftParenthesis, .leftBracket, .leftAngles, .leftCurly:
+            return try self.parseContainer()
         default:
             try self.increaseDepth()
             defer { self.depth -= 1 }
@@ -367,7 +370,8 @@ struct SyntaxParser {
         try self.increaseDepth()
         defer { self.depth -= 1 }
         let name =
-            token.kind == .quotedName ? self.unquotedText(of: token) : self.lowercasedText(of: token)
+            token.kind == .quotedName
+            ? self.unquotedText(of: token) : self.lowercasedText(of: token)
         if Self.aggregates.contains(name) {
             guard self.token.kind != .rightParenthesis else {
                 throw self.syntaxError("Aggregate functions are always unary")

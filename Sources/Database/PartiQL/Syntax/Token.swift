@@ -58,7 +58,9 @@ enum PartiQLKeywords {
 
     private static let kinds: [UInt128: TokenKind] = {
         var kinds: [UInt128: TokenKind] = [:]
-        for word in Self.reserved.split(separator: " ") { kinds[Self.lookupKey(word.utf8)] = .reserved }
+        for word in Self.reserved.split(separator: " ") {
+            kinds[Self.lookupKey(word.utf8)] = .reserved
+        }
         for (kind, words) in Self.known {
             for word in words.split(separator: " ") { kinds[Self.lookupKey(word.utf8)] = kind }
         }

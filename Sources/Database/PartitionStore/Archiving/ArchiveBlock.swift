@@ -60,10 +60,14 @@ public struct ArchiveBlock: Sendable {
             self.body.writeVarint(index - self.header.after)
             self.body.writeSizedBytes(payload)
         case .archive:
-            guard case .archive(.reached(let watermark, _)) = try PartitionCommand(payload) else { return }
+            guard case .archive(.reached(let watermark, _)) = try PartitionCommand(payload) else {
+                return
+            }
             self.header.watermark = max(self.header.watermark, watermark)
         case .transfer:
-            if case .transfer(.closed) = try PartitionCommand(payload) { self.header.isClosing = true }
+            if case .transfer(.closed) = try PartitionCommand(payload) {
+                self.header.isClosing = true
+            }
         default: break
         }
     }
@@ -104,13 +108,16 @@ public struct ArchiveBlock: Sendable {
 
     /// Decodes a block's header, or returns nil if it is truncated or corrupt.
     public static func decodeHeader(_ bytes: [UInt8]) -> Header? {
-        guard let (head, _) = self.decodeLengths(bytes), self.hasValidChecksum(bytes, in: 0..<head) else { return nil }
+        guard let (head, _) = self.decodeLengths(bytes), self.hasValidChecksum(bytes, in: 0..<head)
+        else { return nil }
         var reader = ByteReader(bytes, in: Self.leadBytes..<head)
         do throws(DecodingError) {
             guard FormatVersions.own.canRead(Int(try reader.readU16())) else { return nil }
             return Header(
                 range: try KeyRange(from: &reader),
-                parents: try reader.readList { reader throws(DecodingError) in try reader.readPartitionID() },
+                parents: try reader.readList { reader throws(DecodingError) in
+                    try reader.readPartitionID()
+                },
                 start: try reader.readVarint(),
                 after: try reader.readVarint(),
                 last: try reader.readVarint(),
@@ -146,22 +153,34 @@ public struct ArchiveBlock: Sendable {
     /// Visits the changes of the entries after `index`, in order.
     ///
     /// - Throws: `corrupt` if an entry cannot be decoded.
-    public func forEachChange(after index: UInt64, _ visit: (ArchivedChange) -> Void) throws(StoreError) {
+    public func forEachChange(after index: UInt64, _ visit: (ArchivedChange) -> Void)
+        throws(StoreError)
+    {
         var reader = ByteReader(self.body.bytes)
         while !reader.isAtEnd {
             guard let offset = try? reader.readVarint(), let payload = try? reader.readSizedBytes(),
-                let restoreTime = PartitionCommand.restoreTime(of: payload), offset <= .max - self.header.after
+                let restoreTime = PartitionCommand.restoreTime(of: payload),
+                offset <= .max - self.header.after
             else { throw .corrupt("an archived entry after \(self.header.after)") }
             guard self.header.after + offset > index else { continue }
             func visitChange(_ key: ItemKey, _ record: ItemRecord, _ deltas: PartitionStatsDelta) {
-                visit(ArchivedChange(key: key, restoreTime: restoreTime, record: record, deltas: deltas))
+                visit(
+                    ArchivedChange(
+                        key: key,
+                        restoreTime: restoreTime,
+                        record: record,
+                        deltas: deltas
+                    )
+                )
             }
             switch try PartitionCommand(payload) {
             case .write(let write): visitChange(write.key, write.record, write.deltas)
             case .transaction(let command):
                 for write in command.writes { visitChange(write.key, write.record, write.deltas) }
             case .remoteBatch(let batch):
-                for winner in batch.winners { visitChange(winner.key, winner.record, winner.deltas) }
+                for winner in batch.winners {
+                    visitChange(winner.key, winner.record, winner.deltas)
+                }
             default: break
             }
         }

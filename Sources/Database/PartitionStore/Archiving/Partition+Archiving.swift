@@ -4,12 +4,17 @@ public import Primitives
 /// The leader's proposals for point-in-time recovery.
 extension Partition {
     /// Returns a proposal's log payload, prefixed with a restore time if it changes archived items.
-    public mutating func makeLogPayload(for proposal: Proposal, clocks: borrowing NodeClocks) -> [UInt8] {
+    public mutating func makeLogPayload(for proposal: Proposal, clocks: borrowing NodeClocks)
+        -> [UInt8]
+    {
         guard self.pending.archiving.id != nil, !proposal.changes.isEmpty,
             PartitionCommand.changesItems(proposal.payload)
         else { return proposal.payload }
         let decidedAt = self.bug == .partsCountApart ? nil : proposal.decidedAt
-        let restoreTime = self.pending.archiving.nextRestoreTime(now: clocks.unskewed, decidedAt: decidedAt)
+        let restoreTime = self.pending.archiving.nextRestoreTime(
+            now: clocks.unskewed,
+            decidedAt: decidedAt
+        )
         return PartitionCommand.prependRestoreTime(to: proposal.payload, time: restoreTime)
     }
 
@@ -27,7 +32,11 @@ extension Partition {
     }
 
     /// Returns a proposal to switch to the catalog's archive, or nil if none is needed.
-    public func makeArchiveProposal(switchingTo wanted: UInt64?, catalog: UInt64, clocks: NodeClocks) -> Proposal? {
+    public func makeArchiveProposal(
+        switchingTo wanted: UInt64?,
+        catalog: UInt64,
+        clocks: NodeClocks
+    ) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         let present = self.pending.archiving
         guard present.id != wanted, catalog >= present.catalogVersion else { return nil }
@@ -77,9 +86,12 @@ public struct CheckpointedPartition: Equatable, Sendable {
 
     /// Reads the metadata, or returns nil unless the partition is open and archived.
     public init?(_ id: PartitionID, in store: any ReadableStore) throws(StoreError) {
-        let stage = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .repartition))?.first
+        let stage = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .repartition))?
+            .first
         guard stage == nil || stage == Partition.LifecycleStage.open.rawValue,
-            var core = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .core)).map({ ByteReader($0) }),
+            var core = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .core)).map({
+                ByteReader($0)
+            }),
             let record = try store.get(.meta, PartitionStoreKeys.metadataKey(id, kind: .archiving))
         else { return nil }
         do throws(DecodingError) {

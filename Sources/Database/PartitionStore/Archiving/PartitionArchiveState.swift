@@ -25,8 +25,13 @@ public struct PartitionArchiveState: Equatable, Sendable {
     public init() {}
 
     /// Creates the state of a child partition that opens at `index`.
-    init(inheriting parents: [(id: PartitionID, archiving: PartitionArchiveState)], at index: UInt64) {
-        guard let newest = parents.map(\.archiving).max(by: { $0.catalogVersion < $1.catalogVersion }) else {
+    init(
+        inheriting parents: [(id: PartitionID, archiving: PartitionArchiveState)],
+        at index: UInt64
+    ) {
+        guard
+            let newest = parents.map(\.archiving).max(by: { $0.catalogVersion < $1.catalogVersion })
+        else {
             return
         }
         self.id = newest.id
@@ -54,7 +59,9 @@ public struct PartitionArchiveState: Equatable, Sendable {
         }
     }
 
-    mutating func observeRestoreTime(_ restoreTime: WallTime) { self.latest = max(self.latest, restoreTime) }
+    mutating func observeRestoreTime(_ restoreTime: WallTime) {
+        self.latest = max(self.latest, restoreTime)
+    }
 
     /// Returns the restore time of the next change; a transaction uses its decision time.
     mutating func nextRestoreTime(now: WallTime, decidedAt: WallTime?) -> WallTime {

@@ -16,7 +16,9 @@ public struct ItemHistoryChange: Sendable {
     /// The log holds only new versions, but each entry's digest delta gives the hash of the old
     /// one. That identifies it in the log or in `replaced`. If it is in neither, the change is
     /// omitted.
-    public static func reconstruct(from logged: [LoggedChange], replaced: ReplacedVersionCache) -> [Self] {
+    public static func reconstruct(from logged: [LoggedChange], replaced: ReplacedVersionCache)
+        -> [Self]
+    {
         var latest: [ItemKey: ItemRecord] = [:]
         lazy var others = replaced.byHash
         var time: UInt64 = 0
@@ -50,7 +52,8 @@ extension ItemHistoryChange {
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.key = try reader.readItemKey()
         self.time = try reader.readU64()
-        self.before = try reader.readBool() ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
+        self.before =
+            try reader.readBool() ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
         self.after = try reader.decodeItemRecord(try reader.readSizedBytes())
     }
 }

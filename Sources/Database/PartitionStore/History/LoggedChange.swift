@@ -9,7 +9,7 @@ public struct LoggedChange: Sendable {
     /// A deletion is a tombstone, even if the store keeps none.
     public let record: ItemRecord
     /// The totals before and after the change; nil unless this region wrote it.
-    public private(set) var totals: (before: ChangeTotals, after: ChangeTotals)?
+    public private(set) var totals: (before: LocalWriteTotals, after: LocalWriteTotals)?
     public private(set) var committedAt = Instant.zero
     /// Whether a backfill, a load or a split copied a version that existed before.
     private(set) var isCopy = false
@@ -21,8 +21,12 @@ public struct LoggedChange: Sendable {
     /// Returns the changes in the payload of a log entry, in order.
     ///
     /// - Throws: `corrupt` if the payload cannot be decoded.
-    public static func decodeAll(in payload: [UInt8], at entry: UInt64) throws(StoreError) -> [Self] {
-        guard PartitionCommand.changesItems(payload) || PartitionCommand.kind(of: payload) == .inherited else {
+    public static func decodeAll(in payload: [UInt8], at entry: UInt64) throws(StoreError) -> [Self]
+    {
+        guard
+            PartitionCommand.changesItems(payload)
+                || PartitionCommand.kind(of: payload) == .inherited
+        else {
             return []
         }
         switch try PartitionCommand(payload) {
@@ -53,14 +57,19 @@ public struct LoggedChange: Sendable {
         (self.index, self.stream) = (write.index, write.stream)
         (self.committedAt, self.isRemoval) = (write.committedAt, write.isRemoval)
         let size = UInt64(WriteCommand.changeSize(key: write.key, record: write.record))
-        let before = ChangeTotals(
+        let before = LocalWriteTotals(
             changes: write.totals.changes - 1,
             bytes: write.totals.bytes - min(size, write.totals.bytes)
         )
         self.totals = (before, write.totals)
     }
 
-    private init(_ winner: RemoteBatchCommand.WinningWrite, _ entry: UInt64, _ offset: Int, isCopy: Bool) {
+    private init(
+        _ winner: RemoteBatchCommand.WinningWrite,
+        _ entry: UInt64,
+        _ offset: Int,
+        isCopy: Bool
+    ) {
         self.position = StreamPosition(entry: entry, offset: offset)
         (self.key, self.record, self.deltas) = (winner.key, winner.record, winner.deltas)
         (self.index, self.stream, self.isCopy) = (winner.index, winner.stream, isCopy)
@@ -84,7 +93,7 @@ public struct LoggedChange: Sendable {
     /// Whether the change adds, rewrites or removes an entry of a global index.
     public func affectsIndex(_ index: IndexDefinition) -> Bool {
         [self.index?.former, self.record.item].contains { item in
-            item.flatMap { index.oldEntryKey(of: $0, at: self.key) } != nil
+            item.flatMap { index.replacedItemEntryKey(of: $0, at: self.key) } != nil
         }
     }
 }

@@ -86,7 +86,9 @@ extension ParentTransferProgress {
 }
 
 extension [ParentTransferProgress] {
-    func lastTransferredIndex(from parent: PartitionID) -> UInt64 { self.first { $0.parent == parent }?.upTo ?? 0 }
+    func lastTransferredIndex(from parent: PartitionID) -> UInt64 {
+        self.first { $0.parent == parent }?.upTo ?? 0
+    }
 
     /// Records a parent's progress, keeping the parents in key order.
     mutating func advance(to progress: ParentTransferProgress) {

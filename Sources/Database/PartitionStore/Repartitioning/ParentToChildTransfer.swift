@@ -60,7 +60,11 @@ public enum PartitionTransferCommand: Equatable, Sendable {
     func apply(to transfer: inout ParentToChildTransfer?, at index: UInt64) {
         switch self {
         case .began(let repartition, let catalog):
-            transfer = ParentToChildTransfer(repartition: repartition, catalog: catalog, start: index)
+            transfer = ParentToChildTransfer(
+                repartition: repartition,
+                catalog: catalog,
+                start: index
+            )
         case .moved(let upTo): transfer?.cursor = upTo
         case .abandoned: transfer = nil
         case .closed(_, let cursor, let regions):
@@ -129,7 +133,12 @@ extension ByteReader {
     mutating func readMemberships() throws(DecodingError) -> [ReplicaMembership] {
         var memberships: [ReplicaMembership] = []
         for _ in 0..<(try self.readCount()) {
-            memberships.append(ReplicaMembership(RegionID(try self.readU8()), since: try HybridTimestamp(from: &self)))
+            memberships.append(
+                ReplicaMembership(
+                    RegionID(try self.readU8()),
+                    since: try HybridTimestamp(from: &self)
+                )
+            )
         }
         return memberships
     }

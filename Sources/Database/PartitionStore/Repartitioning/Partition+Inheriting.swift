@@ -37,7 +37,9 @@ extension CopyFromParentCommand {
         for _ in 0..<(try reader.readCount()) {
             let key = try reader.readItemKey()
             let deltas = try PartitionStatsDelta(from: &reader)
-            let record = try reader.readBool() ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
+            let record =
+                try reader.readBool()
+                ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
             let index = try reader.readBool() ? try IndexWriteInfo(from: &reader) : nil
             self.entries.append(Entry(key: key, deltas: deltas, record: record, index: index))
         }
@@ -54,13 +56,20 @@ extension Partition {
     // MARK: Evaluation
 
     /// Evaluates a batch from a parent.
-    public func evaluateTransferBatch(_ batch: PartitionTransferBatch, store: any Store) throws(StoreError)
+    public func evaluateTransferBatch(_ batch: PartitionTransferBatch, store: any Store)
+        throws(StoreError)
         -> IncomingBatchDecision
     {
         precondition(self.isLeading, "only a leader decides")
         let (parent, upTo) = (batch.progress.parent, max(1, batch.upTo))
-        if self.stage != .inheriting || upTo <= self.parentTransfers.lastTransferredIndex(from: parent) { return .duplicate }
-        if upTo <= self.pending.parentTransfers.lastTransferredIndex(from: parent) { return .inFlight }
+        if self.stage != .inheriting
+            || upTo <= self.parentTransfers.lastTransferredIndex(from: parent)
+        {
+            return .duplicate
+        }
+        if upTo <= self.pending.parentTransfers.lastTransferredIndex(from: parent) {
+            return .inFlight
+        }
         var command = CopyFromParentCommand(progress: batch.progress)
         var collections: [[UInt8]: UInt64] = [:]
         for item in batch.items {
@@ -90,13 +99,18 @@ extension Partition {
             )
         }
         if self.bug != .tokensNotInherited {
-            command.tokens.records = try self.mergeIdempotencyTokens(from: batch.tokens, store: store)
+            command.tokens.records = try self.mergeIdempotencyTokens(
+                from: batch.tokens,
+                store: store
+            )
         }
         return .proposal(
             Proposal(
                 payload: PartitionCommand.inherited(command).encoded,
                 changes: command.entries.map { .init(key: $0.key, record: $0.record) },
-                collections: command.entries.compactMap { Proposal.CollectionSizeUpdate($0.key, $0.index) },
+                collections: command.entries.compactMap {
+                    Proposal.CollectionSizeUpdate($0.key, $0.index)
+                },
                 transaction: command.tokens,
                 inherited: batch.progress
             )
@@ -107,7 +121,10 @@ extension Partition {
     /// token.
     ///
     /// The home partition's record beats a copy, and a later use beats an earlier one.
-    private func mergeIdempotencyTokens(from tokens: [PartitionTransferBatch.Record], store: any Store) throws(StoreError)
+    private func mergeIdempotencyTokens(
+        from tokens: [PartitionTransferBatch.Record],
+        store: any Store
+    ) throws(StoreError)
         -> [TransactionCommand.RecordUpdate]
     {
         precondition(self.stage == .inheriting, "a child inherits tokens only before it opens")
@@ -126,7 +143,12 @@ extension Partition {
                 guard isBetter else { continue }
             }
             taken[token.key] = record
-            records.append(.init(key: PartitionStoreKeys.idempotencyTokenKey(self.id, token: token.key), value: token.value))
+            records.append(
+                .init(
+                    key: PartitionStoreKeys.idempotencyTokenKey(self.id, token: token.key),
+                    value: token.value
+                )
+            )
         }
         return records
     }
@@ -147,14 +169,21 @@ extension Partition {
                 store.delete(.item, key)
             }
             if let part = entry.index {
-                try self.updateLocalIndexes(part, key: entry.key, record: entry.record, store: store)
+                try self.updateLocalIndexes(
+                    part,
+                    key: entry.key,
+                    record: entry.record,
+                    store: store
+                )
             }
         }
         try self.applyTransactionCommand(command.tokens, at: index, store)
         self.parentTransfers.advance(to: command.progress)
         self.dirty.insert(.repartition)
         let closed = self.parentTransfers.filter { $0.finalState != nil }
-        if KeyRangeProgress(covering: closed.map(\.range)).covers(self.range) { self.activateChildPartition(at: index) }
+        if KeyRangeProgress(covering: closed.map(\.range)).covers(self.range) {
+            self.activateChildPartition(at: index)
+        }
     }
 
     /// Opens the child with its parents' combined state, once all have closed and sent everything.
@@ -170,7 +199,10 @@ extension Partition {
             of: zip(ranges, finalStates).map { ($0, $1.inbound) },
             in: self.range
         )
-        self.fences = IndexSourceWatermarks(of: zip(ranges, finalStates).map { ($0, $1.fences) }, in: self.range)
+        self.fences = IndexSourceWatermarks(
+            of: zip(ranges, finalStates).map { ($0, $1.fences) },
+            in: self.range
+        )
         self.outbound = finalStates[0].regions
             .filter { region in finalStates.allSatisfy { $0.regions.contains(region) } }
             .map {
@@ -185,7 +217,9 @@ extension Partition {
                     id: kept.id,
                     definition: kept.definition,
                     start: index,
-                    isBackfilled: finalStates.allSatisfy { $0.indexes.contains { $0.id == kept.id } }
+                    isBackfilled: finalStates.allSatisfy {
+                        $0.indexes.contains { $0.id == kept.id }
+                    }
                 )
             )
         }
@@ -203,7 +237,10 @@ extension Partition {
     }
 
     /// Opens a child shard and starts the parents' readers at its beginning.
-    private mutating func inheritParentStreams(_ transfers: [ParentTransferProgress], at index: UInt64) {
+    private mutating func inheritParentStreams(
+        _ transfers: [ParentTransferProgress],
+        at index: UInt64
+    ) {
         precondition(self.stage == .open, "a child's stream starts when the child opens")
         let finalStates = transfers.compactMap(\.finalState)
         self.streams = StreamShards(
@@ -222,10 +259,22 @@ extension Partition {
             }
         }
         self.streamed.at = streamed.compactMap { $0.shard?.closedAt }.max() ?? shard.openedAt
-        self.streams.openChildShard(of: shard, subShards: subShards, at: self.streamed.at, index: index)
+        self.streams.openChildShard(
+            of: shard,
+            subShards: subShards,
+            at: self.streamed.at,
+            index: index
+        )
         for checkpoint in streamed.flatMap({ $0.readers.all }) {
             let start = StreamPosition(entry: index)
-            self.readers.advance(to: StreamReaderCheckpoint(checkpoint.reader, start, state: [], catalog: checkpoint.catalog))
+            self.readers.advance(
+                to: StreamReaderCheckpoint(
+                    checkpoint.reader,
+                    start,
+                    state: [],
+                    catalog: checkpoint.catalog
+                )
+            )
         }
     }
 }

@@ -49,7 +49,11 @@ extension Partition {
         }
     }
 
-    mutating func applyTransferCommand(_ command: PartitionTransferCommand, at index: UInt64, _ store: any Store) {
+    mutating func applyTransferCommand(
+        _ command: PartitionTransferCommand,
+        at index: UInt64,
+        _ store: any Store
+    ) {
         command.apply(to: &self.transfer, at: index)
         self.dirty.insert(.repartition)
         if let streams = command.streams {
@@ -102,7 +106,7 @@ extension Partition {
 
     /// Reads the next chunk of the initial copy; the returned position is nil after the last one.
     ///
-    /// The store must have committed ``OutboundTransfer/start``, so that any change the scan misses
+    /// The store must have committed the transfer's start, so that any change the scan misses
     /// is in the log after it.
     public func nextCopyChunk(
         from position: PartitionCopyCursor,
@@ -111,7 +115,9 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> (transferBatch: PartitionTransferBatch, next: PartitionCopyCursor?) {
         let prefix =
-            position.isCopyingTokens ? PartitionStoreKeys.idempotencyTokensPrefix(self.id) : PartitionStoreKeys.prefix(self.id)
+            position.isCopyingTokens
+            ? PartitionStoreKeys.idempotencyTokensPrefix(self.id)
+            : PartitionStoreKeys.prefix(self.id)
         var records: [PartitionTransferBatch.Record] = []
         var bytes = 0
         var next = position
@@ -128,7 +134,9 @@ extension Partition {
             next.after = Array(key)
             return false
         }
-        var batch = PartitionTransferBatch(ParentTransferProgress(parent: self.id, range: self.range, upTo: 0))
+        var batch = PartitionTransferBatch(
+            ParentTransferProgress(parent: self.id, range: self.range, upTo: 0)
+        )
         if position.isCopyingTokens { batch.tokens = records } else { batch.items = records }
         guard next.after == nil else { return (batch, next) }
         next.isCopyingTokens = true
@@ -137,8 +145,15 @@ extension Partition {
 
     /// Returns the collected changes as a batch, with the final state if they reach the closing
     /// entry.
-    public func makeTransferBatch(from collector: TransferChangeCollector) -> PartitionTransferBatch {
-        var batch = PartitionTransferBatch(ParentTransferProgress(parent: self.id, range: self.range, upTo: collector.lastReadIndex))
+    public func makeTransferBatch(from collector: TransferChangeCollector) -> PartitionTransferBatch
+    {
+        var batch = PartitionTransferBatch(
+            ParentTransferProgress(
+                parent: self.id,
+                range: self.range,
+                upTo: collector.lastReadIndex
+            )
+        )
         batch.items = collector.items
         batch.tokens = collector.tokens
         guard let transfer = self.transfer, transfer.closedAt == collector.lastReadIndex else {

@@ -46,10 +46,14 @@ public struct PartitionTransferBatch: Equatable, Sendable {
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.progress = try ParentTransferProgress(from: &reader)
         for _ in 0..<(try reader.readCount()) {
-            self.items.append(Record(key: try reader.readSizedBytes(), value: try reader.readOptionalBytes()))
+            self.items.append(
+                Record(key: try reader.readSizedBytes(), value: try reader.readOptionalBytes())
+            )
         }
         for _ in 0..<(try reader.readCount()) {
-            self.tokens.append(Record(key: try reader.readSizedBytes(), value: try reader.readOptionalBytes()))
+            self.tokens.append(
+                Record(key: try reader.readSizedBytes(), value: try reader.readOptionalBytes())
+            )
         }
     }
 }
@@ -86,14 +90,19 @@ public struct TransferChangeCollector: Sendable {
         for record in transaction.records where record.key.starts(with: self.tokenPrefix) {
             // Children expire old tokens themselves.
             guard let value = record.value else { continue }
-            self.tokens.append(.init(key: Array(record.key[self.tokenPrefix.count...]), value: value))
+            self.tokens.append(
+                .init(key: Array(record.key[self.tokenPrefix.count...]), value: value)
+            )
             self.bytes += record.key.count + value.count
         }
     }
 
     private mutating func collectChange(_ change: Proposal.ItemChange) {
         precondition(self.positions.count == self.items.count, "a batch has one record per key")
-        let record = PartitionTransferBatch.Record(key: change.key.bytes, value: change.record?.bytes)
+        let record = PartitionTransferBatch.Record(
+            key: change.key.bytes,
+            value: change.record?.bytes
+        )
         self.bytes += record.key.count + (record.value?.count ?? 0)
         if let position = self.positions[change.key] {
             self.items[position] = record
@@ -107,12 +116,12 @@ public struct TransferChangeCollector: Sendable {
 extension PartitionCommand {
     /// The item puts and deletes of a parent's command, in order.
     fileprivate var changes: [Proposal.ItemChange] {
-        func change(_ write: WriteCommand) -> Proposal.ItemChange {
+        func itemChange(_ write: WriteCommand) -> Proposal.ItemChange {
             .init(key: write.key, record: write.isRemoval ? nil : write.record)
         }
         switch self {
-        case .write(let write): return [change(write)]
-        case .transaction(let command): return command.writes.map(change)
+        case .write(let write): return [itemChange(write)]
+        case .transaction(let command): return command.writes.map(itemChange)
         case .remoteBatch(let batch):
             return batch.winners.map { .init(key: $0.key, record: $0.record) }
         case .indexBatch(let batch):

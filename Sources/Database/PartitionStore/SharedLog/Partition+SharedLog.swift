@@ -22,7 +22,11 @@ extension Partition {
             for (index, entry) in zip(first..., entries) {
                 var writer = ByteWriter(reserving: 16 + entry.payload.count)
                 entry.encode(into: &writer)
-                store.put(.meta, PartitionStoreKeys.sharedLogEntryKey(self.id, index: index), writer.bytes)
+                store.put(
+                    .meta,
+                    PartitionStoreKeys.sharedLogEntryKey(self.id, index: index),
+                    writer.bytes
+                )
                 self.sharedLog.last = .init(index: index, term: entry.term)
             }
             self.sharedLog.latest = max(self.sharedLog.latest, latest)
@@ -40,13 +44,19 @@ extension Partition {
 
     /// Deletes entries one by one, because many range tombstones slow down all reads.
     private func deleteSharedLogEntries(_ indexes: Range<UInt64>, from store: any Store) {
-        for index in indexes { store.delete(.meta, PartitionStoreKeys.sharedLogEntryKey(self.id, index: index)) }
+        for index in indexes {
+            store.delete(.meta, PartitionStoreKeys.sharedLogEntryKey(self.id, index: index))
+        }
     }
 
     func dropSharedLog(_ store: any Store) {
         guard self.sharedLog.stage != .closed else { return }
         let first = PartitionStoreKeys.sharedLogEntryKey(self.id, index: 0)
-        store.deleteRange(.meta, from: first, to: PartitionStoreKeys.sharedLogEntryKey(self.id, index: .max))
+        store.deleteRange(
+            .meta,
+            from: first,
+            to: PartitionStoreKeys.sharedLogEntryKey(self.id, index: .max)
+        )
     }
 }
 
@@ -63,7 +73,11 @@ extension SharedLog {
         var entries: [Entry] = []
         var bytes = 0
         for index in indexes {
-            guard let value = try store.get(.meta, PartitionStoreKeys.sharedLogEntryKey(partition, index: index))
+            guard
+                let value = try store.get(
+                    .meta,
+                    PartitionStoreKeys.sharedLogEntryKey(partition, index: index)
+                )
             else { break }
             var reader = ByteReader(value)
             guard let entry = try? Entry(from: &reader) else {

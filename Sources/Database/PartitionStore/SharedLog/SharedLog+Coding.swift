@@ -91,17 +91,27 @@ extension SharedLogCommand {
             var entries: [SharedLog.Entry] = []
             for _ in 0..<(try reader.readCount()) { entries.append(try .init(from: &reader)) }
             self = .appended(from: first, entries, latest: try reader.readU64())
-        case 4: self = .advanced(applied: try reader.readVarint(), base: try reader.readSharedLogPosition())
+        case 4:
+            self = .advanced(
+                applied: try reader.readVarint(),
+                base: try reader.readSharedLogPosition()
+            )
         case 5: self = .ended(at: try reader.readVarint())
         case 6: self = .closed(catalog: try reader.readVarint())
-        case 7: self = .survivorChosen(survivor: RegionID(try reader.readU8()), at: try reader.readVarint())
+        case 7:
+            self = .survivorChosen(
+                survivor: RegionID(try reader.readU8()),
+                at: try reader.readVarint()
+            )
         default: throw DecodingError(offset: reader.offset)
         }
     }
 }
 
 extension ByteWriter {
-    fileprivate mutating func writeVote(_ region: RegionID?) { self.writeOptional(region) { $0.writeU8($1.rank) } }
+    fileprivate mutating func writeVote(_ region: RegionID?) {
+        self.writeOptional(region) { $0.writeU8($1.rank) }
+    }
 
     fileprivate mutating func writeSharedLogPosition(_ position: SharedLog.Position) {
         self.writeVarint(position.index)

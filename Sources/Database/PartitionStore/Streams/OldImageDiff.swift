@@ -17,7 +17,11 @@ struct OldImageDiff: Equatable, Sendable {
         (self.prefixLength, self.suffixLength, self.differingBytes) = old.withImage { old in
             new.withImage { new in
                 let front = Self.commonPrefixLength(old, new)
-                let back = Self.commonSuffixLength(old, new, atMost: min(old.count, new.count) - front)
+                let back = Self.commonSuffixLength(
+                    old,
+                    new,
+                    atMost: min(old.count, new.count) - front
+                )
                 precondition(front + back <= new.count, "the prefix and suffix do not overlap")
                 let between = old[front..<old.count - back]
                 return (front, back, Array(UnsafeRawBufferPointer(rebasing: between)))
@@ -28,13 +32,16 @@ struct OldImageDiff: Equatable, Sendable {
     /// Reconstructs the old item from the version that replaced it.
     func reconstructOldItem(from new: ItemRecord) throws(StoreError) -> Item {
         let bytes: [UInt8]? = new.withImage { new in
-            guard self.prefixLength <= new.count, self.suffixLength <= new.count - self.prefixLength else { return nil }
+            guard self.prefixLength <= new.count, self.suffixLength <= new.count - self.prefixLength
+            else { return nil }
             var bytes: [UInt8] = []
             bytes.reserveCapacity(self.prefixLength + self.differingBytes.count + self.suffixLength)
             bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: new[..<self.prefixLength]))
             bytes.append(contentsOf: self.differingBytes)
             bytes.append(
-                contentsOf: UnsafeRawBufferPointer(rebasing: new[(new.count - self.suffixLength)...])
+                contentsOf: UnsafeRawBufferPointer(
+                    rebasing: new[(new.count - self.suffixLength)...]
+                )
             )
             return bytes
         }
@@ -50,7 +57,8 @@ struct OldImageDiff: Equatable, Sendable {
     ) -> Int {
         let most = min(old.count, new.count)
         var count = 0
-        while count + 8 <= most, self.loadUInt64(old, at: count) == self.loadUInt64(new, at: count) { count += 8 }
+        while count + 8 <= most, self.loadUInt64(old, at: count) == self.loadUInt64(new, at: count)
+        { count += 8 }
         while count < most, old[count] == new[count] { count += 1 }
         return count
     }
@@ -63,7 +71,8 @@ struct OldImageDiff: Equatable, Sendable {
         precondition(most <= min(old.count, new.count), "a common suffix fits both images")
         var count = 0
         while count + 8 <= most,
-            self.loadUInt64(old, at: old.count - count - 8) == self.loadUInt64(new, at: new.count - count - 8)
+            self.loadUInt64(old, at: old.count - count - 8)
+                == self.loadUInt64(new, at: new.count - count - 8)
         {
             count += 8
         }

@@ -11,7 +11,11 @@ extension Partition {
             store.deleteRange(space, from: PartitionStoreKeys.prefix(self.id), to: end)
         }
         self.dropSharedLog(store)
-        store.deleteRange(.meta, from: self.coreKey, to: PartitionStoreKeys.raftGroupStateKey(self.id))
+        store.deleteRange(
+            .meta,
+            from: self.coreKey,
+            to: PartitionStoreKeys.raftGroupStateKey(self.id)
+        )
         var rest = Partition(
             id: self.id,
             descriptor: self.descriptor,

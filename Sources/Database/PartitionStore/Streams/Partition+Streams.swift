@@ -91,7 +91,9 @@ extension Partition {
         } else if !isWanted, catalog >= shards.catalog {
             command.closes = open != nil
             command.opening = desired.map { .init(stream: $0.id, images: $0.images) }
-        } else if let open, open.start == rolls || self.shouldRollOverShard(open, limits: limits, now: clocks.wall) {
+        } else if let open,
+            open.start == rolls || self.shouldRollOverShard(open, limits: limits, now: clocks.wall)
+        {
             command.closes = true
             command.opening = .init(stream: open.stream, images: open.images)
         }
@@ -106,7 +108,9 @@ extension Partition {
         return Proposal(payload: PartitionCommand.streamChanged(command).encoded, streams: command)
     }
 
-    private func shouldRollOverShard(_ shard: StreamShard, limits: ShardLimits, now: WallTime) -> Bool {
+    private func shouldRollOverShard(_ shard: StreamShard, limits: ShardLimits, now: WallTime)
+        -> Bool
+    {
         precondition(shard.end == nil, "only an open shard rolls over")
         let age = now.nanoseconds - min(now.nanoseconds, shard.openedAt.nanoseconds)
         // Roll over at a quarter of the limit, so that trimming one shard drops only that much.
@@ -142,7 +146,8 @@ extension Partition {
         let shards = self.streams.all
         guard let first = shards.firstIndex(where: { $0.stream == stream }) else { return 0 }
         let next = shards[first...].first { $0.stream != stream }
-        return self.streamBytesWritten(since: shards[first]) - (next.map(self.streamBytesWritten) ?? 0)
+        return self.streamBytesWritten(since: shards[first])
+            - (next.map(self.streamBytesWritten) ?? 0)
     }
 
     /// The first log index that stream readers may still request, or nil without shards.

@@ -59,7 +59,9 @@ public struct StreamReaderCheckpoints: Equatable, Sendable {
     init() {}
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        for _ in 0..<(try reader.readCount()) { self.all.append(try StreamReaderCheckpoint(from: &reader)) }
+        for _ in 0..<(try reader.readCount()) {
+            self.all.append(try StreamReaderCheckpoint(from: &reader))
+        }
     }
 }
 

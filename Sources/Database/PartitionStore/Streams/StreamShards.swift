@@ -148,7 +148,7 @@ public struct StreamShards: Equatable, Sendable {
     public var open: StreamShard? { self.all.last.flatMap { $0.end == nil ? $0 : nil } }
     var isEmpty: Bool { self.all.isEmpty && self.catalog == 0 }
 
-    /// ``Bug/streamForgottenByLeader``: as if a later catalog had wanted none.
+    /// ``InjectedBug/streamForgottenByLeader``: as if a later catalog had wanted none.
     static let unopened = StreamShards(catalog: .max)
 
     /// Applies a command at `index`; `bytes` is the total written to shards so far.
@@ -172,7 +172,9 @@ public struct StreamShards: Equatable, Sendable {
                     stream: opening.stream,
                     images: opening.images,
                     openedAt: now,
-                    subShards: former?.childSubShards(in: .whole, of: nil) ?? [StreamSubShard(keys: .whole)],
+                    subShards: former?.childSubShards(in: .whole, of: nil) ?? [
+                        StreamSubShard(keys: .whole)
+                    ],
                     offset: self.offset,
                     start: index,
                     bytesBefore: bytes

@@ -22,7 +22,7 @@ struct IdempotencyTokenClaims: Sendable {
 
     /// The token uses waiting to be logged in one batch; an entry each would add half to a
     /// transaction's cost.
-    private(set) var queuedUses: [(use: IdempotencyTokenUse, transaction: TransactionID)] = []
+    private(set) var queuedUses: [(use: IdempotencyTokenAndHash, transaction: TransactionID)] = []
     /// The queue length beyond which uses are dropped.
     static let queuedUsesMax = 16_384
 
@@ -32,7 +32,9 @@ struct IdempotencyTokenClaims: Sendable {
     private var agesAt = Instant.zero
 
     /// Claims a token if it is free, and returns the fingerprint of the request that holds it.
-    mutating func claim(_ use: IdempotencyTokenUse, by transaction: TransactionID, now: Instant) -> UInt64 {
+    mutating func claim(_ use: IdempotencyTokenAndHash, by transaction: TransactionID, now: Instant)
+        -> UInt64
+    {
         self.expireClaims(now: now)
         var claim =
             self.recent[use.token] ?? self.former[use.token]
@@ -46,7 +48,7 @@ struct IdempotencyTokenClaims: Sendable {
     }
 
     /// Releases a failed request's claim, freeing the token if no other claimant remains.
-    mutating func release(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+    mutating func release(_ use: IdempotencyTokenAndHash, by transaction: TransactionID) {
         guard var claim = self.recent[use.token] ?? self.former[use.token],
             claim.fingerprint == use.fingerprint, claim.claimants.count < Self.claimantsMax
         else { return }
@@ -55,7 +57,7 @@ struct IdempotencyTokenClaims: Sendable {
         self.recent[use.token] = claim.claimants.isEmpty ? nil : claim
     }
 
-    mutating func queueTokenUse(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+    mutating func queueTokenUse(_ use: IdempotencyTokenAndHash, by transaction: TransactionID) {
         if self.queuedUses.count < Self.queuedUsesMax { self.queuedUses.append((use, transaction)) }
     }
 
@@ -74,14 +76,15 @@ extension Partition {
     ///
     /// - Returns: the holder's fingerprint, which may be the caller's own.
     public mutating func claimIdempotencyToken(
-        _ use: IdempotencyTokenUse,
+        _ use: IdempotencyTokenAndHash,
         by transaction: TransactionID,
         clocks: NodeClocks,
         store: any Store
     ) throws(StoreError) -> UInt64 {
         precondition(self.isLeading, "only a leader gives tokens")
         // The record of an in-flight transaction matters only to requests for the same items.
-        if let known = try self.idempotencyRecord(for: use.token, in: store), known.readUnits != nil,
+        if let known = try self.idempotencyRecord(for: use.token, in: store),
+            known.readUnits != nil,
             !known.at.isExpired(clocks)
         {
             return known.fingerprint
@@ -90,7 +93,10 @@ extension Partition {
     }
 
     /// Queues a token's use for recording, so that requests with other items can detect reuse.
-    public mutating func queueIdempotencyToken(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+    public mutating func queueIdempotencyToken(
+        _ use: IdempotencyTokenAndHash,
+        by transaction: TransactionID
+    ) {
         self.pending.tokenClaims.queueTokenUse(use, by: transaction)
     }
 
@@ -102,21 +108,29 @@ extension Partition {
     ) throws(StoreError) -> (count: Int, proposal: Proposal?) {
         var command = TransactionCommand()
         let uses = self.pending.tokenClaims.queuedUses.prefix(1_024)
-        for (use, id) in uses where try self.idempotencyRecord(for: use.token, in: store)?.transaction != id {
-            command.records.append(self.makeIdempotencyRecord(of: use, by: id, readUnits: [], clocks))
+        for (use, id) in uses
+        where try self.idempotencyRecord(for: use.token, in: store)?.transaction != id {
+            command.records.append(
+                self.makeIdempotencyRecord(of: use, by: id, readUnits: [], clocks)
+            )
         }
         return (uses.count, command.records.isEmpty ? nil : command.proposal)
     }
 
     /// Removes the first `count` queued uses, which are now in the log.
-    public mutating func dequeueIdempotencyTokens(count: Int) { self.pending.tokenClaims.dequeueTokenUses(count) }
+    public mutating func dequeueIdempotencyTokens(count: Int) {
+        self.pending.tokenClaims.dequeueTokenUses(count)
+    }
 
     public mutating func expireTokenClaims(now: Instant) {
         self.pending.tokenClaims.expireClaims(now: now)
     }
 
     /// Releases the claim of a request that did not commit.
-    public mutating func releaseIdempotencyToken(_ use: IdempotencyTokenUse, by transaction: TransactionID) {
+    public mutating func releaseIdempotencyToken(
+        _ use: IdempotencyTokenAndHash,
+        by transaction: TransactionID
+    ) {
         self.pending.tokenClaims.release(use, by: transaction)
     }
 }

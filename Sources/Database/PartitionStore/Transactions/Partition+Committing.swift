@@ -5,11 +5,11 @@ public import Primitives
 public struct TransactionCommitInfo: Equatable, Sendable {
     /// The other partitions that hold intents of the transaction.
     public var others: [PartitionID]
-    public var token: IdempotencyTokenUse?
-    /// For each action of the whole transaction; see ``TokenRecord/readUnits``.
+    public var token: IdempotencyTokenAndHash?
+    /// For each action of the whole transaction; see ``IdempotencyTokenRecord/readUnits``.
     public var readUnits: [Int]
 
-    public init(others: [PartitionID], token: IdempotencyTokenUse?, readUnits: [Int]) {
+    public init(others: [PartitionID], token: IdempotencyTokenAndHash?, readUnits: [Int]) {
         self.others = others
         self.token = token
         self.readUnits = readUnits
@@ -56,7 +56,9 @@ extension Partition {
         let others = self.bug == .commitOfAnother ? self.pending.intents.transactions.first : nil
         guard let prepared = self.pending.intents[id] ?? others else { return .absent }
         var changes = TransactionCommandBuilder(after: self.pending.totals)
-        if let details { self.addCommitRecord(details, on: id, writes: writes, to: &changes.command, clocks) }
+        if let details {
+            self.addCommitRecord(details, on: id, writes: writes, to: &changes.command, clocks)
+        }
         var proposals: [Proposal] = []
         var timestamps: [HybridTimestamp?] = []
         for key in prepared.keys {
@@ -68,7 +70,10 @@ extension Partition {
                 timestamp = try self.addTransactionWrite(
                     change,
                     replacing: try self.latestVersion(of: key, in: store).record,
-                    transaction: TransactionTag(id, writes: writes ?? intent.transaction.writes),
+                    transaction: OriginTransactionInfo(
+                        id,
+                        writes: writes ?? intent.transaction.writes
+                    ),
                     to: &changes,
                     clocks: &clocks,
                     store: store
@@ -100,10 +105,15 @@ extension Partition {
             at: RecordCreationTime(clocks)
         )
         command.records.append(
-            .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: id), value: decision.encoded())
+            .init(
+                key: PartitionStoreKeys.decisionKey(self.id, transaction: id),
+                value: decision.encoded()
+            )
         )
         guard let token = details.token else { return }
-        command.records.append(self.makeIdempotencyRecord(of: token, by: id, readUnits: details.readUnits, clocks))
+        command.records.append(
+            self.makeIdempotencyRecord(of: token, by: id, readUnits: details.readUnits, clocks)
+        )
     }
 
     /// Returns a proposal that aborts a transaction and removes its intents.
@@ -121,7 +131,10 @@ extension Partition {
         if recordsAbort {
             let decision = TransactionDecision(isCommitted: false, at: RecordCreationTime(clocks))
             command.records.append(
-                .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: id), value: decision.encoded())
+                .init(
+                    key: PartitionStoreKeys.decisionKey(self.id, transaction: id),
+                    value: decision.encoded()
+                )
             )
         }
         guard !command.removedIntents.isEmpty || !command.records.isEmpty else { return nil }

@@ -4,19 +4,19 @@ public import Primitives
 
 /// The part of a transaction that falls to one partition.
 public struct PartitionSubtransaction: Sendable {
-    public var transaction: TransactionTag
+    public var transaction: OriginTransactionInfo
     /// The partition whose log records the commit or abort.
     public var home: PartitionID
     /// The idempotency token, present only in the home partition's share.
-    public var token: IdempotencyTokenUse?
+    public var token: IdempotencyTokenAndHash?
     /// Whether the share is the entire transaction, which can then commit in one log entry.
     public var isSinglePartition: Bool
     public var actions: [WriteRequest]
 
     public init(
-        _ transaction: TransactionTag,
+        _ transaction: OriginTransactionInfo,
         home: PartitionID,
-        token: IdempotencyTokenUse?,
+        token: IdempotencyTokenAndHash?,
         isSinglePartition: Bool,
         actions: [WriteRequest]
     ) {
@@ -61,7 +61,9 @@ extension Partition {
         store: any Store
     ) throws(StoreError) -> TransactionPrepareResult {
         if share.home == self.id {
-            if let token = share.token, let record = try self.idempotencyRecord(for: token.token, in: store) {
+            if let token = share.token,
+                let record = try self.idempotencyRecord(for: token.token, in: store)
+            {
                 let isRunning = record.readUnits == nil
                 // An aborted transaction leaves its token record but no intents.
                 let counts =
@@ -81,7 +83,13 @@ extension Partition {
         var dependsOn: UInt64?
         for action in share.actions {
             do throws(WriteError) {
-                switch try self.planTransactionAction(action, of: share, collections: &collections, clocks: clocks, store: store) {
+                switch try self.planTransactionAction(
+                    action,
+                    of: share,
+                    collections: &collections,
+                    clocks: clocks,
+                    store: store
+                ) {
                 case .accepted(let found):
                     if let index = found.dependsOn { dependsOn = max(dependsOn ?? 0, index) }
                     planned.append(found)
@@ -118,7 +126,9 @@ extension Partition {
         clocks: NodeClocks,
         store: any Store
     ) throws(WriteError) -> WritePlanResult {
-        if let intent = self.pending.intents[action.key], intent.transaction.id != share.transaction.id {
+        if let intent = self.pending.intents[action.key],
+            intent.transaction.id != share.transaction.id
+        {
             throw .held(by: intent.transaction.id)
         }
         let result = try self.planWrite(action, store: store)
@@ -128,7 +138,7 @@ extension Partition {
         if let replaced = planned.replaced {
             // With wall-clock timestamps this write could lose while the others commit.
             var ahead = clocks
-            ahead.hybrid.observe(replaced.timestamp)
+            ahead.hybrid.advance(past: replaced.timestamp)
             guard ahead.nextTimestamp() > replaced.timestamp else { throw .writeTooOld }
         }
         guard !self.descriptor.locals.isEmpty else { return .accepted(planned) }
@@ -158,7 +168,9 @@ extension Partition {
     ) -> TransactionPrepareResult {
         precondition(planned.count == share.actions.count, "a share prepares all actions or none")
         var command = TransactionCommand()
-        if let tokenWrite = self.makeIdempotencyRecord(of: share, readUnits: nil, clocks) { command.records.append(tokenWrite) }
+        if let tokenWrite = self.makeIdempotencyRecord(of: share, readUnits: nil, clocks) {
+            command.records.append(tokenWrite)
+        }
         var proposals: [Proposal] = []
         var bytes = 0
         var total = 0
@@ -203,12 +215,19 @@ extension Partition {
         var changes = TransactionCommandBuilder(after: self.pending.totals)
         var outcomes: [WriteOutcome] = []
         let writes = zip(share.actions, planned).count { !$0.isCheck && $1.changesItem }
-        let transaction = TransactionTag(share.transaction.id, writes: UInt8(clamping: writes))
+        let transaction = OriginTransactionInfo(
+            share.transaction.id,
+            writes: UInt8(clamping: writes)
+        )
         for (action, planned) in zip(share.actions, planned) {
             var outcome = planned.outcome
             if !action.isCheck {
                 outcome.timestamp = try self.addTransactionWrite(
-                    TransactionItemChange(action.key, planned.new, readVersion: planned.replaced?.version),
+                    TransactionItemChange(
+                        action.key,
+                        planned.new,
+                        readVersion: planned.replaced?.version
+                    ),
                     replacing: planned.replaced,
                     transaction: transaction,
                     to: &changes,
@@ -232,13 +251,18 @@ extension Partition {
         _ clocks: NodeClocks
     ) -> TransactionCommand.RecordUpdate? {
         share.token.map {
-            self.makeIdempotencyRecord(of: $0, by: share.transaction.id, readUnits: readUnits, clocks)
+            self.makeIdempotencyRecord(
+                of: $0,
+                by: share.transaction.id,
+                readUnits: readUnits,
+                clocks
+            )
         }
     }
 
     /// Returns the write that records a token's use.
     func makeIdempotencyRecord(
-        of use: IdempotencyTokenUse,
+        of use: IdempotencyTokenAndHash,
         by transaction: TransactionID,
         readUnits: [Int]?,
         _ clocks: NodeClocks
@@ -249,7 +273,10 @@ extension Partition {
             readUnits: readUnits,
             at: RecordCreationTime(clocks)
         )
-        return .init(key: PartitionStoreKeys.idempotencyTokenKey(self.id, token: use.token), value: record.encoded())
+        return .init(
+            key: PartitionStoreKeys.idempotencyTokenKey(self.id, token: use.token),
+            value: record.encoded()
+        )
     }
 }
 

@@ -94,11 +94,14 @@ extension Partition {
             let key = Array(key)
             if key.starts(with: tokens) {
                 let record = try IdempotencyTokenRecord(Array(value))
-                if record.at.isExpired(clocks) { command.records.append(.init(key: key, value: nil)) }
+                if record.at.isExpired(clocks) {
+                    command.records.append(.init(key: key, value: nil))
+                }
             } else {
                 let decision = try TransactionDecision(Array(value))
                 // Keep a decision while intents in this partition depend on it.
-                if let id = PartitionStoreKeys.transactionID(inDecisionKey: key[...]), decision.at.isExpired(clocks),
+                if let id = PartitionStoreKeys.transactionID(inDecisionKey: key[...]),
+                    decision.at.isExpired(clocks),
                     self.pending.intents[id] == nil
                 {
                     if decision.others.isEmpty {
@@ -122,7 +125,9 @@ extension Partition {
     public func makeCleanupProposal(deletingDecisions ids: [TransactionID]) -> Proposal {
         var command = TransactionCommand()
         command.records = ids.filter { self.pending.intents[$0] == nil }
-            .map { .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: $0), value: nil) }
+            .map {
+                .init(key: PartitionStoreKeys.decisionKey(self.id, transaction: $0), value: nil)
+            }
         return command.proposal
     }
 }

@@ -13,7 +13,7 @@ struct TransactionCommand: Equatable, Sendable {
         var intent: WriteIntent
     }
 
-    /// A put or delete of a decision or token record in ``StoreSpace/transaction``.
+    /// A put or delete of a decision or token record in ``StoreKeyspace/transaction``.
     struct RecordUpdate: Equatable, Sendable {
         var key: [UInt8]
         /// The new value, or nil to delete the record.
@@ -53,7 +53,9 @@ struct TransactionCommand: Equatable, Sendable {
             let key = try reader.readItemKey()
             self.addedIntents.append(KeyedIntent(key: key, intent: try WriteIntent(from: &reader)))
         }
-        for _ in 0..<(try reader.readCount()) { self.removedIntents.append(try reader.readItemKey()) }
+        for _ in 0..<(try reader.readCount()) {
+            self.removedIntents.append(try reader.readItemKey())
+        }
         for _ in 0..<(try reader.readCount()) {
             var write = ByteReader(try reader.readSizedBytes())
             guard let kind = PartitionCommand.Kind(rawValue: try write.readU8()),
@@ -98,10 +100,16 @@ extension Partition {
         for added in command.addedIntents {
             var writer = ByteWriter(reserving: added.intent.size)
             added.intent.encode(into: &writer)
-            store.put(.transaction, PartitionStoreKeys.intentKey(self.id, item: added.key), writer.bytes)
+            store.put(
+                .transaction,
+                PartitionStoreKeys.intentKey(self.id, item: added.key),
+                writer.bytes
+            )
         }
         for record in command.records {
-            let isToken = record.key.starts(with: PartitionStoreKeys.idempotencyTokensPrefix(self.id))
+            let isToken = record.key.starts(
+                with: PartitionStoreKeys.idempotencyTokensPrefix(self.id)
+            )
             if isToken, self.bug == .tokenForgotten { continue }
             if let value = record.value {
                 store.put(.transaction, record.key, value)

@@ -49,14 +49,14 @@ struct TransactionItemChange {
 /// next.
 struct TransactionCommandBuilder {
     var command = TransactionCommand()
-    private(set) var totals: ChangeTotals
+    private(set) var totals: LocalWriteTotals
     /// Sizes of item collections, as far as they changed.
     private(set) var collections: [[UInt8]: UInt64] = [:]
     private(set) var bytes = 0
     /// The encoded version that each write of the command replaces.
     private var replaced: [[UInt8]?] = []
 
-    init(after totals: ChangeTotals) { self.totals = totals }
+    init(after totals: LocalWriteTotals) { self.totals = totals }
 
     mutating func add(_ write: WriteCommand, replacing old: ItemRecord?) {
         precondition(write.totals.changes == self.totals.changes + 1, "ordinals have no gaps")
@@ -96,14 +96,14 @@ extension Partition {
     func addTransactionWrite(
         _ change: TransactionItemChange,
         replacing old: ItemRecord?,
-        transaction: TransactionTag,
+        transaction: OriginTransactionInfo,
         to changes: inout TransactionCommandBuilder,
         clocks: inout NodeClocks,
         store: any Store
     ) throws(StoreError) -> HybridTimestamp? {
         precondition(self.isLeading, "only a leader commits a transaction's writes")
         if change.image == nil, old?.isTombstone ?? true { return nil }
-        if let old { clocks.hybrid.observe(old.timestamp) }
+        if let old { clocks.hybrid.advance(past: old.timestamp) }
         var timestamp = clocks.nextTimestamp()
         if timestamp == old?.timestamp { timestamp = clocks.nextTimestamp() }
         if let old, timestamp <= old.timestamp, old.version == change.readVersion {
@@ -112,7 +112,7 @@ extension Partition {
         }
         let record = ItemRecord(
             key: change.key,
-            version: change.readVersion?.successor(at: timestamp) ?? VersionVector(timestamp),
+            version: change.readVersion?.addingWrite(at: timestamp) ?? VersionVector(timestamp),
             image: change.image,
             size: change.size,
             transaction: transaction
@@ -141,7 +141,14 @@ extension Partition {
             store
         )
         changes.add(
-            self.makeWriteCommand(key: change.key, record: record, replacing: old, indexInfo: part, totals: changes.totals, clocks: clocks),
+            self.makeWriteCommand(
+                key: change.key,
+                record: record,
+                replacing: old,
+                indexInfo: part,
+                totals: changes.totals,
+                clocks: clocks
+            ),
             replacing: old
         )
         return timestamp

@@ -20,7 +20,8 @@ public struct RecordCreationTime: Equatable, Sendable {
         let retention = TransactionLimits.retention
         let isYoung = clocks.now >= self.instant && clocks.now.since(self.instant) < retention
         let wall = clocks.unskewed.nanoseconds
-        return !isYoung && (wall < self.wall.nanoseconds || wall - self.wall.nanoseconds >= retention)
+        return !isYoung
+            && (wall < self.wall.nanoseconds || wall - self.wall.nanoseconds >= retention)
     }
 
     func encode(into writer: inout ByteWriter) {
@@ -73,7 +74,7 @@ extension TransactionDecision {
 }
 
 /// A request's idempotency token and the fingerprint of its parameters.
-public struct IdempotencyTokenUse: Equatable, Sendable {
+public struct IdempotencyTokenAndHash: Equatable, Sendable {
     public var token: [UInt8]
     /// A hash of all parameters.
     public var fingerprint: UInt64
@@ -143,11 +144,15 @@ public struct IdempotencyTokenRecord: Equatable, Sendable {
     }
 }
 
-/// The keys in ``StoreSpace/transaction``, whose kind is the byte after the partition number.
+/// The keys in ``StoreKeyspace/transaction``, whose kind is the byte after the partition number.
 extension PartitionStoreKeys {
     static func intentsPrefix(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [1] }
-    static func decisionsPrefix(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [2] }
-    static func idempotencyTokensPrefix(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [3] }
+    static func decisionsPrefix(_ partition: PartitionID) -> [UInt8] {
+        self.prefix(partition) + [2]
+    }
+    static func idempotencyTokensPrefix(_ partition: PartitionID) -> [UInt8] {
+        self.prefix(partition) + [3]
+    }
 
     static func intentKey(_ partition: PartitionID, item key: ItemKey) -> [UInt8] {
         self.intentsPrefix(partition) + key.bytes
@@ -155,7 +160,8 @@ extension PartitionStoreKeys {
 
     /// Returns a decision's key, which sorts by the transaction's start time.
     static func decisionKey(_ partition: PartitionID, transaction id: TransactionID) -> [UInt8] {
-        self.decisionsPrefix(partition) + self.bigEndianBytes(id.time) + self.bigEndianBytes(id.number)
+        self.decisionsPrefix(partition) + self.bigEndianBytes(id.time)
+            + self.bigEndianBytes(id.number)
     }
 
     static func idempotencyTokenKey(_ partition: PartitionID, token: [UInt8]) -> [UInt8] {
@@ -179,22 +185,36 @@ extension Partition {
         for id: TransactionID,
         in store: any Store
     ) throws(StoreError) -> TransactionDecision? {
-        guard let bytes = try self.latestTransactionRecord(PartitionStoreKeys.decisionKey(self.id, transaction: id), store) else {
+        guard
+            let bytes = try self.latestTransactionRecord(
+                PartitionStoreKeys.decisionKey(self.id, transaction: id),
+                store
+            )
+        else {
             return nil
         }
         return try TransactionDecision(bytes)
     }
 
     /// Returns a token's record, even if its transaction aborted.
-    public func idempotencyRecord(for token: [UInt8], in store: any Store) throws(StoreError) -> IdempotencyTokenRecord? {
-        guard let bytes = try self.latestTransactionRecord(PartitionStoreKeys.idempotencyTokenKey(self.id, token: token), store) else {
+    public func idempotencyRecord(for token: [UInt8], in store: any Store) throws(StoreError)
+        -> IdempotencyTokenRecord?
+    {
+        guard
+            let bytes = try self.latestTransactionRecord(
+                PartitionStoreKeys.idempotencyTokenKey(self.id, token: token),
+                store
+            )
+        else {
             return nil
         }
         return try IdempotencyTokenRecord(bytes)
     }
 
     /// The latest value of a record, proposed or stored.
-    private func latestTransactionRecord(_ key: [UInt8], _ store: any Store) throws(StoreError) -> [UInt8]? {
+    private func latestTransactionRecord(_ key: [UInt8], _ store: any Store) throws(StoreError)
+        -> [UInt8]?
+    {
         if let entry = self.pending.transactionRecords[key] { return entry.value }
         return try store.get(.transaction, key)
     }

@@ -14,7 +14,7 @@ struct WriteIntent: Equatable, Sendable {
         case delete
     }
 
-    var transaction: TransactionTag
+    var transaction: OriginTransactionInfo
     /// The partition whose log records the commit or abort.
     var home: PartitionID
     /// When the leader set it, on the reference clock.
@@ -49,7 +49,7 @@ struct WriteIntent: Equatable, Sendable {
 
 extension WriteIntent {
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.transaction = try TransactionTag(from: &reader)
+        self.transaction = try OriginTransactionInfo(from: &reader)
         self.home = try reader.readPartitionID()
         self.since = Instant(nanoseconds: try reader.readU64())
         if try reader.readBool() {

@@ -26,9 +26,11 @@ struct ChangeFeed {
     private(set) var recent = RecentEntryCache()
 
     var hasReaders: Bool {
-        !self.regions.isEmpty || !self.indexes.isEmpty || self.transfer != nil || self.archive != nil
+        !self.regions.isEmpty || !self.indexes.isEmpty || self.transfer != nil
+            || self.archive != nil
     }
-    /// Whether `cacheEntries` must be called, if only to clear the cache after the last reader closed.
+    /// Whether `cacheEntries` must be called, if only to clear the cache after the last reader
+    /// closed.
     var needsEntries: Bool { self.hasReaders || self.recent.count > 0 }
 
     /// Closes all readers on loss of leadership; the next leader resumes from the recorded cursors.
@@ -85,8 +87,11 @@ struct ChangeFeed {
     ///
     /// It uses the recorded cursors, because the next leader resumes there. A region without a
     /// recorded cursor needs the log from the start of its backfill.
-    func lowestReaderCursor(_ partition: Partition, _ regions: [ChangeFeedSubscribers.Region], _ lineage: ReplicaLineage) -> UInt64?
-    {
+    func lowestReaderCursor(
+        _ partition: Partition,
+        _ regions: [ChangeFeedSubscribers.Region],
+        _ lineage: ReplicaLineage
+    ) -> UInt64? {
         var lowest = partition.indexes.map(\.cursor).min()
         if let streamed = partition.streamedFrom, partition.bug != .logDroppedBeforeShard {
             lowest = min(lowest ?? .max, streamed)
@@ -102,7 +107,7 @@ struct ChangeFeed {
         for region in regions {
             let index =
                 partition.replicationCursor(to: region.region, since: region.joined)?.index
-                ?? self.regions.first { $0.isForRegion(region) }?.backfill?.start.index
+                ?? self.regions.first { $0.replicatesToRegion(region) }?.backfill?.start.index
                 ?? 0
             lowest = min(lowest ?? .max, index)
         }

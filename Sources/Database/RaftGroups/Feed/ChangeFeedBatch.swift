@@ -28,13 +28,21 @@ enum FeedDeliveryState: Equatable {
 extension PartitionReplica {
     /// Records that a part was sent to its destination's leader.
     public func markBatchPartSent(_ origin: FeedBatchPartID) {
-        guard let index = origin.index else { return self.setChildDeliveryState(.waiting, of: origin) }
+        guard let index = origin.index else {
+            return self.setChildDeliveryState(.waiting, of: origin)
+        }
         self.setIndexDeliveryState(.waiting, of: origin, index: index)
     }
 
     /// Records whether the destination applied a part.
-    public func handleBatchPartResult(_ origin: FeedBatchPartID, isApplied isIn: Bool, _ turn: inout EventLoopContext) {
-        guard let index = origin.index else { return self.handleChildBatchResult(origin, isApplied: isIn, &turn) }
+    public func handleBatchPartResult(
+        _ origin: FeedBatchPartID,
+        isApplied isIn: Bool,
+        _ turn: inout EventLoopContext
+    ) {
+        guard let index = origin.index else {
+            return self.handleChildBatchResult(origin, isApplied: isIn, &turn)
+        }
         self.handleIndexUpdateResult(origin, of: index, isApplied: isIn, &turn)
     }
 }

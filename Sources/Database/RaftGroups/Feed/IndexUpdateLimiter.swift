@@ -37,9 +37,12 @@ struct IndexUpdateLimiter {
 
     /// Returns the unacknowledged bytes ahead of a batch, adding a new batch to the end of the
     /// queue.
-    private mutating func queuedBytes(before sequence: UInt64, size bytes: Int, now: Instant) -> Int {
+    private mutating func queuedBytes(before sequence: UInt64, size bytes: Int, now: Instant) -> Int
+    {
         // A batch whose source or destination has no leader must not block other indexes.
-        self.reservations.removeAll { now.since($0.requestedAt) > RaftGroupTiming.indexWindowTimeout }
+        self.reservations.removeAll {
+            now.since($0.requestedAt) > RaftGroupTiming.indexWindowTimeout
+        }
         var before = 0
         for index in self.reservations.indices {
             guard self.reservations[index].sequence != sequence else {
@@ -53,7 +56,9 @@ struct IndexUpdateLimiter {
     }
 
     mutating func releaseBatch(_ sequence: UInt64) {
-        guard let index = self.reservations.firstIndex(where: { $0.sequence == sequence }) else { return }
+        guard let index = self.reservations.firstIndex(where: { $0.sequence == sequence }) else {
+            return
+        }
         self.reservations.remove(at: index)
     }
 }

@@ -50,7 +50,10 @@ struct LogArchiver {
         {
             return file
         }
-        return File(name: ArchiveFile(partition, after: self.archivedThrough, term: term), begunAt: now)
+        return File(
+            name: ArchiveFile(partition, after: self.archivedThrough, term: term),
+            begunAt: now
+        )
     }
 }
 

@@ -46,7 +46,7 @@ final class OutboundBatch {
             batch.changes.isEmpty ? nil : (batch.changes[0].ordinal, batch.changes[0].committedAt)
     }
 
-    /// The encoded batch with its changes removed, for ``Bug/replicatorSkips``.
+    /// The encoded batch with its changes removed, for ``InjectedBug/replicatorSkips``.
     var withoutChanges: [UInt8] {
         precondition(self.encoded != nil, "only an encoded batch has changes to omit")
         var reader = ByteReader(self.encoded ?? [])

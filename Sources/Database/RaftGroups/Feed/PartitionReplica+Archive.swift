@@ -19,7 +19,11 @@ extension PartitionReplica {
         let partition = self.partition
         let wanted = self.subscribers.archive
         let version = self.subscribers.version
-        if let proposal = partition.makeArchiveProposal(switchingTo: wanted?.id, catalog: version, clocks: turn.clocks) {
+        if let proposal = partition.makeArchiveProposal(
+            switchingTo: wanted?.id,
+            catalog: version,
+            clocks: turn.clocks
+        ) {
             _ = try? self.propose(proposal, &turn)
         }
         guard let id = partition.archiving.id, id == self.partition.pending.archiving.id,
@@ -28,7 +32,9 @@ extension PartitionReplica {
         var reader = self.feed.archive ?? LogArchiver(id: id, archivedThrough: cursor)
         if reader.id != id { reader = LogArchiver(id: id, archivedThrough: cursor) }
         reader.endsAt = wanted?.isEnding == true ? reader.endsAt ?? turn.clocks.unskewed : nil
-        if let end = reader.endsAt { reader.requestedWatermark = max(reader.requestedWatermark, end) }
+        if let end = reader.endsAt {
+            reader.requestedWatermark = max(reader.requestedWatermark, end)
+        }
         self.feed.archive = reader
     }
 
@@ -40,7 +46,10 @@ extension PartitionReplica {
     // MARK: The watermark
 
     /// Raises the watermark if that is due or requested; called several times per second.
-    public func advanceArchiveWatermark(requested wanted: WallTime? = nil, _ turn: inout EventLoopContext) {
+    public func advanceArchiveWatermark(
+        requested wanted: WallTime? = nil,
+        _ turn: inout EventLoopContext
+    ) {
         self.reconcileArchiver(&turn)
         guard var reader = self.feed.archive else { return }
         let partition = self.partition
@@ -50,13 +59,16 @@ extension PartitionReplica {
             turn.clocks,
             leadingSince: self.leadsSince ?? turn.now
         )
-        var isDue = reader.isWatermarkDue(hasChanges: record.latest > record.watermark, now: turn.now)
+        var isDue = reader.isWatermarkDue(
+            hasChanges: record.latest > record.watermark,
+            now: turn.now
+        )
         if let closedAt = partition.transfer?.closedAt {
             isDue = reader.archivedThrough >= closedAt && record.cursor < closedAt
-        } else if self.needsArchiveFence(isEnding: reader.endsAt != nil) {
+        } else if self.needsArchiveReadBarrier(isEnding: reader.endsAt != nil) {
             let fenced = self.voterSession?.archiveFence.passedAt ?? record.watermark
             watermark = max(record.watermark, min(watermark, fenced))
-            if isDue, watermark == record.watermark { self.submitArchiveFence(&turn) }
+            if isDue, watermark == record.watermark { self.submitArchiveReadBarrier(&turn) }
             // A region that lags for long must still record its cursor, or its log would grow.
             isDue =
                 watermark > record.watermark || reader.lastAdvance == nil
@@ -75,15 +87,21 @@ extension PartitionReplica {
     /// Whether the watermark must wait for an ``ArchiveReadBarrier``.
     ///
     /// The deletion of a replica does not wait for a shared log that has ended or has no quorum.
-    private func needsArchiveFence(isEnding: Bool) -> Bool {
+    private func needsArchiveReadBarrier(isEnding: Bool) -> Bool {
         self.isStrong && (!isEnding || self.acceptsSubmissions && !self.archiveLacksQuorum)
     }
 
-    private func submitArchiveFence(_ turn: inout EventLoopContext) {
+    private func submitArchiveReadBarrier(_ turn: inout EventLoopContext) {
         precondition(self.isStrong, "only a strong table needs an archive fence")
         // A transfer of leadership waits until the voter has no requests.
-        guard let session = self.voterSession, !session.hasLogEnded, session.successor == nil else { return }
-        session.archiveFence.submitFence(to: &session.voter, at: turn.clocks.unskewed, now: turn.now)
+        guard let session = self.voterSession, !session.hasLogEnded, session.successor == nil else {
+            return
+        }
+        session.archiveFence.submitReadFence(
+            to: &session.voter,
+            at: turn.clocks.unskewed,
+            now: turn.now
+        )
         turn.scheduler.markDirty(self)
     }
 
@@ -94,7 +112,9 @@ extension PartitionReplica {
         guard self.feed.archive != nil, self.feed.archive!.inFlight == nil else { return }
         let closedAt = self.partition.transfer?.closedAt
         let last = closedAt ?? self.raft.appliedIndex.value
-        let (stored, raised) = (self.feed.archive!.archivedThrough, self.feed.archive!.lastAdvance?.index ?? 0)
+        let (stored, raised) = (
+            self.feed.archive!.archivedThrough, self.feed.archive!.lastAdvance?.index ?? 0
+        )
         guard stored < last, self.feed.archive!.failure?.retryAt ?? .zero <= turn.now,
             closedAt != nil || stored < raised && raised <= last
                 || last - stored >= RaftGroupLimits.archiveBlockEntries
@@ -106,7 +126,9 @@ extension PartitionReplica {
         }
     }
 
-    private func writeArchiveBlock(through last: UInt64, _ turn: inout EventLoopContext) throws(StoreError) {
+    private func writeArchiveBlock(through last: UInt64, _ turn: inout EventLoopContext)
+        throws(StoreError)
+    {
         guard var reader = self.feed.archive else { return }
         precondition(reader.inFlight == nil, "one archive block is in flight at a time")
         precondition(reader.archivedThrough < last, "a block starts at an unarchived entry")
@@ -126,7 +148,9 @@ extension PartitionReplica {
             return index < last && block.bodyBytes < RaftGroupLimits.archiveBlockBytes
         }
         // This turn's entries become readable in the next turn.
-        guard block.header.last > reader.archivedThrough else { return turn.scheduler.flushLater(self) }
+        guard block.header.last > reader.archivedThrough else {
+            return turn.scheduler.flushLater(self)
+        }
         precondition(block.header.last <= last, "a block ends within the requested entries")
         let write = ArchiveWrite(
             archive: reader.id,
@@ -148,14 +172,21 @@ extension PartitionReplica {
     }
 
     /// Handles the backup store's result for a block.
-    public func handleArchiveWritten(_ sequence: UInt64, failure: String?, _ turn: inout EventLoopContext) {
+    public func handleArchiveWritten(
+        _ sequence: UInt64,
+        failure: String?,
+        _ turn: inout EventLoopContext
+    ) {
         guard var reader = self.feed.archive, let flight = reader.inFlight,
             flight.sequence == sequence
         else { return }
         reader.inFlight = nil
         reader.failure = failure.map { ($0, turn.now + RaftGroupTiming.archiveRetry) }
         if failure == nil {
-            precondition(flight.last >= reader.archivedThrough, "the archive cursor never moves back")
+            precondition(
+                flight.last >= reader.archivedThrough,
+                "the archive cursor never moves back"
+            )
             precondition(flight.watermark >= reader.watermark, "the watermark never moves back")
             reader.archivedThrough = flight.last
             reader.watermark = flight.watermark

@@ -8,7 +8,11 @@ extension PartitionReplica {
     ///
     /// The first call for a boundary fixes it at the last applied change. A new leader fixes it
     /// again, later. The caller must have checked the lease, or the leader may lack writes.
-    public func hasReplicated(to region: RegionID, joined: HybridTimestamp, through boundary: HybridTimestamp) -> Bool {
+    public func hasReplicated(
+        to region: RegionID,
+        joined: HybridTimestamp,
+        through boundary: HybridTimestamp
+    ) -> Bool {
         guard self.partition.stage != .closed else {
             return self.hasReplicatedAll(to: region, joined: joined)
         }
@@ -17,7 +21,7 @@ extension PartitionReplica {
         }
         guard let changes = self.feed.boundary?.changes else { return false }
         return self.feed.regions.contains {
-            $0.isForRegion(region, joined: joined) && $0.backfill == nil
+            $0.replicatesToRegion(region, joined: joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals.changes >= changes
         }
     }

@@ -20,7 +20,12 @@ extension PartitionReplica {
         var (next, isStopped) = (first, false)
         while next <= last.value, !isStopped, budget > 0 {
             let from = next
-            try self.feed.readEntries(from: from, through: last, bytesMax: 64 << 10, self.stored.log) {
+            try self.feed.readEntries(
+                from: from,
+                through: last,
+                bytesMax: 64 << 10,
+                self.stored.log
+            ) {
                 (entry, payload) throws(StoreError) in
                 // After a long jump, a new read is cheaper than skipping.
                 guard entry >= next else { return next - entry < 256 }
@@ -67,6 +72,9 @@ extension PartitionReplica {
             chunks.append(changes)
             last -= UInt64(entries.count)
         }
-        return ItemHistoryChange.reconstruct(from: Array(chunks.reversed().joined()), replaced: turn.replacedVersions)
+        return ItemHistoryChange.reconstruct(
+            from: Array(chunks.reversed().joined()),
+            replaced: turn.replacedVersions
+        )
     }
 }

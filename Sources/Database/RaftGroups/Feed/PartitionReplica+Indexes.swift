@@ -20,10 +20,14 @@ extension PartitionReplica {
             if wanted.contains(where: { $0.id == index.id }) {
                 if !self.feed.indexes.contains(where: { $0.id == index.id }) {
                     let applied = self.raft.appliedIndex.value
-                    self.feed.indexes.append(GlobalIndexUpdater(index, applied: applied, now: turn.now))
+                    self.feed.indexes.append(
+                        GlobalIndexUpdater(index, applied: applied, now: turn.now)
+                    )
                     turn.scheduler.markDirty(self)
                 }
-            } else if partition.maintainsIndex(index.id), self.subscribers.version >= index.id.version {
+            } else if partition.maintainsIndex(index.id),
+                self.subscribers.version >= index.id.version
+            {
                 // The catalog is new enough to prove that the index was deleted.
                 self.feed.indexes.removeAll { $0.id == index.id }
                 _ = try? self.propose(partition.makeDropIndexProposal(index.id), &turn)
@@ -59,7 +63,8 @@ extension PartitionReplica {
     }
 
     /// Sends an index its next batch, or resends the parts that found no leader.
-    public func sendIndexUpdates(_ id: TableID, _ map: PartitionMap, _ turn: inout EventLoopContext) {
+    public func sendIndexUpdates(_ id: TableID, _ map: PartitionMap, _ turn: inout EventLoopContext)
+    {
         guard let slot = self.findIndexUpdater(for: id) else { return }
         // Changes of an item must not overtake those that an ancestor still has.
         guard !self.lineage.awaitsIndexes || turn.settings.bug == .heirOvertakesIndex else {
@@ -88,7 +93,11 @@ extension PartitionReplica {
         turn.scheduler.flushLater(self)
         guard flight.retryAt <= turn.now,
             flight.isAdmitted
-                || turn.indexLimiter.tryAdmitBatch(flight.sequence, bytes: flight.bytes, now: turn.now)
+                || turn.indexLimiter.tryAdmitBatch(
+                    flight.sequence,
+                    bytes: flight.bytes,
+                    now: turn.now
+                )
         else { return }
         self.feed.indexes[slot].inFlight!.isAdmitted = true
         self.feed.indexes[slot].inFlight!.retryAt = turn.now + flight.retryDelay
@@ -112,7 +121,11 @@ extension PartitionReplica {
             .recordLogProgress(read: read, last: self.raft.appliedIndex.value, now: now)
     }
 
-    func setIndexDeliveryState(_ state: FeedDeliveryState, of origin: FeedBatchPartID, index: TableID) {
+    func setIndexDeliveryState(
+        _ state: FeedDeliveryState,
+        of origin: FeedBatchPartID,
+        index: TableID
+    ) {
         guard let slot = self.findIndexUpdater(for: index),
             let flight = self.feed.indexes[slot].inFlight, flight.sequence == origin.sequence,
             flight.parts.indices.contains(origin.part)
@@ -120,7 +133,12 @@ extension PartitionReplica {
         self.feed.indexes[slot].inFlight!.parts[origin.part].state = state
     }
 
-    func handleIndexUpdateResult(_ origin: FeedBatchPartID, of index: TableID, isApplied isIn: Bool, _ turn: inout EventLoopContext) {
+    func handleIndexUpdateResult(
+        _ origin: FeedBatchPartID,
+        of index: TableID,
+        isApplied isIn: Bool,
+        _ turn: inout EventLoopContext
+    ) {
         guard let slot = self.findIndexUpdater(for: index),
             self.feed.indexes[slot].inFlight?.sequence == origin.sequence
         else { return }
@@ -134,7 +152,9 @@ extension PartitionReplica {
     // MARK: Reading
 
     /// Reads an index's next batch, if there is one.
-    private func prepareIndexBatch(_ slot: Int, _ map: PartitionMap, _ turn: inout EventLoopContext) throws(StoreError) {
+    private func prepareIndexBatch(_ slot: Int, _ map: PartitionMap, _ turn: inout EventLoopContext)
+        throws(StoreError)
+    {
         let reader = self.feed.indexes[slot]
         let partition = self.partition
         switch reader.phase {
@@ -155,7 +175,12 @@ extension PartitionReplica {
             let parts = (map.partitions(of: reader.id) ?? []).map { partition in
                 GlobalIndexUpdater.InFlightBatch.PartitionBatch(
                     partition: partition.id,
-                    batch: IndexUpdateBatch(source: self.id, range: range, extent: extent, changes: [])
+                    batch: IndexUpdateBatch(
+                        source: self.id,
+                        range: range,
+                        extent: extent,
+                        changes: []
+                    )
                 )
             }
             self.startIndexBatch(slot, parts, upTo: reader.start, next: nil, &turn)
@@ -199,14 +224,19 @@ extension PartitionReplica {
             bytesMax: RaftGroupLimits.batchBytes,
             self.stored.log
         ) { (index, payload) throws(StoreError) in
-            if self.feed.indexes[slot].isPaused, try self.isBlockedByIndexPause(payload, at: index, slot: slot) {
+            if self.feed.indexes[slot].isPaused,
+                try self.isBlockedByIndexPause(payload, at: index, slot: slot)
+            {
                 blockedAt = index
                 return false
             }
             try collector.collectLogEntry(payload, at: index)
             return !collector.isFull
         }
-        precondition(collector.lastReadIndex <= applied.value, "an index receives only applied entries")
+        precondition(
+            collector.lastReadIndex <= applied.value,
+            "an index receives only applied entries"
+        )
         precondition(
             blockedAt == nil || blockedAt == collector.lastReadIndex + 1,
             "a paused index stops right before the held entry"
@@ -219,12 +249,20 @@ extension PartitionReplica {
             if collector.lastReadIndex < applied.value { turn.scheduler.flushLater(self) }
             return
         }
-        self.startIndexBatch(slot, changes, .changes(upTo: collector.lastReadIndex), next: nil, map, &turn)
+        self.startIndexBatch(
+            slot,
+            changes,
+            .changes(upTo: collector.lastReadIndex),
+            next: nil,
+            map,
+            &turn
+        )
         self.feed.indexes[slot].inFlight?.committedAt = collector.committedAt
     }
 
     /// Whether a paused index must wait before an entry.
-    private func isBlockedByIndexPause(_ payload: [UInt8]?, at entry: UInt64, slot: Int) throws(StoreError)
+    private func isBlockedByIndexPause(_ payload: [UInt8]?, at entry: UInt64, slot: Int)
+        throws(StoreError)
         -> Bool
     {
         precondition(self.feed.indexes[slot].isPaused, "only a paused index holds entries")
@@ -314,7 +352,11 @@ extension PartitionReplica {
     }
 
     /// Proposes an index's cursor, from which the log is retained.
-    public func recordIndexCursor(_ id: TableID, isUrgent: Bool = false, _ turn: inout EventLoopContext) {
+    public func recordIndexCursor(
+        _ id: TableID,
+        isUrgent: Bool = false,
+        _ turn: inout EventLoopContext
+    ) {
         guard let slot = self.findIndexUpdater(for: id) else { return }
         let reader = self.feed.indexes[slot]
         let isOld = isUrgent || turn.now.since(reader.recordedAt) >= RaftGroupTiming.indexRecord
@@ -353,7 +395,9 @@ extension PartitionReplica {
     public func hasIndexedInitialLoad(_ indexes: [TableID]) -> Bool {
         let goal = self.backfilledAt ?? self.raft.appliedIndex.value
         self.backfilledAt = goal
-        return indexes.allSatisfy { self.feed.hasIndexed($0, through: goal) || self.isIndexPaused($0) }
+        return indexes.allSatisfy {
+            self.feed.hasIndexed($0, through: goal) || self.isIndexPaused($0)
+        }
     }
 
     /// Whether an index has its backfill, and the writes that were applied during the backfill.
@@ -372,7 +416,7 @@ extension PartitionReplica {
     ///
     /// An index that is being backfilled does not count, because clients cannot read it yet.
     /// Neither does a paused one.
-    public func indexesContain(entry: UInt64) -> Bool {
+    public func indexesHaveApplied(through entry: UInt64) -> Bool {
         guard !self.isFullyConsumed else { return true }
         return self.partition.indexes.allSatisfy { index in
             guard let slot = self.findIndexUpdater(for: index.id) else {
@@ -386,7 +430,7 @@ extension PartitionReplica {
     /// The last applied entry, unless the global indexes already contain it.
     public var lastUnindexedEntry: UInt64? {
         let applied = self.raft.appliedIndex.value
-        return self.indexesContain(entry: applied) ? nil : applied
+        return self.indexesHaveApplied(through: applied) ? nil : applied
     }
 
     /// The progress of each index.

@@ -9,7 +9,8 @@ extension PartitionReplica {
     // MARK: Readers
 
     /// Applies the catalog's new list of readers, and opens them if this replica leads.
-    public func updateSubscribers(_ readers: ChangeFeedSubscribers, _ turn: inout EventLoopContext) {
+    public func updateSubscribers(_ readers: ChangeFeedSubscribers, _ turn: inout EventLoopContext)
+    {
         self.subscribers = readers
         self.partition.descriptor.isGlobal = readers.isGlobal
         guard self.raft.isLeader else { return }
@@ -17,7 +18,9 @@ extension PartitionReplica {
     }
 
     /// Sets the readers of a new replica without opening them.
-    public func setInitialSubscribers(_ readers: ChangeFeedSubscribers) { self.subscribers = readers }
+    public func setInitialSubscribers(_ readers: ChangeFeedSubscribers) {
+        self.subscribers = readers
+    }
 
     /// The regions that must receive the partition's changes.
     ///
@@ -29,7 +32,9 @@ extension PartitionReplica {
         case .inheriting: return []
         case .closed:
             let owed = self.isFullyConsumed ? [] : self.partition.transfer?.regions ?? []
-            return self.subscribers.regions.filter { owed.contains(.init($0.region, since: $0.joined)) }
+            return self.subscribers.regions.filter {
+                owed.contains(.init($0.region, since: $0.joined))
+            }
         }
     }
 
@@ -40,8 +45,9 @@ extension PartitionReplica {
     func startRegionReplicators(_ turn: inout EventLoopContext) {
         guard self.partition.isLeading, self.partition.descriptor.entriesOf == nil else { return }
         let wanted = self.destinationRegions
-        self.feed.regions.removeAll { reader in !wanted.contains { reader.isForRegion($0) } }
-        for region in wanted where !self.feed.regions.contains(where: { $0.isForRegion(region) }) {
+        self.feed.regions.removeAll { reader in !wanted.contains { reader.replicatesToRegion($0) } }
+        for region in wanted
+        where !self.feed.regions.contains(where: { $0.replicatesToRegion(region) }) {
             self.feed.regions.append(self.makeReplicator(for: region, &turn))
         }
         for index in self.feed.regions.indices { self.applyKeyPauses(index, turn) }
@@ -49,14 +55,17 @@ extension PartitionReplica {
         turn.scheduler.markDirty(self)
     }
 
-    private func makeReplicator(for region: ChangeFeedSubscribers.Region, _ turn: inout EventLoopContext) -> RegionReplicator {
+    private func makeReplicator(
+        for region: ChangeFeedSubscribers.Region,
+        _ turn: inout EventLoopContext
+    ) -> RegionReplicator {
         precondition(self.partition.isLeading, "only a leader replicates to other regions")
         let partition = self.partition
         let known = partition.replicationCursor(to: region.region, since: region.joined)
         // Entries applied in this turn are not visible in the store yet, so the stream sends them
         // instead of the backfill.
         let start = known ?? partition.storeCursor
-        let unknown = region.isActive ? ChangeTotals() : start.totals
+        let unknown = region.isActive ? LocalWriteTotals() : start.totals
         var reader = RegionReplicator(
             region: region.region,
             joined: region.joined,
@@ -76,10 +85,16 @@ extension PartitionReplica {
             // Use now as an upper bound on the oldest commit time, then refine it from the log.
             reader.backlog.recordCommit(partition.totals, at: turn.now)
             if let first = self.firstChange(after: start) {
-                reader.backlog.correctOldestCommitTime(ordinal: first.ordinal, committedAt: first.committedAt)
+                reader.backlog.correctOldestCommitTime(
+                    ordinal: first.ordinal,
+                    committedAt: first.committedAt
+                )
             }
         }
-        reader.stream.isPaused = turn.peers.isReplicationPaused(of: self.subscribers.table, to: region.region)
+        reader.stream.isPaused = turn.peers.isReplicationPaused(
+            of: self.subscribers.table,
+            to: region.region
+        )
         reader.stream.bug = turn.settings.bug
         self.restoreOutOfOrderChanges(&reader)
         return reader
@@ -110,14 +125,18 @@ extension PartitionReplica {
         guard self.isReadyLeader else { return }
         for cursor in self.partition.outbound where !cursor.isRemoved {
             let isNeeded = self.feed.regions.contains {
-                $0.isForRegion(cursor.destination, joined: cursor.joined)
+                $0.replicatesToRegion(cursor.destination, joined: cursor.joined)
             }
             guard !isNeeded else { continue }
             // If the proposal fails because leadership was lost, the next leader repeats it.
-            let proposal = self.partition.makeCursorProposal(.forRemovedRegion(cursor.destination))
+            let proposal = self.partition.makeReplicationCursorProposal(
+                .forRemovedRegion(cursor.destination)
+            )
             _ = try? self.propose(proposal, &turn)
             let reader = PauseCheckpointID.forRegion(cursor.destination)
-            if self.partition.readers[reader] != nil { _ = self.proposePauseCheckpoint(reader, at: nil, &turn) }
+            if self.partition.readers[reader] != nil {
+                _ = self.proposePauseCheckpoint(reader, at: nil, &turn)
+            }
         }
     }
 
@@ -132,13 +151,17 @@ extension PartitionReplica {
             if self.feed.regions[index].mayHaveChangesToSend(applied: applied, now: turn.now) {
                 if self.feed.regions[index].backfill != nil { self.sendBackfill(index, &turn) }
                 self.sendChanges(toRegionAt: index, reusing: &shared, &turn)
-                if self.feed.regions[index].early.isActive { self.sendOutOfOrderChanges(index, &turn) }
+                if self.feed.regions[index].early.isActive {
+                    self.sendOutOfOrderChanges(index, &turn)
+                }
             }
             let now = turn.now
-            guard self.feed.regions[index].updateProgress(&turn.regionWindow, now: now) else { continue }
+            guard self.feed.regions[index].updateWindowAndBacklog(&turn.regionWindow, now: now)
+            else { continue }
             self.recordReplicationCursor(index, &turn)
             if self.feed.regions[index].early.isUnrecorded,
-                turn.now.since(self.feed.regions[index].early.recordedAt) >= RaftGroupTiming.earlyRecord
+                turn.now.since(self.feed.regions[index].early.recordedAt)
+                    >= RaftGroupTiming.earlyRecord
             {
                 self.recordOutOfOrderChanges(index, &turn)
             }
@@ -147,14 +170,25 @@ extension PartitionReplica {
     }
 
     /// Sends a region the entries after its cursor; `shared` is a batch that regions may reuse.
-    private func sendChanges(toRegionAt index: Int, reusing shared: inout OutboundBatch?, _ turn: inout EventLoopContext) {
+    private func sendChanges(
+        toRegionAt index: Int,
+        reusing shared: inout OutboundBatch?,
+        _ turn: inout EventLoopContext
+    ) {
         guard self.feed.regions[index].backfill == nil else { return }
-        if self.feed.regions[index].stream.rewindIfTimedOut(now: turn.now) { self.rotateDestinationNode(index, &turn) }
+        if self.feed.regions[index].stream.rewindIfTimedOut(now: turn.now) {
+            self.rotateDestinationNode(index, &turn)
+        }
         let applied = self.raft.appliedIndex
         var verdict: ((RemoteChange) -> OutboundChangeCollector.SendDecision)?
         if self.feed.regions[index].early.isActive {
             guard !self.feed.regions[index].isBlocked else { return }
-            verdict = { self.feed.regions[index].sendDecision(for: $0, schema: self.partition.descriptor.schema) }
+            verdict = {
+                self.feed.regions[index].decideWhetherToSend(
+                    $0,
+                    schema: self.partition.descriptor.schema
+                )
+            }
         }
         while self.feed.regions[index].stream.read.index < applied.value,
             let plan = self.feed.regions[index].stream.batchToSend(
@@ -163,22 +197,28 @@ extension PartitionReplica {
                 ignoresPause: verdict != nil
             )
         {
-            guard let node = self.chooseDestinationNode(for: index, &turn), self.hasSendWindowSpace(index, &turn) else {
+            guard let node = self.chooseDestinationNode(for: index, &turn),
+                self.hasSendWindowSpace(index, &turn)
+            else {
                 return
             }
             let pace = self.replicationDelayPolicy(to: self.feed.regions[index].region, turn)
-            let isShareable = verdict == nil && pace == nil && self.feed.recent.hasEntries(from: plan.from)
+            let isShareable =
+                verdict == nil && pace == nil && self.feed.recent.hasEntries(from: plan.from)
             let start = self.feed.regions[index].stream.read
             let batch: OutboundBatch
             if isShareable, let shared, shared.plan == plan, shared.start == start {
                 batch = shared
             } else {
-                guard let read = self.readReplicationBatch(plan, after: start, pace, verdict, &turn) else { return }
+                guard let read = self.readReplicationBatch(plan, after: start, pace, verdict, &turn)
+                else { return }
                 batch = read
                 if isShareable { shared = read }
             }
             if batch.isBlocked { self.feed.regions[index].early.blockedAt = batch.cursor.index + 1 }
-            guard self.sendReplicationBatch(batch, regionIndex: index, to: node, &turn), !batch.isBlocked else { return }
+            guard self.sendReplicationBatch(batch, regionIndex: index, to: node, &turn),
+                !batch.isBlocked
+            else { return }
         }
     }
 
@@ -224,7 +264,12 @@ extension PartitionReplica {
     }
 
     /// Sends a batch, and returns whether the next one may follow immediately.
-    private func sendReplicationBatch(_ batch: OutboundBatch, regionIndex index: Int, to node: NodeID, _ turn: inout EventLoopContext)
+    private func sendReplicationBatch(
+        _ batch: OutboundBatch,
+        regionIndex index: Int,
+        to node: NodeID,
+        _ turn: inout EventLoopContext
+    )
         -> Bool
     {
         precondition(self.feed.regions[index].backfill == nil, "changes follow the backfill")
@@ -232,7 +277,9 @@ extension PartitionReplica {
             batch.start.index == self.feed.regions[index].stream.read.index,
             "a batch starts at the read cursor of its stream"
         )
-        if let instant = batch.heldUntil { self.feed.regions[index].stream.delaySending(until: instant) }
+        if let instant = batch.heldUntil {
+            self.feed.regions[index].stream.delaySending(until: instant)
+        }
         guard batch.cursor.index >= batch.plan.from else {
             if batch.heldUntil != nil || batch.isBlocked { return false }
             if batch.plan.from <= self.logBounds.base.index.value,
@@ -249,15 +296,29 @@ extension PartitionReplica {
             return true
         }
         if let (ordinal, committedAt) = batch.oldest {
-            self.feed.regions[index].backlog.correctOldestCommitTime(ordinal: ordinal, committedAt: committedAt)
+            self.feed.regions[index].backlog.correctOldestCommitTime(
+                ordinal: ordinal,
+                committedAt: committedAt
+            )
         }
-        if self.feed.regions[index].stream.consumeInjectedDrop() { encoded = batch.withoutChanges }
+        if self.feed.regions[index].stream.takeInjectedBatchLoss() {
+            encoded = batch.withoutChanges
+        }
         let isNeeded = self.feed.regions[index].stream.trackOutgoingBatch(
             upTo: batch.cursor,
             bytes: batch.bytes,
             now: turn.now
         )
-        if isNeeded { self.emitEncodedBatch(encoded, range: self.partition.range, regionIndex: index, to: node, chunk: 0, &turn) }
+        if isNeeded {
+            self.emitEncodedBatch(
+                encoded,
+                range: self.partition.range,
+                regionIndex: index,
+                to: node,
+                chunk: 0,
+                &turn
+            )
+        }
         return true
     }
 
@@ -268,7 +329,14 @@ extension PartitionReplica {
         chunk: UInt64,
         _ turn: inout EventLoopContext
     ) {
-        self.emitEncodedBatch(batch.encoded, range: batch.range, regionIndex: index, to: node, chunk: chunk, &turn)
+        self.emitEncodedBatch(
+            batch.encoded,
+            range: batch.range,
+            regionIndex: index,
+            to: node,
+            chunk: chunk,
+            &turn
+        )
     }
 
     private func emitEncodedBatch(
@@ -309,7 +377,11 @@ extension PartitionReplica {
         }
     }
 
-    func recordReplicationCursor(_ index: Int, isUrgent: Bool = false, _ turn: inout EventLoopContext) {
+    func recordReplicationCursor(
+        _ index: Int,
+        isUrgent: Bool = false,
+        _ turn: inout EventLoopContext
+    ) {
         guard self.feed.regions[index].backfill == nil,
             self.feed.regions[index].stream.acknowledged.index
                 > self.feed.regions[index].stream.recorded.index,
@@ -319,13 +391,15 @@ extension PartitionReplica {
             )
         else { return }
         let record = self.feed.regions[index].makeCursorRecord(cursor)
-        let proposal = self.partition.makeCursorProposal(record)
+        let proposal = self.partition.makeReplicationCursorProposal(record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.regions[index].stream.didProposeCursor(cursor, now: turn.now)
         turn.scheduler.markDirty(self)
     }
 
-    func replicationDelayPolicy(to region: RegionID, _ turn: EventLoopContext) -> OutboundChangeCollector.DelayPolicy? {
+    func replicationDelayPolicy(to region: RegionID, _ turn: EventLoopContext)
+        -> OutboundChangeCollector.DelayPolicy?
+    {
         guard !turn.settings.replicationDelay.isNone else { return nil }
         let link = self.id.number << 8 | UInt64(region.rank)
         return .init(turn.settings.replicationDelay, link: link, now: turn.now)
@@ -345,7 +419,9 @@ extension PartitionReplica {
         _ turn: inout EventLoopContext
     ) {
         guard self.raft.isLeader,
-            let index = self.feed.regions.firstIndex(where: { $0.isForRegion(region, joined: joined) })
+            let index = self.feed.regions.firstIndex(where: {
+                $0.replicatesToRegion(region, joined: joined)
+            })
         else { return }
         let range = self.partition.range
         // Always use the first partition's leader, so that batches take one route and stay in
@@ -356,23 +432,36 @@ extension PartitionReplica {
         switch outcome {
         case .notAccepted:
             self.feed.regions[index].stream.handleReceiverUnavailable()
-            self.feed.regions[index].backfill?.capBackoff(now: turn.now)
-            self.feed.regions[index].early.scheduleResend(by: turn.now + RaftGroupTiming.backfillRetry)
+            self.feed.regions[index].backfill?.capRetryBackoff(now: turn.now)
+            self.feed.regions[index].early.scheduleResend(
+                by: turn.now + RaftGroupTiming.backfillRetry
+            )
         case .applied(let ordinal):
             let have = self.feed.regions[index].recordAcknowledgement(ordinal, for: keys, of: range)
             self.feed.regions[index].stream.acknowledge(upTo: have)
         case .gap(let ordinal, let sentAt):
             let have = self.feed.regions[index].recordAcknowledgement(ordinal, for: keys, of: range)
-            if !self.feed.regions[index].stream.handleGap(have: have, sentAt: sentAt) {
+            if !self.feed.regions[index].stream.handleSequenceGap(
+                receivedUpTo: have,
+                sentAt: sentAt
+            ) {
                 self.restartWithBackfill(index, &turn)
             }
         case .appliedChunk(let chunk):
             self.feed.regions[index].early.acknowledgeBatch(chunk, for: keys, of: range)
-            guard self.feed.regions[index].backfill?.acknowledgeChunk(chunk, for: keys, of: range) == true
+            guard
+                self.feed.regions[index].backfill?.acknowledgeChunk(chunk, for: keys, of: range)
+                    == true
             else { break }
             self.advanceBackfill(index, &turn)
         case .changeCount(let query, let partition, let changes):
-            self.horizon?.recordResponse(to: query, from: self.feed.regions[index], partition: partition, keys: keys, changes: changes)
+            self.horizon?.recordResponse(
+                to: query,
+                from: self.feed.regions[index],
+                partition: partition,
+                keys: keys,
+                changes: changes
+            )
         }
         turn.scheduler.markDirty(self)
     }
@@ -421,10 +510,18 @@ extension PartitionReplica {
             self.rotateDestinationNode(index, &turn)
             backfill.timeout = min(2 * backfill.timeout, RaftGroupTiming.backfillRetryMax)
         }
-        guard let chunk = backfill.inFlight, let node = self.chooseDestinationNode(for: index, &turn) else { return }
+        guard let chunk = backfill.inFlight,
+            let node = self.chooseDestinationNode(for: index, &turn)
+        else { return }
         backfill.retryAt = turn.now + backfill.timeout
         self.feed.regions[index].backfill = backfill
-        self.emitChangeBatch(chunk.batch, regionIndex: index, to: node, chunk: backfill.chunk, &turn)
+        self.emitChangeBatch(
+            chunk.batch,
+            regionIndex: index,
+            to: node,
+            chunk: backfill.chunk,
+            &turn
+        )
     }
 
     private func readBackfillChunk(
@@ -442,7 +539,7 @@ extension PartitionReplica {
             excluding: backfill.excludedRegions,
             store: turn.store
         )
-        let extent: ChangeBatch.SequenceCoverage =
+        let extent: ChangeBatch.ChangeSequenceRange =
             read.next == nil ? .backfilled(upTo: backfill.start.totals.changes) : .backfill
         return RegionBackfill.Chunk(
             batch: ChangeBatch(
@@ -470,7 +567,7 @@ extension PartitionReplica {
         }
         // Record the cursor, so that a new leader resumes here and the replica can become active.
         let record = self.feed.regions[index].makeCursorRecord(backfill.start)
-        let proposal = self.partition.makeCursorProposal(record)
+        let proposal = self.partition.makeReplicationCursorProposal(record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
         self.feed.regions[index].backfill = nil
         self.feed.regions[index].stream.restart(from: backfill.start)
@@ -489,7 +586,9 @@ extension PartitionReplica {
     }
 
     /// Returns whether `node` is the current replication target in its region.
-    public func isReplicating(to node: NodeID) -> Bool { self.feed.regions.contains { $0.leader == node } }
+    public func isReplicating(to node: NodeID) -> Bool {
+        self.feed.regions.contains { $0.leader == node }
+    }
 
     /// Pauses or resumes replication to each region; the log retains the unsent changes.
     public func applyReplicationPauses(_ turn: inout EventLoopContext) {
@@ -515,7 +614,8 @@ extension PartitionReplica {
     func scheduleReplication(_ turn: inout EventLoopContext) {
         guard !self.feed.regions.isEmpty else { return }
         let applied = self.raft.appliedIndex.value
-        if self.feed.regions.contains(where: { $0.hasPendingWork(applied: applied, now: turn.now) }) {
+        if self.feed.regions.contains(where: { $0.hasPendingWork(applied: applied, now: turn.now) })
+        {
             turn.scheduler.markDirty(self)
         }
     }
@@ -536,13 +636,18 @@ extension PartitionReplica {
 
     /// Returns whether a new region's backfill is complete and recorded.
     public func hasBackfilled(_ region: RegionID, joined: HybridTimestamp) -> Bool {
-        self.feed.regions.contains { $0.isForRegion(region, joined: joined) && $0.backfill == nil }
+        self.feed.regions.contains {
+            $0.replicatesToRegion(region, joined: joined) && $0.backfill == nil
+        }
             && self.partition.replicationCursor(to: region, since: joined) != nil
     }
 
     /// Returns the token up to which a region has acknowledged the backfill; nil on a follower.
     public func backfillPosition(to region: RegionID, joined: HybridTimestamp) -> UInt64? {
-        guard self.isReadyLeader, let reader = self.feed.regions.first(where: { $0.isForRegion(region, joined: joined) })
+        guard self.isReadyLeader,
+            let reader = self.feed.regions.first(where: {
+                $0.replicatesToRegion(region, joined: joined)
+            })
         else { return nil }
         guard let backfill = reader.backfill else { return .max }
         return backfill.after?.token ?? 0
@@ -555,11 +660,13 @@ extension PartitionReplica {
         if self.partition.stage == .closed {
             // Once the children serve, they are responsible for regions that joined later.
             guard self.lineage.isRetired else { return false }
-            let isOwed = self.destinationRegions.contains { $0.region == region && $0.joined == joined }
+            let isOwed = self.destinationRegions.contains {
+                $0.region == region && $0.joined == joined
+            }
             guard isOwed else { return true }
         }
         return self.feed.regions.contains {
-            $0.isForRegion(region, joined: joined) && $0.backfill == nil
+            $0.replicatesToRegion(region, joined: joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals == self.partition.totals
         }
     }

@@ -26,7 +26,7 @@ extension PartitionReplica {
     /// Opens and closes shards to match the catalog, and rolls over those that are full or old.
     ///
     /// `rolls` forces a rollover of the shard that started at that log index.
-    func reconcileShards(rolls: UInt64? = nil, _ turn: inout EventLoopContext) {
+    func reconcileStreamShards(rollingOver: UInt64? = nil, _ turn: inout EventLoopContext) {
         guard self.isReadyLeader, self.partition.descriptor.entriesOf == nil else { return }
         self.applyStreamPause(&turn)
         var limits = turn.settings.shardLimits
@@ -39,7 +39,7 @@ extension PartitionReplica {
             self.subscribers.stream,
             catalog: self.subscribers.version,
             seals: self.subscribers.isSealed,
-            rolls: rolls,
+            rolls: rollingOver,
             limits,
             turn.clocks
         )
@@ -105,10 +105,15 @@ extension PartitionReplica {
     // MARK: Reader checkpoints
 
     /// Returns a reader's replicated checkpoint, or nil for a new reader.
-    public func readerCheckpoint(for reader: UInt64) -> StreamReaderCheckpoint? { self.partition.readers[reader] }
+    public func readerCheckpoint(for reader: UInt64) -> StreamReaderCheckpoint? {
+        self.partition.readers[reader]
+    }
 
     /// Proposes a reader's checkpoint, or returns false if the caller must retry.
-    public func proposeCheckpoint(_ checkpoint: StreamReaderCheckpoint, _ turn: inout EventLoopContext) -> Bool {
+    public func proposeReaderCheckpoint(
+        _ checkpoint: StreamReaderCheckpoint,
+        _ turn: inout EventLoopContext
+    ) -> Bool {
         guard self.isReadyLeader else { return false }
         return (try? self.propose(self.partition.makeCheckpointProposal(checkpoint), &turn)) != nil
     }
@@ -124,7 +129,7 @@ extension PartitionReplica {
         }
     }
 
-    /// Reads records from `findStreamPosition` on, in the shard that starts at log index `start`.
+    /// Reads records from `position` on, in the shard that starts at log index `start`.
     ///
     /// Only entries visible in the store are returned, because those applied in this turn may still
     /// be lost. The page ends after `logBytesMax` bytes of log, even if they hold no changes, and
@@ -150,12 +155,16 @@ extension PartitionReplica {
             let entries = self.stored.log.entries(
                 LogIndex(next.entry),
                 through: LogIndex(last),
-                bytesMax: min(isHidden ? 4 << 10 : RaftGroupLimits.batchBytes, logBytesMax - logBytes)
+                bytesMax: min(
+                    isHidden ? 4 << 10 : RaftGroupLimits.batchBytes,
+                    logBytesMax - logBytes
+                )
             )
             if let failure = self.stored.log.failure { throw .store(failure) }
             guard let entries else { throw .noShard }
             for entry in entries {
-                for record in try Self.decodeStreamRecords(of: entry) where record.position >= next {
+                for record in try Self.decodeStreamRecords(of: entry) where record.position >= next
+                {
                     if let hidden, record.position >= hidden {
                         page.next = record.position
                         return page
@@ -178,7 +187,9 @@ extension PartitionReplica {
         return page
     }
 
-    private static func decodeStreamRecords(of entry: Entry) throws(StreamReadError) -> [StreamRecord] {
+    private static func decodeStreamRecords(of entry: Entry) throws(StreamReadError)
+        -> [StreamRecord]
+    {
         guard entry.kind == .command else { return [] }
         do throws(StoreError) {
             return try StreamRecord.decodeAll(in: entry.payload, at: entry.index.value)

@@ -5,12 +5,18 @@ public import Primitives
 /// Collects a global table's tombstones once no delayed write can resurrect their items.
 extension PartitionReplica {
     /// Scans the next slice of the partition for tombstones older than `before`.
-    public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout EventLoopContext) {
+    public func sweepTombstones(
+        before: UInt64,
+        every period: Nanoseconds,
+        _ turn: inout EventLoopContext
+    ) {
         // The period may have become shorter.
         self.tombstoneSweep.nextAt = min(self.tombstoneSweep.nextAt, turn.now + period)
         guard self.partition.tombstoneCount > 0, self.isReadyLeader,
-            self.tombstoneSweep.nextAt <= turn.now, !self.subscribers.hasLeavingRegion, self.acceptsWrites,
-            !self.lineage.awaitsRegions, self.horizon == nil || self.pollTombstoneHorizon(&turn)
+            self.tombstoneSweep.nextAt <= turn.now, !self.subscribers.hasLeavingRegion,
+            self.acceptsWrites,
+            !self.lineage.awaitsRegions,
+            self.horizon == nil || self.pollTombstonePurgeBarrier(&turn)
         else { return }
         let partition = self.partition
         do throws(StoreError) {
@@ -22,7 +28,7 @@ extension PartitionReplica {
             if let proposal = found.proposal {
                 // Query other regions only once an old tombstone is found.
                 guard self.horizon != nil || turn.settings.bug == .tombstoneDroppedByAge else {
-                    self.horizon = TombstoneHorizon(
+                    self.horizon = TombstonePurgeBarrier(
                         time: before,
                         changes: partition.totals.changes,
                         query: turn.random.next()
@@ -42,13 +48,13 @@ extension PartitionReplica {
     }
 
     /// Returns whether the horizon is reached, and queries the regions that have not confirmed it.
-    private func pollTombstoneHorizon(_ turn: inout EventLoopContext) -> Bool {
+    private func pollTombstonePurgeBarrier(_ turn: inout EventLoopContext) -> Bool {
         precondition(!self.subscribers.hasLeavingRegion, "tombstones stay while a region leaves")
         precondition(!self.lineage.awaitsRegions, "tombstones stay while a parent replicates")
         guard let horizon = self.horizon else { return false }
         let (inbound, range) = (self.partition.inbound, self.partition.range)
         let awaited = self.feed.regions.indices.filter {
-            !horizon.isReached(by: self.feed.regions[$0], in: range, cursors: inbound)
+            !horizon.hasReceivedAllWrites(from: self.feed.regions[$0], in: range, cursors: inbound)
         }
         guard !awaited.isEmpty, horizon.nextQueryAt <= turn.now else { return awaited.isEmpty }
         self.horizon?.nextQueryAt = turn.now + RaftGroupTiming.horizonRetry

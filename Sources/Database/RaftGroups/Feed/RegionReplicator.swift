@@ -24,21 +24,28 @@ struct RegionReplicator {
     /// Records that the region has applied the changes to `keys` up to `ordinal`.
     ///
     /// - Returns: The ordinal reached for all of `range`, which is at most `ordinal`.
-    mutating func recordAcknowledgement(_ ordinal: UInt64, for keys: KeyRange, of range: KeyRange) -> UInt64 {
+    mutating func recordAcknowledgement(_ ordinal: UInt64, for keys: KeyRange, of range: KeyRange)
+        -> UInt64
+    {
         guard let shared = keys.intersection(range), shared != range else { return ordinal }
         self.remoteProgress.advance(shared, to: ordinal)
-        let all = max(self.remoteProgress.minimumProgress(in: range), self.stream.acknowledged.totals.changes)
+        let all = max(
+            self.remoteProgress.minimumProgress(in: range),
+            self.stream.acknowledged.totals.changes
+        )
         return min(ordinal, all)
     }
 
     /// Returns whether the reader may have something to send; in most turns it has not.
     mutating func mayHaveChangesToSend(applied: UInt64, now: Instant) -> Bool {
         self.backfill != nil || self.early.isActive
-            || self.stream.pollForWork(now: now, lastCommitted: applied)
+            || self.stream.pollUnreadOrTimedOut(now: now, lastCommitted: applied)
     }
 
     /// Updates the window and the backlog from the stream, and returns whether a record may be due.
-    mutating func updateProgress(_ window: inout ReplicationSendWindow, now: Instant) -> Bool {
+    mutating func updateWindowAndBacklog(_ window: inout ReplicationSendWindow, now: Instant)
+        -> Bool
+    {
         window.updateBytesInFlight(of: &self)
         guard self.backfill == nil else { return self.early.isUnrecorded }
         let totals = self.stream.acknowledged.totals
@@ -48,9 +55,11 @@ struct RegionReplicator {
     }
 
     /// Returns whether the replicator belongs to this membership of its region.
-    func isForRegion(_ member: ChangeFeedSubscribers.Region) -> Bool { self.isForRegion(member.region, joined: member.joined) }
+    func replicatesToRegion(_ member: ChangeFeedSubscribers.Region) -> Bool {
+        self.replicatesToRegion(member.region, joined: member.joined)
+    }
 
-    func isForRegion(_ region: RegionID, joined: HybridTimestamp) -> Bool {
+    func replicatesToRegion(_ region: RegionID, joined: HybridTimestamp) -> Bool {
         self.region == region && self.joined == joined
     }
 
@@ -97,7 +106,8 @@ struct RegionBackfill {
         var acknowledged = KeyRangeProgress()
     }
 
-    init(besides excludedRegions: [ReplicaMembership], start: ReplicationCursor, firstChunk: UInt64) {
+    init(besides excludedRegions: [ReplicaMembership], start: ReplicationCursor, firstChunk: UInt64)
+    {
         self.excludedRegions = excludedRegions
         self.start = start
         self.chunk = max(1, firstChunk)
@@ -106,14 +116,15 @@ struct RegionBackfill {
     /// Records that the remote partition with `keys` has applied a chunk.
     ///
     /// - Returns: Whether all partitions have applied the chunk in flight.
-    mutating func acknowledgeChunk(_ chunk: UInt64, for keys: KeyRange, of range: KeyRange) -> Bool {
+    mutating func acknowledgeChunk(_ chunk: UInt64, for keys: KeyRange, of range: KeyRange) -> Bool
+    {
         guard chunk == self.chunk else { return false }
         self.inFlight?.acknowledged.advance(keys, to: 1)
         return self.inFlight?.acknowledged.covers(range) == true
     }
 
     /// Caps the backoff after a chunk arrived but was not accepted, since the link is not slow.
-    mutating func capBackoff(now: Instant) {
+    mutating func capRetryBackoff(now: Instant) {
         self.timeout = min(self.timeout, RaftGroupTiming.backfillRetryNotAccepted)
         self.retryAt = min(self.retryAt, now + RaftGroupTiming.backfillRetryNotAccepted)
     }

@@ -8,7 +8,7 @@ public import Primitives
 /// the first and last item, and the reads in between.
 public struct RemoteTransactionTracker: Sendable {
     public struct Entry: Sendable {
-        public let transaction: TransactionTag
+        public let transaction: OriginTransactionInfo
         public let source: RegionID
         /// The number of items that arrived here, in this version or a newer one.
         public fileprivate(set) var count = 0
@@ -33,7 +33,11 @@ public struct RemoteTransactionTracker: Sendable {
     /// Whether reads were evicted, so that their count is a lower bound.
     public var hasEvictedReads: Bool { self.onlyRead.evictedUntil > 0 }
 
-    mutating func recordArrival(_ tag: TransactionTag, from source: RegionID, at now: Instant) {
+    mutating func recordArrival(
+        _ tag: OriginTransactionInfo,
+        from source: RegionID,
+        at now: Instant
+    ) {
         // A transaction with one write cannot be partially visible.
         guard tag.writes > 1 else { return }
         self.arrived.updateEntry(for: tag, source: source) {
@@ -44,7 +48,7 @@ public struct RemoteTransactionTracker: Sendable {
     }
 
     /// Records a client's read of an item that another region's transaction wrote.
-    mutating func recordRead(_ tag: TransactionTag, from source: RegionID, at now: Instant) {
+    mutating func recordRead(_ tag: OriginTransactionInfo, from source: RegionID, at now: Instant) {
         guard tag.writes > 1 else { return }
         func appendReadTime(_ entry: inout Entry) {
             if entry.reads.count < TransactionRingBuffer.readsMax { entry.reads.append(now) }
@@ -76,7 +80,7 @@ private struct TransactionRingBuffer {
     func contains(_ id: TransactionID) -> Bool { self.positions[id] != nil }
 
     mutating func updateEntry(
-        for tag: TransactionTag,
+        for tag: OriginTransactionInfo,
         source: RegionID,
         _ change: (inout RemoteTransactionTracker.Entry) -> Void
     ) {

@@ -16,7 +16,11 @@ public struct ReplicationLagMeters {
     public private(set) var recent: [(source: RegionID, arrivals: RecentReplicationLag)] = []
 
     /// Records the lag of an applied replication batch.
-    mutating func recordApplied(_ batch: ApplyResult.RemoteBatchInfo, of table: TableID, at now: Instant) {
+    mutating func recordApplied(
+        _ batch: ApplyResult.RemoteBatchInfo,
+        of table: TableID,
+        at now: Instant
+    ) {
         guard !batch.committedAt.isEmpty else { return }
         let known = self.entries.firstIndex { $0.source == batch.source && $0.table == table }
         let index = known ?? self.entries.count
@@ -37,7 +41,9 @@ public struct ReplicationLagMeters {
     }
 
     /// The lags of the changes that have arrived since the last call.
-    public mutating func takeUnreportedLags() -> [(table: TableID, source: RegionID, lags: Histogram)] {
+    public mutating func takeUnreportedLags() -> [(
+        table: TableID, source: RegionID, lags: Histogram
+    )] {
         self.entries.indices.filter { !self.entries[$0].unreported.isEmpty }.map { index in
             let entry = self.entries[index]
             self.entries[index].unreported = Histogram()
@@ -51,7 +57,9 @@ public struct ReplicationLagMeters {
         return self.recent.count - 1
     }
 
-    public mutating func removeTable(_ table: TableID) { self.entries.removeAll { $0.table == table } }
+    public mutating func removeTable(_ table: TableID) {
+        self.entries.removeAll { $0.table == table }
+    }
 }
 
 /// The lag of the indexes of tables with partitions led on a node.

@@ -6,7 +6,7 @@ public import RequestFaults
 ///
 /// They name tables, so they also apply to tables that are created later.
 public struct ChangeFeedPauses: Equatable, Sendable {
-    public struct Key: Equatable, Sendable {
+    public struct KeyPause: Equatable, Sendable {
         /// Nil means all tables.
         public var table: String?
         public var region: RegionID
@@ -17,7 +17,7 @@ public struct ChangeFeedPauses: Equatable, Sendable {
         }
     }
 
-    public struct Index: Equatable, Sendable {
+    public struct IndexPause: Equatable, Sendable {
         public var table: String
         /// Nil means all global indexes of the table.
         public var index: String?
@@ -25,12 +25,12 @@ public struct ChangeFeedPauses: Equatable, Sendable {
         public init(table: String, index: String?) { (self.table, self.index) = (table, index) }
     }
 
-    public var keys: [Key]
-    public var indexes: [Index]
+    public var keys: [KeyPause]
+    public var indexes: [IndexPause]
     /// The tables whose streams are paused.
     public var streams: [String]
 
-    public init(keys: [Key] = [], indexes: [Index] = [], streams: [String] = []) {
+    public init(keys: [KeyPause] = [], indexes: [IndexPause] = [], streams: [String] = []) {
         (self.keys, self.indexes, self.streams) = (keys, indexes, streams)
     }
 

@@ -14,7 +14,7 @@ struct OutOfOrderChanges {
         /// Identifies the batch in acknowledgements.
         let chunk: UInt64
         var changes: [RemoteChange] = []
-        var runs: [ChangeRangeSet.Run] = []
+        var runs: [ChangeRangeSet.ContiguousRange] = []
         var bytes = 0
         /// The key ranges of the destination's partitions that have applied it.
         var applied = KeyRangeProgress()
@@ -46,7 +46,7 @@ struct OutOfOrderChanges {
 
     /// Whether a change is neither delivered nor in a batch.
     func isUnsent(_ ordinal: UInt64) -> Bool {
-        self.delivered.findRun(containing: ordinal) == nil && !self.inFlight.contains(ordinal)
+        self.delivered.findRange(containing: ordinal) == nil && !self.inFlight.contains(ordinal)
     }
 
     func isKeyPaused(_ key: ItemKey, schema: KeySchema) -> Bool {
@@ -99,8 +99,12 @@ extension RegionReplicator {
     var isBlocked: Bool { self.early.blockedAt == self.stream.read.index + 1 }
 
     /// Decides what the ordered stream does with a change.
-    func sendDecision(for change: RemoteChange, schema: KeySchema) -> OutboundChangeCollector.SendDecision {
-        guard self.early.delivered.findRun(containing: change.ordinal) == nil else { return .omit }
+    func decideWhetherToSend(_ change: RemoteChange, schema: KeySchema)
+        -> OutboundChangeCollector.SendDecision
+    {
+        guard self.early.delivered.findRange(containing: change.ordinal) == nil else {
+            return .omit
+        }
         let mayLeave =
             !self.stream.isPaused && self.early.isUnsent(change.ordinal)
             && !self.early.isKeyPaused(ItemKey(trusted: change.key), schema: schema)

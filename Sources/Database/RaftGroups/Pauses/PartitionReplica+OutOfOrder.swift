@@ -40,7 +40,9 @@ extension PartitionReplica {
     }
 
     /// Enqueues the changes after a paused one that no key pattern matches.
-    private func collectUnpausedChanges(_ index: Int, _ turn: inout EventLoopContext) throws(StoreError) {
+    private func collectUnpausedChanges(_ index: Int, _ turn: inout EventLoopContext)
+        throws(StoreError)
+    {
         func withReplicator<Value>(_ read: (RegionReplicator) -> Value) -> Value {
             read(self.feed.regions[index])
         }
@@ -90,7 +92,9 @@ extension PartitionReplica {
         }
         reader.early.isUnrecorded = true
         var bytes = ByteReader(record.state)
-        guard reader.backfill == nil, (try? HybridTimestamp(from: &bytes)) == reader.joined else { return }
+        guard reader.backfill == nil, (try? HybridTimestamp(from: &bytes)) == reader.joined else {
+            return
+        }
         reader.early.delivered = (try? ChangeRangeSet(from: &bytes)) ?? ChangeRangeSet()
     }
 
@@ -108,7 +112,8 @@ extension PartitionReplica {
         }
         let reader = PauseCheckpointID.forRegion(self.feed.regions[index].region)
         let position = state.map { _ in StreamPosition(number: .max) }
-        guard self.proposePauseCheckpoint(reader, at: position, state: state?.bytes ?? [], &turn) else { return }
+        guard self.proposePauseCheckpoint(reader, at: position, state: state?.bytes ?? [], &turn)
+        else { return }
         self.feed.regions[index].early.isUnrecorded = false
         self.feed.regions[index].early.recordedAt = turn.now
     }

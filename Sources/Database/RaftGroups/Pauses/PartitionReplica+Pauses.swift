@@ -25,7 +25,7 @@ struct StreamPauseState {
 
 /// Applies the node's pauses to the readers of the change feed.
 extension PartitionReplica {
-    /// Follows ``Turn/pauses``, and records the cursors that a pause stops.
+    /// Follows ``EventLoopContext/pauses``, and records the cursors that a pause stops.
     ///
     /// Without that record, the next leader would list the last second's changes as pending.
     public func applyFeedPauses(_ turn: inout EventLoopContext) {
@@ -36,11 +36,11 @@ extension PartitionReplica {
         let isPaused =
             self.feed.regions.contains { $0.stream.isPaused || !$0.early.patterns.isEmpty }
             || self.feed.indexes.contains(where: \.isPaused)
-        if isPaused { self.recordAllCursors(&turn) }
+        if isPaused { self.checkpointFeedCursors(&turn) }
     }
 
     /// Proposes the cursors of all regions and indexes now, instead of within a second.
-    public func recordAllCursors(_ turn: inout EventLoopContext) {
+    public func checkpointFeedCursors(_ turn: inout EventLoopContext) {
         for slot in self.feed.regions.indices { self.recordOutOfOrderChanges(slot, &turn) }
         for id in self.feed.indexes.map(\.id) { self.recordIndexCursor(id, isUrgent: true, &turn) }
     }
@@ -51,7 +51,8 @@ extension PartitionReplica {
     func applyKeyPauses(_ slot: Int, _ turn: EventLoopContext) {
         let region = self.feed.regions[slot].region
         let patterns =
-            self.subscribers.isLeaving ? [] : turn.pauses.pausedKeyPatterns(of: self.subscribers.table, to: region)
+            self.subscribers.isLeaving
+            ? [] : turn.pauses.pausedKeyPatterns(of: self.subscribers.table, to: region)
         self.feed.regions[slot].early.blockedAt = nil
         guard patterns != self.feed.regions[slot].early.patterns else { return }
         self.feed.regions[slot].early.patterns = patterns

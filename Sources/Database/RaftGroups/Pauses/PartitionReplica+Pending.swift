@@ -47,7 +47,9 @@ extension PartitionReplica {
             guard found.count < limit, entry < entries.upperBound else { return nil }
             // Early deliveries can fill most of the log behind a paused item.
             guard case .region(let region) = destination, let last = changes.last?.totals?.after,
-                let run = self.findReplicator(for: region)?.early.delivered.findRun(containing: last.changes)
+                let run = self.findReplicator(for: region)?.early.delivered.findRange(
+                    containing: last.changes
+                )
             else { return entry + 1 }
             return max(entry + 1, run.lastEntry)
         }
@@ -60,7 +62,8 @@ extension PartitionReplica {
 
     private func firstPendingEntry(for destination: FeedDestination) -> UInt64? {
         switch destination {
-        case .region(let region): self.findReplicator(for: region).map { $0.stream.acknowledged.index + 1 }
+        case .region(let region):
+            self.findReplicator(for: region).map { $0.stream.acknowledged.index + 1 }
         case .index: self.feed.indexes.first { $0.destination == destination }.map { $0.read + 1 }
         case .stream:
             // The log before the first shard may be compacted.
@@ -77,7 +80,7 @@ extension PartitionReplica {
             guard let reader = self.findReplicator(for: region) else { return nil }
             guard let ordinal = change.totals?.after.changes else { return false }
             return ordinal > reader.stream.acknowledged.totals.changes
-                && reader.early.delivered.findRun(containing: ordinal) == nil
+                && reader.early.delivered.findRange(containing: ordinal) == nil
         case .index:
             return self.feed.indexes.first { $0.destination == destination }
                 .map { change.position.entry > $0.read && change.affectsIndex($0.definition) }
@@ -113,9 +116,16 @@ extension PartitionReplica {
         }
     }
 
-    private func releasePausedChanges(_ changes: [LoggedChange], to region: RegionID, _ turn: inout EventLoopContext) {
+    private func releasePausedChanges(
+        _ changes: [LoggedChange],
+        to region: RegionID,
+        _ turn: inout EventLoopContext
+    ) {
         // Replication without an encryption key is impossible, not paused.
-        guard !turn.peers.keylessTables.contains(TableReplicationPause(of: self.subscribers.table, to: region)),
+        guard
+            !turn.peers.keylessTables.contains(
+                TableReplicationPause(of: self.subscribers.table, to: region)
+            ),
             let index = self.feed.regions.firstIndex(where: { $0.region == region })
         else { return }
         for change in changes {

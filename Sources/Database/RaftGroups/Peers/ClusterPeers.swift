@@ -33,7 +33,11 @@ public struct ClusterPeers {
         let neighbours = regions.indices.filter { regions[$0] == region }.map { NodeID(UInt16($0)) }
         self.regions = regions
         self.localNode = localNode
-        self.liveness = PeerLiveness(peers: neighbours.filter { $0 != localNode }, now: now, bug: bug)
+        self.liveness = PeerLiveness(
+            peers: neighbours.filter { $0 != localNode },
+            now: now,
+            bug: bug
+        )
         self.connected = regions.map { _ in false }
     }
 

@@ -12,7 +12,7 @@ public import Primitives
 /// higher term notifies its former leader on the same ordered stream before its next
 /// acknowledgement. Second, a follower that declared its leader lost follows it again before
 /// acknowledging its next heartbeat. Third, after a connection breaks, the leader counts a follower
-/// only once it has acknowledged an append (`Replica.isConfirmed`).
+/// only once it has acknowledged an append (`Replica.isLeadershipConfirmed`).
 public struct PeerLiveness {
     /// The liveness state of another node in the region.
     public struct Peer {
@@ -67,7 +67,7 @@ public struct PeerLiveness {
     public init(peers: [NodeID], now: Instant, bug: InjectedBug? = nil) {
         self.bug = bug
         self.peers = peers.map { Peer(node: $0, lastContact: now, acknowledgedAt: now) }
-        self.quietUntil = now + NodeTiming.lease
+        self.quietUntil = now + FailoverTiming.lease
     }
 
     public subscript(node: NodeID) -> Peer? { self.peers.first { $0.node == node } }
@@ -93,7 +93,9 @@ public struct PeerLiveness {
     /// Records a heartbeat from `node` and the lease that acknowledging it grants.
     ///
     /// - Returns: Whether the node has returned or restarted.
-    public mutating func recordHeartbeat(from node: NodeID, boot: UInt64, now: Instant) -> RecoveryKind {
+    public mutating func recordHeartbeat(from node: NodeID, boot: UInt64, now: Instant)
+        -> RecoveryKind
+    {
         var kind = RecoveryKind.none
         // An isolated node cannot lead. It gets a response but still counts as silent.
         guard boot != 0 else { return kind }
@@ -103,7 +105,7 @@ public struct PeerLiveness {
             if peer.boot != boot || peer.isLost { peer.aliveSince = now }
             peer.boot = boot
             peer.lastContact = now
-            peer.promisedUntil = now + NodeTiming.lease
+            peer.promisedUntil = now + FailoverTiming.lease
             peer.isLost = false
             peer.isFollowed = false
         }
@@ -119,7 +121,7 @@ public struct PeerLiveness {
             peer.acknowledgedAt = now
             peer.hasInboundConnection = true
             guard isPromise else { return }
-            let until = since + (NodeTiming.lease - NodeTiming.leaseMargin)
+            let until = since + (FailoverTiming.lease - FailoverTiming.leaseMargin)
             peer.leaseUntil = max(peer.leaseUntil, until)
         }
     }
@@ -136,10 +138,14 @@ public struct PeerLiveness {
         }
     }
 
-    public mutating func markConnected(_ node: NodeID) { self.updatePeer(node) { $0.isConnected = true } }
+    public mutating func markConnected(_ node: NodeID) {
+        self.updatePeer(node) { $0.isConnected = true }
+    }
 
     /// Records that `node` opened its connection to this node.
-    public mutating func markInboundConnected(_ node: NodeID) { self.updatePeer(node) { $0.hasInboundConnection = true } }
+    public mutating func markInboundConnected(_ node: NodeID) {
+        self.updatePeer(node) { $0.hasInboundConnection = true }
+    }
 
     public mutating func markDisconnected(_ node: NodeID, now: Instant) {
         self.updatePeer(node) { peer in
@@ -164,7 +170,9 @@ public struct PeerLiveness {
 
     /// Returns the number of stable peers that have not acknowledged a recent heartbeat.
     public func unresponsiveCount(now: Instant) -> Int {
-        self.peers.count { !$0.isTransient && now.since($0.acknowledgedAt) > NodeTiming.failureTimeout }
+        self.peers.count {
+            !$0.isTransient && now.since($0.acknowledgedAt) > FailoverTiming.failureTimeout
+        }
     }
 
     /// Returns the peers that have not acknowledged a heartbeat within `span`.
@@ -176,7 +184,9 @@ public struct PeerLiveness {
     ///
     /// An isolated node may look healthy from outside but can do nothing that needs a quorum.
     public func isIsolated(now: Instant) -> Bool {
-        let responsive = self.peers.count { now.since($0.acknowledgedAt) <= NodeTiming.failureTimeout }
+        let responsive = self.peers.count {
+            now.since($0.acknowledgedAt) <= FailoverTiming.failureTimeout
+        }
         return responsive + 1 <= self.unresponsiveCount(now: now)
     }
 
@@ -189,7 +199,7 @@ public struct PeerLiveness {
         for index in self.peers.indices
         where !self.peers[index].isLost || self.peers[index].isFollowed {
             let peer = self.peers[index]
-            let isSilent = now.since(peer.lastContact) > NodeTiming.failureTimeout
+            let isSilent = now.since(peer.lastContact) > FailoverTiming.failureTimeout
             let isGone = !peer.isConnected && now >= peer.promisedUntil
             if now >= self.quietUntil, isGone || isSilent {
                 self.peers[index].isLost = true
@@ -206,20 +216,20 @@ public struct PeerLiveness {
     public var nextLoss: Instant? {
         var first = Instant.distantFuture
         for peer in self.peers where !peer.isLost || peer.isFollowed {
-            first = min(first, peer.lastContact + NodeTiming.failureTimeout)
+            first = min(first, peer.lastContact + FailoverTiming.failureTimeout)
             if !peer.isConnected { first = min(first, peer.promisedUntil) }
         }
         return first == .distantFuture ? nil : max(first, self.quietUntil)
     }
 
-    public func isLost(_ node: NodeID) -> Bool { self[node]?.isLost ?? false }
+    public func isNodeLost(_ node: NodeID) -> Bool { self[node]?.isLost ?? false }
 
     /// Returns false if `node` is lost or has not acknowledged a recent heartbeat.
     ///
     /// Nodes of other regions are not monitored and always count as responsive.
     public func isResponsive(_ node: NodeID, now: Instant) -> Bool {
         guard let peer = self[node] else { return true }
-        return !peer.isLost && now.since(peer.acknowledgedAt) <= NodeTiming.failureTimeout
+        return !peer.isLost && now.since(peer.acknowledgedAt) <= FailoverTiming.failureTimeout
     }
 
     /// Returns whether `node` is responsive and has a connection on which to respond.

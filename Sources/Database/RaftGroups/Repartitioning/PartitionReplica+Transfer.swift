@@ -26,7 +26,9 @@ extension PartitionReplica {
 
     /// Whether indexes and regions have all changes, according to the catalog or the partition's
     /// log.
-    var isFullyConsumed: Bool { self.lineage.isFullyDelivered || self.partition.transfer?.isEmptied == true }
+    var isFullyConsumed: Bool {
+        self.lineage.isFullyDelivered || self.partition.transfer?.isEmptied == true
+    }
 
     /// Starts or stops the transfer, and updates its record in the log, to match the catalog.
     func reconcileChildTransfer(_ turn: inout EventLoopContext) {
@@ -52,12 +54,14 @@ extension PartitionReplica {
         let record = partition.pending.transfer
         switch partition.pending.stage {
         case .inheriting: return nil
-        case .closed: return self.lineage.isFullyDelivered && record?.isEmptied == false ? .emptied : nil
+        case .closed:
+            return self.lineage.isFullyDelivered && record?.isEmptied == false ? .emptied : nil
         case .open:
             guard record?.repartition != self.lineage.repartition,
                 self.lineage.catalogVersion >= record?.catalog ?? 0
             else { return nil }
-            return self.lineage.repartition.map { .began($0, catalog: self.lineage.catalogVersion) } ?? .abandoned
+            return self.lineage.repartition.map { .began($0, catalog: self.lineage.catalogVersion) }
+                ?? .abandoned
         }
     }
 
@@ -67,12 +71,18 @@ extension PartitionReplica {
     public func transferToChildren(_ turn: inout EventLoopContext) {
         guard self.isReadyLeader else { return }
         let stage = self.partition.stage
-        if self.readersStage != stage { self.openChangeFeedReaders(&turn) } else { self.reconcileChildTransfer(&turn) }
+        if self.readersStage != stage {
+            self.openChangeFeedReaders(&turn)
+        } else {
+            self.reconcileChildTransfer(&turn)
+        }
         guard let reader = self.feed.transfer, reader.phase != .transferred else { return }
         turn.scheduler.flushLater(self)
         if reader.inFlight == nil {
             self.closeOrCheckpointParent(reader, &turn)
-            do throws(StoreError) { try self.prepareTransferBatch(reader, &turn) } catch { turn.failure = error }
+            do throws(StoreError) { try self.prepareTransferBatch(reader, &turn) } catch {
+                turn.failure = error
+            }
         }
         guard let flight = self.feed.transfer?.inFlight, flight.retryAt <= turn.now else { return }
         self.feed.transfer?.inFlight?.retryAt = turn.now + RaftGroupTiming.indexRetry
@@ -91,12 +101,17 @@ extension PartitionReplica {
     ///
     /// The children must have just responded, because the keys are unavailable from the close until
     /// they have the remaining changes.
-    private func closeOrCheckpointParent(_ reader: ChildPartitionTransfer, _ turn: inout EventLoopContext) {
+    private func closeOrCheckpointParent(
+        _ reader: ChildPartitionTransfer,
+        _ turn: inout EventLoopContext
+    ) {
         precondition(reader.inFlight == nil, "a parent closes or checkpoints between batches")
         guard reader.phase == .following, self.partition.pending.stage == .open else { return }
-        let isResponsive = reader.acknowledgedAt.map { turn.now.since($0) <= RaftGroupTiming.transferInterval } == true
+        let isResponsive =
+            reader.acknowledgedAt.map { turn.now.since($0) <= RaftGroupTiming.transferInterval }
+            == true
         if self.lineage.isClosing, reader.isCaughtUp, isResponsive,
-            self.proposeUsedTokens(&turn),
+            self.proposeIdempotencyTokens(&turn),
             let closing = self.partition.makeCloseProposal(cursor: reader.read, clocks: turn.clocks)
         {
             _ = try? self.propose(closing, &turn)
@@ -104,7 +119,10 @@ extension PartitionReplica {
         }
         let isDue = turn.now.since(reader.recordedAt) >= RaftGroupTiming.indexRecord
         guard reader.recorded.map({ isDue && reader.read > $0 + 1 }) ?? true,
-            (try? self.propose(self.partition.makeTransferProposal(.moved(upTo: reader.read)), &turn)) != nil
+            (try? self.propose(
+                self.partition.makeTransferProposal(.moved(upTo: reader.read)),
+                &turn
+            )) != nil
         else { return }
         self.feed.transfer?.recorded = reader.read
         self.feed.transfer?.recordedAt = turn.now
@@ -113,7 +131,10 @@ extension PartitionReplica {
     /// Reads the next batch.
     ///
     /// An empty batch is sent too, as a heartbeat to the children.
-    private func prepareTransferBatch(_ reader: ChildPartitionTransfer, _ turn: inout EventLoopContext) throws(StoreError) {
+    private func prepareTransferBatch(
+        _ reader: ChildPartitionTransfer,
+        _ turn: inout EventLoopContext
+    ) throws(StoreError) {
         precondition(self.feed.transfer?.inFlight == nil, "a transfer has one batch in flight")
         precondition(reader.phase != .transferred, "no batch follows the final state")
         precondition(!self.lineage.children.isEmpty, "a transfer has a child to receive it")
@@ -144,13 +165,21 @@ extension PartitionReplica {
             sequence: turn.nextBatchNumber(),
             phase: next,
             read: max(reader.read, batch.upTo),
-            parts: self.lineage.children.map { .init(child: $0.id, batch: batch.filtered(toRange: $0.range)) }
+            parts: self.lineage.children.map {
+                .init(child: $0.id, batch: batch.filtered(toRange: $0.range))
+            }
         )
     }
 
-    private func readChangesToTransfer(after read: UInt64, _ partition: Partition) throws(StoreError) -> PartitionTransferBatch {
+    private func readChangesToTransfer(after read: UInt64, _ partition: Partition)
+        throws(StoreError) -> PartitionTransferBatch
+    {
         let last = partition.transfer?.closedAt ?? self.raft.appliedIndex.value
-        var collector = TransferChangeCollector(self.id, after: read, bytesMax: RaftGroupLimits.batchBytes)
+        var collector = TransferChangeCollector(
+            self.id,
+            after: read,
+            bytesMax: RaftGroupLimits.batchBytes
+        )
         if read < last {
             try self.feed.readEntries(
                 from: read + 1,
@@ -162,7 +191,10 @@ extension PartitionReplica {
                 return !collector.isFull && index < last
             }
         }
-        precondition(collector.lastReadIndex <= max(read, last), "a transfer stops at its last entry")
+        precondition(
+            collector.lastReadIndex <= max(read, last),
+            "a transfer stops at its last entry"
+        )
         self.feed.transfer?.isCaughtUp = collector.lastReadIndex == last
         return partition.makeTransferBatch(from: collector)
     }
@@ -177,7 +209,11 @@ extension PartitionReplica {
         self.feed.transfer?.inFlight?.parts[origin.part].state = state
     }
 
-    func handleChildBatchResult(_ origin: FeedBatchPartID, isApplied isIn: Bool, _ turn: inout EventLoopContext) {
+    func handleChildBatchResult(
+        _ origin: FeedBatchPartID,
+        isApplied isIn: Bool,
+        _ turn: inout EventLoopContext
+    ) {
         self.setChildDeliveryState(isIn ? .done : .stalled, of: origin)
         guard var reader = self.feed.transfer, let flight = reader.inFlight,
             flight.parts.allSatisfy({ $0.state == .done })
@@ -197,7 +233,10 @@ extension PartitionReplica {
         if turn.settings.bug == .copyMissesChanges, wasCopying {
             reader.read = self.raft.appliedIndex.value
         }
-        reader.recordAcknowledgement(behind: self.raft.appliedIndex.value - reader.read, now: turn.now)
+        reader.recordAcknowledgement(
+            behind: self.raft.appliedIndex.value - reader.read,
+            now: turn.now
+        )
         self.feed.transfer = reader
         turn.scheduler.markDirty(self)
         // Requests are blocked during the final steps, so report them immediately.
@@ -208,17 +247,22 @@ extension PartitionReplica {
     }
 
     /// Evaluates a batch that this child received from its parent.
-    public func evaluateTransferBatch(_ batch: PartitionTransferBatch, _ turn: EventLoopContext) throws(StoreError) -> IncomingBatchDecision {
+    public func evaluateTransferBatch(_ batch: PartitionTransferBatch, _ turn: EventLoopContext)
+        throws(StoreError) -> IncomingBatchDecision
+    {
         try self.partition.evaluateTransferBatch(batch, store: turn.store)
     }
 
     // MARK: Progress
 
     /// Returns the transfer's progress, or nil if there is no transfer or it is stalled.
-    public func transferProgress(now: Instant) -> (repartition: PartitionID, ChildTransferProgress)? {
+    public func transferProgress(now: Instant) -> (repartition: PartitionID, ChildTransferProgress)?
+    {
         guard let reader = self.feed.transfer else { return nil }
         if reader.phase == .transferred { return (reader.repartition, .transferred) }
-        guard let progressedAt = reader.progressedAt, now.since(progressedAt) <= RaftGroupTiming.childTimeout else {
+        guard let progressedAt = reader.progressedAt,
+            now.since(progressedAt) <= RaftGroupTiming.childTimeout
+        else {
             return nil
         }
         guard reader.isCaughtUp else { return (reader.repartition, .copying) }
@@ -240,6 +284,8 @@ extension PartitionReplica {
     public var areRegionsCaughtUp: Bool {
         if self.raft.bug == .parentDropsBacklog { return true }
         return self.partition.stage == .closed && !self.subscribers.hasLeavingRegion
-            && self.destinationRegions.allSatisfy { self.hasReplicatedAll(to: $0.region, joined: $0.joined) }
+            && self.destinationRegions.allSatisfy {
+                self.hasReplicatedAll(to: $0.region, joined: $0.joined)
+            }
     }
 }

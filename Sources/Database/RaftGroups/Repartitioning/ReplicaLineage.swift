@@ -27,7 +27,9 @@ public struct ReplicaLineage: Equatable, Sendable {
     public init() {}
 
     /// Returns whether a trigger must first consume an ancestor's changes.
-    public func blocksTrigger(_ trigger: UInt64) -> Bool { self.triggersDone?.contains(trigger) == false }
+    public func mustTriggerAwaitAncestors(_ trigger: UInt64) -> Bool {
+        self.triggersDone?.contains(trigger) == false
+    }
 
     var repartition: PartitionID? { self.children.first?.id }
 }

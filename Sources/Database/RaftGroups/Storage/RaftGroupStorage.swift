@@ -90,10 +90,14 @@ public struct RaftGroupStorage {
 
     func appendEntries(_ entries: [Entry]) { self.journal.append(entries, to: self.id) }
 
-    func persistApplied(through index: LogIndex) { self.journal.setAppliedIndex(index, of: self.id) }
+    func persistApplied(through index: LogIndex) {
+        self.journal.setAppliedIndex(index, of: self.id)
+    }
 
     /// Discards the log up to and including `base`.
-    func compactLog(through base: LogPosition) { self.journal.scheduleTruncation(self.id, through: base) }
+    func compactLog(through base: LogPosition) {
+        self.journal.scheduleTruncation(self.id, through: base)
+    }
 
     public func erase() {
         self.eraseItems()
@@ -109,7 +113,11 @@ public struct RaftGroupStorage {
     private func eraseItems() {
         for space in StoreKeyspace.allCases {
             let from = PartitionStoreKeys.prefix(self.id)
-            self.storage.deleteRange(space, from: from, to: PartitionStoreKeys.upperBound(of: self.id))
+            self.storage.deleteRange(
+                space,
+                from: from,
+                to: PartitionStoreKeys.upperBound(of: self.id)
+            )
         }
     }
 
@@ -126,7 +134,8 @@ public struct RaftGroupStorage {
 
     // MARK: Installing a snapshot
 
-    /// Starts installing a snapshot; the stored state is invalid until ``finishSnapshotInstall(through:)``.
+    /// Starts installing a snapshot; the stored state is invalid until
+    /// ``finishSnapshotInstall(through:)``.
     func beginSnapshotInstall(_ header: RaftSnapshotHeader, logBase base: LogPosition) {
         self.eraseKeepingVote(logBase: base)
         self.journal.setInstallingSnapshot(true, for: self.id)
@@ -173,5 +182,7 @@ public final class StoredRaftLog: LogStorage {
         }
     }
 
-    public func term(at index: LogIndex) -> Term? { self.journal.term(self.group, at: index) }
+    public func term(at index: LogIndex) -> Term? {
+        self.journal.entryTerm(of: self.group, at: index)
+    }
 }

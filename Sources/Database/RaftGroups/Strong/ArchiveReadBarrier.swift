@@ -18,7 +18,7 @@ struct ArchiveReadBarrier {
     private var pending: WallTime?
 
     /// Submits a fence unless one is in flight.
-    mutating func submitFence(to voter: inout RegionVoter, at time: WallTime, now: Instant) {
+    mutating func submitReadFence(to voter: inout RegionVoter, at time: WallTime, now: Instant) {
         guard self.pending == nil else { return }
         self.pending = time
         if voter.submitToLog(.fence, ticket: Self.ticket, now: now) != nil { self.markRejected() }

@@ -19,8 +19,10 @@ extension PartitionReplica {
     /// The next entry of the shared log, if there is one and the partition's log has room.
     public var nextSharedEntry: RegionVoter.CommittedEntry? {
         // A shared entry must be logged before its effects.
-        guard let session = self.voterSession, session.unproposed.isEmpty, !self.raft.isTransferringLeadership,
-            self.logBounds.last.index.value - self.raft.commitIndex.value < RaftGroupLimits.sharedBacklog
+        guard let session = self.voterSession, session.unproposed.isEmpty,
+            !self.raft.isTransferringLeadership,
+            self.logBounds.last.index.value - self.raft.commitIndex.value
+                < RaftGroupLimits.sharedBacklog
         else { return nil }
         return session.voter.next
     }
@@ -45,12 +47,15 @@ extension PartitionReplica {
         _ turn: inout EventLoopContext
     ) -> SharedLogWriteOutcome? {
         let session = self.voterSession!
-        guard timestamp.time > session.lastWrite.time || turn.settings.bug == .sharedEntryAppliedTwice else {
+        guard
+            timestamp.time > session.lastWrite.time || turn.settings.bug == .sharedEntryAppliedTwice
+        else {
             return .alreadyApplied
         }
         let outcome: SharedLogWriteOutcome
         do throws(WriteError) {
-            func evaluateInPlace(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation {
+            func evaluateInPlace(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation
+            {
                 try partition.evaluateMRSCWrite(
                     write,
                     timestamp: timestamp,
@@ -70,7 +75,8 @@ extension PartitionReplica {
                 session.lastWrite.index = index
                 outcome = .written(written)
             case .unchanged(let written, _): outcome = .written(written)
-            case .conditionFailed(let item, let timestamp, _): outcome = .conditionFailed(item, timestamp)
+            case .conditionFailed(let item, let timestamp, _):
+                outcome = .conditionFailed(item, timestamp)
             case .rejected(let error, _): outcome = .impossible(error)
             }
         } catch {
@@ -83,13 +89,17 @@ extension PartitionReplica {
     }
 
     /// Marks ``nextSharedEntry`` as applied and returns the local requests that waited for it.
-    public func markSharedEntryApplied(_ entry: RegionVoter.CommittedEntry, _ turn: inout EventLoopContext) -> [PendingResponseID] {
+    public func markSharedEntryApplied(
+        _ entry: RegionVoter.CommittedEntry,
+        _ turn: inout EventLoopContext
+    ) -> [PendingResponseID] {
         let session = self.voterSession!
         let index = entry.position.index.value
         if entry.submission?.content == .end, !session.hasLogEnded {
             session.hasLogEnded = true
             session.unproposed.append(.ended(at: index))
-        } else if let submission = entry.submission, submission.content == .survive(inPlaceOf: session.survivor)
+        } else if let submission = entry.submission,
+            submission.content == .survive(inPlaceOf: session.survivor)
         {
             session.survivor = submission.origin
             session.unproposed.append(.survivorChosen(survivor: submission.origin, at: index))

@@ -24,32 +24,39 @@ extension PartitionReplica {
     }
 
     /// Whether the end of the turn must process a shared log.
-    public var needsVoterFlush: Bool { self.raft.isLeader && (self.hasSharedLog || self.voterSession != nil) }
+    public var needsVoterFlush: Bool {
+        self.raft.isLeader && (self.hasSharedLog || self.voterSession != nil)
+    }
 
     /// Whether the table cannot become MRSC because this partition has items or is repartitioning.
     public var isOccupied: Bool {
-        guard self.subscribers.quorum != nil, self.isReadyLeader, self.partition.sharedLog.stage == .closed
+        guard self.subscribers.quorum != nil, self.isReadyLeader,
+            self.partition.sharedLog.stage == .closed
         else { return false }
         return self.partition.itemCount != 0 || self.isRepartitioning
     }
 
     /// Returns the voter's status, or nil if it does not run on this replica.
-    public func voterStatus(now: Instant) -> VoterStatus? { self.voterSession?.voter.status(now: now) }
+    public func voterStatus(now: Instant) -> VoterStatus? {
+        self.voterSession?.voter.status(now: now)
+    }
 
     /// Returns whether the shared log has a leader and a region's voter is responsive.
     public func hasQuorumContact(with region: RegionID, now: Instant) -> Bool {
-        self.voterSession?.voter.leader != nil && self.voterSession?.voter.isAlive(region, now: now) == true
+        self.voterSession?.voter.leader != nil
+            && self.voterSession?.voter.isAlive(region, now: now) == true
     }
 
     /// Returns whether a region has reported applying the end of the shared log.
     public func hasSharedLogEnded(in region: RegionID) -> Bool {
-        self.voterSession?.voter.hasLogEnded(in: region) == true
+        self.voterSession?.voter.hasPersistedLogEnd(in: region) == true
     }
 
     /// The region that the shared log chose to keep the table, or nil if no voter runs here.
     public var survivor: RegionID? {
         // If the table became MRSC again, the session may belong to the previous log.
-        self.partition.sharedLog.id == self.subscribers.quorum?.id ? self.voterSession?.survivor : nil
+        self.partition.sharedLog.id == self.subscribers.quorum?.id
+            ? self.voterSession?.survivor : nil
     }
 
     /// Whether the voter is running and its log has not ended.
@@ -58,10 +65,21 @@ extension PartitionReplica {
     // MARK: Inputs
 
     /// Submits content to the shared log; ``acceptsSubmissions`` must be true.
-    public func submitToSharedLog(_ content: SharedLogSubmission.Content, ticket: PendingResponseID, _ turn: inout EventLoopContext) {
-        precondition(ticket.number != ArchiveReadBarrier.ticket, "the archive fence's ticket is reserved")
+    public func submitToSharedLog(
+        _ content: SharedLogSubmission.Payload,
+        ticket: PendingResponseID,
+        _ turn: inout EventLoopContext
+    ) {
+        precondition(
+            ticket.number != ArchiveReadBarrier.ticket,
+            "the archive fence's ticket is reserved"
+        )
         turn.scheduler.markDirty(self)
-        if let rejection = self.voterSession!.voter.submitToLog(content, ticket: ticket.number, now: turn.now) {
+        if let rejection = self.voterSession!.voter.submitToLog(
+            content,
+            ticket: ticket.number,
+            now: turn.now
+        ) {
             turn.emitOutput(.rejected(ticket, rejection))
         }
     }
@@ -70,10 +88,15 @@ extension PartitionReplica {
     ///
     /// The first proposal wins. A survivor is replaced only if its region was permanently removed.
     public func proposeSurvivingRegion(log: UInt64, _ turn: inout EventLoopContext) {
-        guard let session = self.voterSession, self.partition.sharedLog.id == log, session.nextSurvivorProposalAt <= turn.now,
+        guard let session = self.voterSession, self.partition.sharedLog.id == log,
+            session.nextSurvivorProposalAt <= turn.now,
             let present = self.subscribers.quorum?.votingRegions.present,
             session.survivor.map(present.contains) != true,
-            session.voter.submitToLog(.survive(inPlaceOf: session.survivor), ticket: nil, now: turn.now) == nil
+            session.voter.submitToLog(
+                .survive(inPlaceOf: session.survivor),
+                ticket: nil,
+                now: turn.now
+            ) == nil
         else { return }
         session.nextSurvivorProposalAt = turn.now + QuorumLimits.requestTimeout
         turn.scheduler.markDirty(self)
@@ -81,7 +104,7 @@ extension PartitionReplica {
 
     public func receiveQuorumMessage(_ message: QuorumMessage, _ turn: inout EventLoopContext) {
         guard let session = self.voterSession else { return }
-        var effects: [VoterEffect] = []
+        var effects: [VoterHostAction] = []
         session.voter.receiveMessage(message, turn.voterTime, session.log, into: &effects)
         session.handleEffects(effects, &turn)
         turn.scheduler.markDirty(self)
@@ -100,21 +123,23 @@ extension PartitionReplica {
     // MARK: The end of a turn
 
     /// Persists the voter's state and sends its messages; committed entries can then be applied.
-    public func flushVoter(_ turn: inout EventLoopContext) {
+    public func flushVoterStateAndMessages(_ turn: inout EventLoopContext) {
         self.reconcileSharedLog(&turn)
         guard let session = self.voterSession, let quorum = self.subscribers.quorum else { return }
-        var effects: [VoterEffect] = []
+        var effects: [VoterHostAction] = []
         if session.nextTickAt <= turn.now {
-            session.nextTickAt = turn.now + NodeTiming.tick
+            session.nextTickAt = turn.now + FailoverTiming.tick
             session.voter.votingRegions = quorum.votingRegions
             session.voter.hasEnded = self.partition.sharedLog.stage == .ended
-            if quorum.isEnding, !session.hasLogEnded, session.voter.isIdle || session.resubmitEndAt <= turn.now {
+            if quorum.isEnding, !session.hasLogEnded,
+                session.voter.isIdle || session.resubmitEndAt <= turn.now
+            {
                 session.resubmitEndAt = turn.now + QuorumLimits.requestTimeout
                 _ = session.voter.submitToLog(.end, ticket: nil, now: turn.now)
             }
             session.voter.tick(now: turn.now, into: &effects)
         }
-        session.voter.flush(turn.voterTime, session.log, into: &effects)
+        session.voter.flushSubmissionsAndRaft(turn.voterTime, session.log, into: &effects)
         session.handleEffects(effects, &turn)
         session.holdMessagesUntilDurable(turn.settings.bug)
         self.checkpointSharedLog(session, now: turn.now)
@@ -139,7 +164,9 @@ extension PartitionReplica {
         let record = self.partition.sharedLog
         let desired = self.subscribers.quorum
         if let desired, record.stage != .closed, record.id == desired.id {
-            if self.voterSession == nil, !self.isTableDeleted { self.voterSession = self.makeVoterSession(desired, record, &turn) }
+            if self.voterSession == nil, !self.isTableDeleted {
+                self.voterSession = self.makeVoterSession(desired, record, &turn)
+            }
             return
         }
         let command: SharedLogCommand
@@ -153,10 +180,15 @@ extension PartitionReplica {
         } else {
             return
         }
-        self.sharedLogChangedAt = (try? self.propose(self.partition.makeSharedLogProposal(command), &turn)) ?? .zero
+        self.sharedLogChangedAt =
+            (try? self.propose(self.partition.makeSharedLogProposal(command), &turn)) ?? .zero
     }
 
-    private func makeVoterSession(_ quorum: ChangeFeedSubscribers.SharedLogConfig, _ stored: SharedLog, _ turn: inout EventLoopContext)
+    private func makeVoterSession(
+        _ quorum: ChangeFeedSubscribers.SharedLogConfig,
+        _ stored: SharedLog,
+        _ turn: inout EventLoopContext
+    )
         -> RegionVoterSession
     {
         precondition(self.partition.isLeading, "only a leader votes for its region")
@@ -187,10 +219,15 @@ extension PartitionReplica {
     /// Periodically records the applied index and trims the entries that all regions have.
     private func checkpointSharedLog(_ session: RegionVoterSession, now: Instant) {
         let (applied, base) = (session.voter.applied.value, session.checkpoint.base.index)
-        let through = min(applied, session.voter.replicatedThrough.value, base + RaftGroupLimits.sharedTrimEntries)
+        let through = min(
+            applied,
+            session.voter.replicatedThrough.value,
+            base + RaftGroupLimits.sharedTrimEntries
+        )
         let isLong = through == base + RaftGroupLimits.sharedTrimEntries
         guard applied > session.checkpoint.applied || through > base, session.unproposed.isEmpty,
-            now.since(session.checkpoint.at) >= (isLong ? NodeTiming.tick : RaftGroupTiming.sharedRecord)
+            now.since(session.checkpoint.at)
+                >= (isLong ? FailoverTiming.tick : RaftGroupTiming.sharedRecord)
         else { return }
         if let base = session.voter.compactLog(through: LogIndex(through), session.log) {
             session.checkpoint.base = .init(index: base.index.value, term: base.term.value)
@@ -200,7 +237,8 @@ extension PartitionReplica {
     }
 
     /// Proposes the voter's commands to the partition's log; rejected ones are retried next tick.
-    private func proposeVoterCommands(_ session: RegionVoterSession, _ turn: inout EventLoopContext) {
+    private func proposeVoterCommands(_ session: RegionVoterSession, _ turn: inout EventLoopContext)
+    {
         while let command = session.unproposed.first,
             let index = try? self.propose(self.partition.makeSharedLogProposal(command), &turn)
         {
@@ -210,7 +248,10 @@ extension PartitionReplica {
 
     private func sendVoterMessages(_ session: RegionVoterSession, _ turn: inout EventLoopContext) {
         let shown = self.partition.storeCursor.index
-        for (message, region, known) in session.releaseDurableMessages(applied: self.raft.appliedIndex, visible: shown) {
+        for (message, region, known) in session.releaseDurableMessages(
+            applied: self.raft.appliedIndex,
+            visible: shown
+        ) {
             // A leader that lost its local majority must go silent, so other regions stop waiting
             // for it.
             guard self.isActiveLeader(turn.peers, now: turn.now),

@@ -55,7 +55,7 @@ final class RegionVoterSession {
         self.stableCount + UInt64(self.unstable.count + self.unproposed.count)
     }
 
-    func handleEffects(_ effects: [VoterEffect], _ turn: inout EventLoopContext) {
+    func handleEffects(_ effects: [VoterHostAction], _ turn: inout EventLoopContext) {
         for effect in effects {
             switch effect {
             case .vote(let term, let region):
@@ -106,8 +106,13 @@ final class RegionVoterSession {
     /// Advances to the partition's applied index and to the index visible in the store.
     ///
     /// - Returns: The messages that may now be sent.
-    func releaseDurableMessages(applied: LogIndex, visible: UInt64) -> [(QuorumMessage, RegionID, NodeID?)] {
-        precondition(self.heldMessages.last?.commands != UInt64.max, "messages are fenced before release")
+    func releaseDurableMessages(applied: LogIndex, visible: UInt64) -> [(
+        QuorumMessage, RegionID, NodeID?
+    )] {
+        precondition(
+            self.heldMessages.last?.commands != UInt64.max,
+            "messages are fenced before release"
+        )
         let count = self.unstable.prefix { $0 <= applied }.count
         let ready = self.heldMessages.prefix { $0.commands <= self.stableCount + UInt64(count) }
         self.heldMessages.removeFirst(ready.count)

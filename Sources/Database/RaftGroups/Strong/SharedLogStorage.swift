@@ -18,8 +18,7 @@ final class SharedLogStorage: LogStorage {
     func appendUnstableEntries(_ entries: ArraySlice<Entry>, byCommand command: UInt64) {
         precondition(!entries.isEmpty, "an append command has entries")
         precondition(command > self.unstable.last?.command ?? 0, "commands are added in order")
-        while let last = self.unstable.last, last.entry.index >= entries[entries.startIndex].index
-        {
+        while let last = self.unstable.last, last.entry.index >= entries[entries.startIndex].index {
             self.unstable.removeLast()
         }
         self.unstable += entries.map { ($0, command) }

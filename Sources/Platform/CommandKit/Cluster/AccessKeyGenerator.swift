@@ -5,7 +5,9 @@ public enum AccessKeyGenerator {
     /// Returns a new key and secret; the prefix is `AKIA` for a user and `ASIA` for a session.
     public static func makeCredentials(prefix: String) -> JSONValue {
         [
-            "key": .string(prefix + self.randomString(length: 16, alphabet: "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")),
+            "key": .string(
+                prefix + self.randomString(length: 16, alphabet: "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
+            ),
             "secret": .string(self.randomString(length: 40)),
         ]
     }

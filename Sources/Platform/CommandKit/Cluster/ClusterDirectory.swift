@@ -86,7 +86,7 @@ public struct ClusterDirectory: Equatable, Sendable {
             throw ClusterError(
                 FileError(operation: "use", path: path, code: EACCES).description,
                 hint: "Start it as the user who created it, or take ownership: "
-                    + "sudo chown -R \"$USER\" \(Escape.shell(self.path))"
+                    + "sudo chown -R \"$USER\" \(TextEscaper.quoteForShell(self.path))"
             )
         }
     }
@@ -142,24 +142,26 @@ extension ClusterDirectory {
     /// Returns the named cluster, or else the only one that runs here.
     public static func runningCluster(named name: String?) throws(ClusterError) -> ClusterState {
         let state = try self.findRunningCluster(named: name)
-        state.restrictConnectionsIfClosed()
+        state.applyInternalAccessPolicy()
         return state
     }
 
-    private static func findRunningCluster(named name: String?) throws(ClusterError) -> ClusterState {
+    private static func findRunningCluster(named name: String?) throws(ClusterError) -> ClusterState
+    {
         if let name {
             try self.checkNotStarting([name])
             guard let state = ClusterState.read(from: ClusterDirectory(cluster: name)) else {
                 throw ClusterError(
                     "there is no cluster \(name) in \(self.root)",
-                    hint: "Start it: atoll up --cluster \(Escape.shell(name))"
-                        + ClusterSearch.otherFoldersHint(for: name)
+                    hint: "Start it: atoll up --cluster \(TextEscaper.quoteForShell(name))"
+                        + ClusterLocator.otherFoldersHint(for: name)
                 )
             }
             guard state.isRunning else {
                 throw ClusterError(
                     "cluster \(name) is not running",
-                    hint: "Start it: \(state.startCommand)" + ClusterSearch.otherFoldersHint(for: name)
+                    hint: "Start it: \(state.startCommand)"
+                        + ClusterLocator.otherFoldersHint(for: name)
                 )
             }
             return state
@@ -188,6 +190,7 @@ extension ClusterDirectory {
 
     /// Returns the `--cluster` option that selects a cluster; empty if no other one runs here.
     public static func clusterOption(for name: String) -> String {
-        self.running.contains { $0.name != name } ? " --cluster \(Escape.shell(name))" : ""
+        self.running.contains { $0.name != name }
+            ? " --cluster \(TextEscaper.quoteForShell(name))" : ""
     }
 }

@@ -14,7 +14,7 @@ public struct ClusterError: Error, Equatable, Sendable {
     }
 
     /// Describes a rejected plan, listing each reason with its hint.
-    public init(_ headline: String, _ rejections: [TopologyPlan.Rejection], file: String) {
+    public init(_ headline: String, _ rejections: [TopologyChangePlan.Rejection], file: String) {
         let lines = rejections.map { "\n  \($0.reason)\n    \($0.formatHint(file: file))" }
         self.init(headline + lines.joined(), hint: "")
     }
@@ -46,11 +46,11 @@ public struct ClusterError: Error, Equatable, Sendable {
     }
 }
 
-extension TopologyPlan.Rejection {
+extension TopologyChangePlan.Rejection {
     /// Returns the hint with `FILE` replaced by a path.
     public func formatHint(file: String) -> String {
         self.hint.split(separator: " ").map { word in
-            word == "FILE" ? Escape.shell(file) : String(word)
+            word == "FILE" ? TextEscaper.quoteForShell(file) : String(word)
         }.joined(separator: " ")
     }
 }

@@ -193,7 +193,7 @@ extension ClusterState {
     public var startCommand: String {
         if let command = self.localCommand { return command }
         let isDefault = self.topology.hasSuffix("/topologies/\(StartCommand.defaultTopology).yaml")
-        let options = self.options.map { " " + Escape.shell($0) }.joined()
+        let options = self.options.map { " " + TextEscaper.quoteForShell($0) }.joined()
         if isDefault, self.name == StartCommand.defaultTopology, self.portOffset == 0 {
             return "atoll up" + options
         }
@@ -201,7 +201,7 @@ extension ClusterState {
         let builtInName = self.topology.dropFirst(BuiltInFiles.topologies.count + 1)
             .dropLast(".yaml".count)
         let topology = isBuiltIn ? String(builtInName) : self.topology
-        return "atoll up \(Escape.shell(topology)) --cluster \(self.name)"
+        return "atoll up \(TextEscaper.quoteForShell(topology)) --cluster \(self.name)"
             + (self.portOffset == 0 ? "" : " --port-offset \(self.portOffset)") + options
     }
 
@@ -267,10 +267,10 @@ extension ClusterState {
     }
 
     /// Restricts connections to this user's processes if the cluster has `inside: closed`.
-    public func restrictConnectionsIfClosed() {
+    public func applyInternalAccessPolicy() {
         // The key file exists only with that setting.
         guard Files.exists(ClusterDirectory(path: self.directory).clusterKey) else { return }
-        DialPolicy.restrictToOwnUser()
+        OutboundConnectionPolicy.restrictToOwnUser()
     }
 
     /// Whether agents run the nodes, which then outlive the supervisor.

@@ -23,19 +23,20 @@ public struct ControlClient: Sendable {
     }
 
     /// Calls a route, and throws the supervisor's error if the request fails.
-    public func call<Request, Response>(
+    public func callRoute<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request = Request(),
         timeoutMilliseconds: Int = 60_000
     ) throws(ClusterError) -> Reply<Response> {
-        switch try self.callReturningResult(route, request, timeoutMilliseconds: timeoutMilliseconds) {
+        switch try self.callRouteForResult(route, request, timeoutMilliseconds: timeoutMilliseconds)
+        {
         case .success(let reply): return reply
         case .failure(let error): throw ClusterError(error.message, hint: error.hint ?? "")
         }
     }
 
     /// Calls a route for a caller that handles error responses; throws if there is no response.
-    public func callReturningResult<Request, Response>(
+    public func callRouteForResult<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request = Request(),
         timeoutMilliseconds: Int = 60_000
@@ -74,7 +75,12 @@ public struct ControlClient: Sendable {
             .serialize(body: body?.serialized() ?? [])
         do throws(LoopError) {
             let connection = try BlockingConnection(port: port)
-            if let response = try connection.sendAndReceive(request, timeoutMilliseconds: timeoutMilliseconds) { return response }
+            if let response = try connection.sendAndReceive(
+                request,
+                timeoutMilliseconds: timeoutMilliseconds
+            ) {
+                return response
+            }
         } catch {
             if let suspendedError = self.cluster.suspendedError { throw suspendedError }
             throw ClusterError(

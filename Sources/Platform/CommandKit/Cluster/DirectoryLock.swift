@@ -4,7 +4,7 @@ import Glibc
 ///
 /// The directory itself is locked, so a crash leaves no stale lock file.
 public struct DirectoryLock: Sendable {
-    /// The locked descriptor, which a child can inherit through ``ChildProcess/Command/shared``.
+    /// The locked descriptor, for a child's ``ChildProcess/Command/inheritedDescriptor``.
     public let file: Int32
     /// The directories that were created only for the lock, innermost first.
     private let createdDirectories: [String]
@@ -21,7 +21,9 @@ public struct DirectoryLock: Sendable {
         _ directory: ClusterDirectory,
         secondClusterCommand: () -> String
     ) throws(ClusterError) -> DirectoryLock {
-        if self.isDescriptor(self.inheritedDescriptor, of: directory), flock(self.inheritedDescriptor, LOCK_EX | LOCK_NB) == 0 {
+        if self.descriptorMatchesPath(self.inheritedDescriptor, of: directory),
+            flock(self.inheritedDescriptor, LOCK_EX | LOCK_NB) == 0
+        {
             // The nodes must not hold it, too.
             _ = fcntl(self.inheritedDescriptor, F_SETFD, FD_CLOEXEC)
             return DirectoryLock(file: self.inheritedDescriptor, createdDirectories: [])
@@ -34,7 +36,8 @@ public struct DirectoryLock: Sendable {
         switch attempt {
         case .done(let lock): return lock
         case .failed(let error): throw error
-        case .alreadyRunning(let state): throw state.alreadyRunningError(beside: secondClusterCommand())
+        case .alreadyRunning(let state):
+            throw state.alreadyRunningError(beside: secondClusterCommand())
         case nil:
             let name = directory.path.split(separator: "/").last.map(String.init) ?? ""
             let choice = ClusterDirectory.clusterOption(for: name)
@@ -53,10 +56,13 @@ public struct DirectoryLock: Sendable {
     }
 
     /// Tries once to lock; nil if the holder has not written its state file yet.
-    private static func tryAcquire(_ directory: ClusterDirectory, created made: [String]) -> AcquireResult? {
+    private static func tryAcquire(_ directory: ClusterDirectory, created made: [String])
+        -> AcquireResult?
+    {
         do throws(ClusterError) {
             let file = try self.openDirectory(directory)
-            if flock(file, LOCK_EX | LOCK_NB) == 0, self.isDescriptor(file, of: directory) {
+            if flock(file, LOCK_EX | LOCK_NB) == 0, self.descriptorMatchesPath(file, of: directory)
+            {
                 return .done(DirectoryLock(file: file, createdDirectories: made))
             }
             close(file)
@@ -81,7 +87,8 @@ public struct DirectoryLock: Sendable {
     }
 
     /// Whether a descriptor is of the directory that has this path now.
-    private static func isDescriptor(_ file: Int32, of directory: ClusterDirectory) -> Bool {
+    private static func descriptorMatchesPath(_ file: Int32, of directory: ClusterDirectory) -> Bool
+    {
         var opened = stat()
         var named = stat()
         return fstat(file, &opened) == 0 && stat(directory.path, &named) == 0
@@ -91,7 +98,7 @@ public struct DirectoryLock: Sendable {
     /// Whether the directory was deleted, moved or replaced since it was locked.
     public func isStale(for directory: ClusterDirectory) -> Bool {
         Files.isMissing(directory.path)
-            || Files.exists(directory.path) && !Self.isDescriptor(self.file, of: directory)
+            || Files.exists(directory.path) && !Self.descriptorMatchesPath(self.file, of: directory)
     }
 
     /// Whether a process is starting or running a cluster in the directory.
@@ -125,8 +132,10 @@ extension ClusterDirectory {
     /// Waits for starts in progress, so that those clusters can be stopped too.
     ///
     /// A nil `name` selects all clusters. Throws if no event loop can be created.
-    public static func awaitStarts(of name: String?) throws(ClusterError) {
-        let clusters = (name.map { [$0] } ?? Files.entryNames(in: self.root)).map(Self.init(cluster:))
+    public static func waitForStartingClusters(named name: String?) throws(ClusterError) {
+        let clusters = (name.map { [$0] } ?? Files.entryNames(in: self.root)).map(
+            Self.init(cluster:)
+        )
         // Reading much data takes a while before anything runs.
         _ = try MainLoop.poll(for: 20_000_000_000, every: 20) {
             clusters.contains(where: \.isStarting) ? nil : true

@@ -42,7 +42,7 @@ public struct HistoryRecordingFiles: Equatable, Sendable {
     public var arguments: [String] { [self.file == nil ? "--record" : "--history", self.path] }
     /// The shell words that pass every part to `atoll history check`.
     public var checkArguments: String {
-        let path = Escape.shell(self.path)
+        let path = TextEscaper.quoteForShell(self.path)
         return self.file == nil ? path : "\(path) \(path).*.applies"
     }
 
@@ -74,7 +74,7 @@ public struct HistoryRecordingFiles: Equatable, Sendable {
             throw ClusterError("\(self.folder) is a file; a recording needs a folder", hint: other)
         }
         let held = Files.entryNames(in: self.folder).filter { name in
-            !name.hasSuffix(Self.fileExtension) || Self.holdsEvents(self.folder + "/" + name)
+            !name.hasSuffix(Self.fileExtension) || Self.hasRecordedEvents(self.folder + "/" + name)
         }
         guard let first = held.first else { return }
         let more = held.count > 1 ? " and \(held.count - 1) more" : ""
@@ -87,12 +87,12 @@ public struct HistoryRecordingFiles: Equatable, Sendable {
         throw ClusterError(
             "\(self.folder)/\(first)\(more) would be lost: the folder contains a recording",
             hint:
-                "\(other); or delete the recording: rm \(Escape.shell(self.folder))/*.jsonl"
+                "\(other); or delete the recording: rm \(TextEscaper.quoteForShell(self.folder))/*.jsonl"
         )
     }
 
     /// Whether a file has more than the header line that a failed start leaves.
-    private static func holdsEvents(_ path: String) -> Bool {
+    private static func hasRecordedEvents(_ path: String) -> Bool {
         let size = Files.size(path)
         guard size > 0, size <= self.firstLineBytesMax, let bytes = try? Files.read(path) else {
             return size > 0
@@ -115,7 +115,7 @@ public struct HistoryRecordingFiles: Equatable, Sendable {
             throw ClusterError(error.description, hint: "Choose another folder: --record FOLDER")
         }
         do throws(LoopError) {
-            try AppendFile(self.clients, emptied: true).close()
+            try AppendOnlyFile(self.clients, emptied: true).close()
         } catch {
             throw ClusterError(error.description, hint: "Choose another folder: --record FOLDER")
         }

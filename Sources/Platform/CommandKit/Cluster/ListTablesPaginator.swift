@@ -9,7 +9,7 @@ public struct ListTablesPaginator: Sendable {
     public init() {}
 
     /// Adds the response to ``nextRequest``.
-    public mutating func add(_ page: JSONValue) {
+    public mutating func addPage(_ page: JSONValue) {
         self.names += page.stringArrayMember("TableNames")
         self.nextRequest = page["LastEvaluatedTableName"]?.string.map {
             ["ExclusiveStartTableName": .string($0)]

@@ -46,7 +46,9 @@ extension ClusterState {
     public func shellCommand(_ arguments: String) -> String {
         let parts = self.directory.split(separator: "/").dropLast()
         let isUsual = parts.last == ".atoll"
-        let path = Escape.shell("/" + parts.dropLast(isUsual ? 1 : 0).joined(separator: "/"))
+        let path = TextEscaper.quoteForShell(
+            "/" + parts.dropLast(isUsual ? 1 : 0).joined(separator: "/")
+        )
         return isUsual ? "cd \(path) && atoll \(arguments)" : "ATOLL_DIR=\(path) atoll \(arguments)"
     }
 }

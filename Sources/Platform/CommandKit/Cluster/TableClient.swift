@@ -18,7 +18,9 @@ public import JSON
     }
 
     /// Describes a table, first waiting for a deletion in progress to finish.
-    public func findTable(_ table: String, in region: String) async throws(ClusterError) -> JSONValue? {
+    public func findTable(_ table: String, in region: String) async throws(ClusterError)
+        -> JSONValue?
+    {
         let deadline = self.loop.now + Self.timeout
         while true {
             let found = try await self.describeTable(table, in: region)
@@ -34,7 +36,11 @@ public import JSON
         _ table: String,
         in region: String
     ) async throws(ClusterError) -> JSONValue? {
-        let response = try await self.sendRequest("DescribeTable", body: ["TableName": .string(table)], in: region)
+        let response = try await self.sendRequest(
+            "DescribeTable",
+            body: ["TableName": .string(table)],
+            in: region
+        )
         if response.status == 400, response.json?.errorName == "ResourceNotFoundException" {
             return nil
         }
@@ -42,7 +48,9 @@ public import JSON
     }
 
     /// The attribute of a table's time to live.
-    public func ttlAttribute(of table: String, in region: String) async throws(ClusterError) -> String? {
+    public func ttlAttribute(of table: String, in region: String) async throws(ClusterError)
+        -> String?
+    {
         let query: JSONValue = ["TableName": .string(table)]
         let response = try await self.callOperation("DescribeTimeToLive", query, in: region)
         return response["TimeToLiveDescription"]?["AttributeName"]?.string
@@ -95,7 +103,12 @@ public import JSON
             let known = self.ports.map(\.region).joined(separator: ", ")
             throw ClusterError("there is no region \(region)", hint: "Regions are \(known).")
         }
-        guard case .success(let response) = await self.http.callDynamoDB(operation, body: body, port: port)
+        guard
+            case .success(let response) = await self.http.callDynamoDB(
+                operation,
+                body: body,
+                port: port
+            )
         else {
             throw ClusterError(
                 DynamoDBError.noResponse.summary(of: operation, in: region),
@@ -111,7 +124,11 @@ public import JSON
         region: String
     ) throws(ClusterError) -> JSONValue {
         let json = response.json
-        let error = DynamoDBError(status: response.status, json: json, defaultMessage: response.text)
+        let error = DynamoDBError(
+            status: response.status,
+            json: json,
+            defaultMessage: response.text
+        )
         if let error { throw ClusterError(error.summary(of: operation, in: region), hint: "") }
         return json ?? .null
     }

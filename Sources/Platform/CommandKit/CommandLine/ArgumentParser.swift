@@ -13,7 +13,9 @@ public struct ParsedCommand: Sendable {
     public var alias: String?
 
     /// The value of an option; the last one wins.
-    public func optionValue(_ name: String) -> String? { self.options.last { $0.name == name }?.value }
+    public func optionValue(_ name: String) -> String? {
+        self.options.last { $0.name == name }?.value
+    }
 
     /// All values of an option that may be given several times.
     public func optionValues(_ name: String) -> [String] {
@@ -24,7 +26,7 @@ public struct ParsedCommand: Sendable {
 
     /// The `--cluster` option to repeat in suggested commands; empty if none was given.
     public var clusterOption: String {
-        self.optionValue("--cluster").map { " --cluster " + Escape.shell($0) } ?? ""
+        self.optionValue("--cluster").map { " --cluster " + TextEscaper.quoteForShell($0) } ?? ""
     }
 
     /// The positional at an index, or nil when it was left out.
@@ -34,7 +36,7 @@ public struct ParsedCommand: Sendable {
 }
 
 /// The action that a command line requests.
-public enum CommandRequest: Sendable {
+public enum CommandLineAction: Sendable {
     case run(ParsedCommand)
     /// Help for one command, or for all whose path starts with these words.
     case help([String])
@@ -64,11 +66,14 @@ public struct ArgumentParser: Sendable {
     public func parse(
         _ argv: [String],
         warn: (String) -> Void = { _ in }
-    ) throws(UsageError) -> CommandRequest {
+    ) throws(UsageError) -> CommandLineAction {
         guard let first = argv.first else { return .help([]) }
         if first == "--help" || first == "-h" { return .help([]) }
         if first == "--version" { return try self.parse(["version"]) }
-        let (current, alias) = self.resolvingAlias(in: Array(argv.drop { $0 == "help" }), warn: warn)
+        let (current, alias) = self.resolvingAlias(
+            in: Array(argv.drop { $0 == "help" }),
+            warn: warn
+        )
         if first == "help" { return .manual(current) }
         let spec = try self.findCommand(in: current)
         guard let spec else { return .help(Array(current.prefix { !$0.hasPrefix("-") })) }
@@ -117,7 +122,7 @@ public struct ArgumentParser: Sendable {
     private func suggestFaultCommand(for argv: [String]) -> String {
         guard let fault = self.commands.first(where: { $0.path == ["fault", argv[0]] })
         else { return "" }
-        let typed = argv.map { Escape.shell($0) }.joined(separator: " ")
+        let typed = argv.map { TextEscaper.quoteForShell($0) }.joined(separator: " ")
         let line = argv.count > 1 ? "fault " + typed : fault.synopsis
         return "To \(fault.summary): atoll \(line)\n  "
     }
@@ -139,7 +144,7 @@ public struct ArgumentParser: Sendable {
     }
 
     private func parse(_ argv: [String], of spec: CommandSpec, alias: String?) throws(UsageError)
-        -> CommandRequest
+        -> CommandLineAction
     {
         var parsed = ParsedCommand(spec: spec, positionals: [], options: [], alias: alias)
         var index = 0

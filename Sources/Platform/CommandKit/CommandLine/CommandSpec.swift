@@ -101,7 +101,9 @@ extension [CommandSpec] {
     var shown: Self { self.filter { !$0.isInternal } }
 
     /// Returns a noun's subcommands.
-    func subcommands(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
+    func subcommands(of noun: String) -> Self {
+        self.filter { $0.path[0] == noun && $0.path.count > 1 }
+    }
 
     /// Advice for a word that is not a command, ready to precede another sentence; may be empty.
     func suggestCommand(for word: String) -> String {
@@ -111,7 +113,8 @@ extension [CommandSpec] {
             "outage": "fault region-down", "story": "demo", "stories": "demo",
         ]
         let exactMatches = self.shown.filter { $0.verb == word || $0.formerNames.contains(word) }
-        let near = synonyms[word] ?? SpellingSuggestion.nearest(to: word, among: self.nouns + ["help"])
+        let near =
+            synonyms[word] ?? SpellingSuggestion.nearest(to: word, among: self.nouns + ["help"])
         let names = exactMatches.isEmpty ? near.map { [$0] } ?? [] : exactMatches.map(\.name)
         let list = names.map { "\"\($0)\"" }.joined(separator: " or ")
         return list.isEmpty ? "" : "Did you mean \(list)? "

@@ -27,7 +27,9 @@ public struct HelpText {
         if let spec = self.commands.first(where: { $0.path == path }),
             verbs.isEmpty || !spec.isInternal
         {
-            return isFull ? self.renderPage(spec, subcommands: verbs) : self.renderBriefPage(spec, subcommands: verbs)
+            return isFull
+                ? self.renderPage(spec, subcommands: verbs)
+                : self.renderBriefPage(spec, subcommands: verbs)
         }
         if let first = verbs.first {
             return self.renderCommandList(self.commands.filter { $0.name == noun + "s" } + verbs)
@@ -65,7 +67,8 @@ public struct HelpText {
         for group in HelpGroup.allGroups(for: self.commands) {
             let members = group.words.flatMap { word in shown.filter { $0.path[0] == word } }
             guard !members.isEmpty else { continue }
-            text += self.style.bold(group.heading + ":") + "\n" + self.renderCommandList(members) + "\n"
+            text +=
+                self.style.bold(group.heading + ":") + "\n" + self.renderCommandList(members) + "\n"
         }
         return text + "\"atoll help COMMAND\" shows a command's options and examples.\n"
     }
@@ -89,13 +92,21 @@ public struct HelpText {
             }
             brief.options = Array(spec.shownOptions.prefix(explained))
             text =
-                self.renderPage(brief, subcommands: verbs, moreOptions: spec.shownOptions.dropFirst(explained).map(\.name))
+                self.renderPage(
+                    brief,
+                    subcommands: verbs,
+                    moreOptions: spec.shownOptions.dropFirst(explained).map(\.name)
+                )
                 + "\n\"atoll help \(spec.name)\" shows the full help.\n"
         }
         return text
     }
 
-    private func renderPage(_ spec: CommandSpec, subcommands verbs: [CommandSpec], moreOptions more: [String] = [])
+    private func renderPage(
+        _ spec: CommandSpec,
+        subcommands verbs: [CommandSpec],
+        moreOptions more: [String] = []
+    )
         -> String
     {
         func renderSection(_ title: String, _ body: String) -> String {
@@ -107,7 +118,10 @@ public struct HelpText {
             + self.renderTable(spec.positionals.map { ($0.name, $0.help) })
             + renderSection("options", options + self.renderWrappedList(more))
             + renderSection("examples", self.renderExamples(spec.examples))
-            + renderSection("exit status", self.renderTable(spec.exitStatuses.enumerated().map { ("\($0)", $1) }))
+            + renderSection(
+                "exit status",
+                self.renderTable(spec.exitStatuses.enumerated().map { ("\($0)", $1) })
+            )
             + renderSection("subcommands", self.renderCommandList(verbs))
     }
 

@@ -7,8 +7,14 @@ public enum ManualPage {
                 "atoll \\- \(HelpText.purpose)",
                 ".SH SYNOPSIS", ".B atoll", "NOUN [VERB] [ARGUMENTS] [options]", ".SH COMMANDS",
             ] + commands.shown.flatMap(self.renderCommand) + [".SH ENVIRONMENT"]
-            + self.renderListItem("ATOLL_DIR", help: "where clusters and runs are kept (default .atoll)")
-            + self.renderListItem("ATOLL_HOME", help: "where topologies and experiments are looked up by name")
+            + self.renderListItem(
+                "ATOLL_DIR",
+                help: "where clusters and runs are kept (default .atoll)"
+            )
+            + self.renderListItem(
+                "ATOLL_HOME",
+                help: "where topologies and experiments are looked up by name"
+            )
             + self.renderListItem("NO_COLOR", help: "disables colored output") + [
                 ".SH EXIT STATUS", HelpText.exits,
             ]
@@ -19,7 +25,9 @@ public enum ManualPage {
         var lines = [".SS " + self.escapeRoff(spec.usage), self.escapeRoff(spec.summary)]
         lines += spec.positionals.flatMap { self.renderListItem($0.name, help: $0.help) }
         lines += spec.shownOptions.flatMap { self.renderListItem($0.synopsis, help: $0.help) }
-        lines += spec.exitStatuses.enumerated().flatMap { self.renderListItem("exit status \($0)", help: $1) }
+        lines += spec.exitStatuses.enumerated().flatMap {
+            self.renderListItem("exit status \($0)", help: $1)
+        }
         lines += spec.examples.flatMap { self.renderListItem("$ " + $0.line, help: $0.purpose) }
         return lines
     }

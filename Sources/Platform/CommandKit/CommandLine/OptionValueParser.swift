@@ -4,7 +4,12 @@ public import Topology
 /// Parses quantities in options, with errors that name the accepted formats.
 public enum OptionValueParser {
     public static func parseDuration(option: String, text: String) throws(ClusterError) -> UInt64 {
-        try self.parseQuantity(option: option, text: text, form: .duration, using: Quantity.parseDuration)
+        try self.parseQuantity(
+            option: option,
+            text: text,
+            form: .duration,
+            using: Quantity.parseDuration
+        )
     }
 
     /// Reads a quantity of any form.

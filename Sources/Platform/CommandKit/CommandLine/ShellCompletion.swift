@@ -31,14 +31,18 @@ public struct ShellCompletion {
             .max { $0.path.count < $1.path.count }
         let all =
             self.completeCommandNames(after: before)
-            + (spec.map { self.completeArguments(of: $0, after: before, isOption: begun.first == "-") } ?? [])
+            + (spec.map {
+                self.completeArguments(of: $0, after: before, isOption: begun.first == "-")
+            } ?? [])
         return all.filter { $0.word.hasPrefix(begun) }
     }
 
     private func completeCommandNames(after words: [String]) -> [Candidate] {
         guard words.count < 2 else { return [] }
         if let noun = words.first {
-            return self.commands.subcommands(of: noun).map { Candidate(word: $0.verb, help: $0.summary) }
+            return self.commands.subcommands(of: noun).map {
+                Candidate(word: $0.verb, help: $0.summary)
+            }
         }
         return self.commands.nouns.map { noun in
             let verbs = self.commands.subcommands(of: noun).map(\.verb).joined(separator: ", ")
@@ -47,7 +51,9 @@ public struct ShellCompletion {
         }
     }
 
-    private func completeArguments(of spec: CommandSpec, after words: [String], isOption: Bool) -> [Candidate] {
+    private func completeArguments(of spec: CommandSpec, after words: [String], isOption: Bool)
+        -> [Candidate]
+    {
         var positionals = spec.positionals[...]
         var awaited: String?
         for word in words.dropFirst(spec.path.count) {

@@ -33,7 +33,9 @@ public struct StartCommand: Sendable {
     public func restartArguments(topology: String, cluster: String) -> [String] {
         var other = self
         other.command.positionals = [topology]
-        other.command.options.removeAll { (Self.dataResetOptions + ["--cluster"]).contains($0.name) }
+        other.command.options.removeAll {
+            (Self.dataResetOptions + ["--cluster"]).contains($0.name)
+        }
         other.command.options.append(("--cluster", cluster))
         return other.arguments
     }
@@ -78,7 +80,7 @@ public struct StartCommand: Sendable {
             other.command.options[index].name = "--detach"
         }
         other.command.options += added
-        return (["atoll"] + other.arguments.map(Escape.shell)).joined(separator: " ")
+        return (["atoll"] + other.arguments.map(TextEscaper.quoteForShell)).joined(separator: " ")
     }
 
     /// This command line with `--fresh`.

@@ -4,7 +4,7 @@ import UserText
 
 /// Prints results to standard output, and errors and progress to standard error.
 ///
-/// All text passes through `Escape.sanitizeOutput`, except that of ``printVerbatim(_:)``.
+/// All text passes through `TextEscaper.sanitizeOutput`, except that of ``printVerbatim(_:)``.
 public struct Console: Sendable {
     public var style: TextStyle
     public var errorStyle: TextStyle
@@ -29,7 +29,7 @@ public struct Console: Sendable {
     /// Prints to standard output; returns false and sets `errno` on failure, as behind `| head`.
     @discardableResult
     public func print(_ text: String) -> Bool {
-        self.printVerbatim(Escape.sanitizeOutput(text, style: self.style))
+        self.printVerbatim(TextEscaper.sanitizeOutput(text, style: self.style))
     }
 
     /// Prints cursor movements, CI annotations or text for another program, without escaping.
@@ -71,13 +71,16 @@ public struct Console: Sendable {
 
     /// Prints to standard error.
     public func printToStandardError(_ text: String) {
-        Files.write(Array(Escape.sanitizeOutput(text, style: self.errorStyle).utf8), to: STDERR_FILENO)
+        Files.write(
+            Array(TextEscaper.sanitizeOutput(text, style: self.errorStyle).utf8),
+            to: STDERR_FILENO
+        )
     }
 
     /// Prints `atoll: message` to standard error, followed by what to do next.
     public func printError(_ message: String, hint: String = "") {
         let text = message + "\n" + (hint.isEmpty ? "" : "  \(hint)\n")
-        self.printToStandardError(self.errorStyle.red("atoll: ") + Escape.sanitizeOutput(text))
+        self.printToStandardError(self.errorStyle.red("atoll: ") + TextEscaper.sanitizeOutput(text))
     }
 }
 

@@ -128,7 +128,9 @@ public enum Files {
         try self.sync(path)
     }
 
-    private static func replaceAtomically(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {
+    private static func replaceAtomically(_ path: String, by bytes: [UInt8], syncs: Bool)
+        throws(FileError)
+    {
         let path = self.resolvingSymlinks(path)
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {

@@ -138,7 +138,9 @@ extension EventLoop {
     /// Returns after a time.
     public func sleep(milliseconds: UInt64) async {
         await withCheckedContinuation { continuation in
-            _ = self.startTimer(afterNanoseconds: milliseconds * 1_000_000) { continuation.resume() }
+            _ = self.startTimer(afterNanoseconds: milliseconds * 1_000_000) {
+                continuation.resume()
+            }
         }
     }
 }

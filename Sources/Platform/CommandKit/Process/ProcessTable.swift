@@ -14,7 +14,9 @@ public enum ProcessTable {
     }
 
     /// Ticks since the machine's start at which a process began; zero where `/proc` is absent.
-    public static func startTime(of pid: Int32) -> UInt64 { self.readProcStat(of: pid)?.startTime ?? 0 }
+    public static func startTime(of pid: Int32) -> UInt64 {
+        self.readProcStat(of: pid)?.startTime ?? 0
+    }
 
     /// Whether the process is stopped by a signal.
     public static func isStopped(_ pid: Int32) -> Bool { self.readProcStat(of: pid)?.state == "T" }

@@ -5,7 +5,7 @@ extension TextFile {
     /// Reads a file that the user provided, and fails as a command does.
     public static func read(
         _ path: String,
-        limit: InputLimit,
+        limit: FileSizeLimit,
         encoding: TextEncoding? = nil
     ) throws(ClusterError) -> TextFile {
         do { return try TextFile(path, limit: limit, encoding: encoding) } catch {
@@ -14,9 +14,12 @@ extension TextFile {
     }
 
     /// Reads a file that holds one JSON value.
-    public static func readJSON(_ path: String, limit: InputLimit) throws(ClusterError) -> JSONValue
+    public static func readJSON(_ path: String, limit: FileSizeLimit) throws(ClusterError)
+        -> JSONValue
     {
-        do { return try TextFile(path, limit: limit).parseJSON() } catch { throw ClusterError(error) }
+        do { return try TextFile(path, limit: limit).parseJSON() } catch {
+            throw ClusterError(error)
+        }
     }
 }
 
@@ -30,9 +33,9 @@ extension ParsedCommand {
         guard let name = self.optionValue("--encoding") else { return .detected }
         guard let encoding = TextEncoding(name: name) else {
             throw ClusterError(
-                "unknown encoding \(Escape.terminal(name))",
+                "unknown encoding \(TextEscaper.escapeForTerminal(name))",
                 hint: "Choose one of \(TextEncoding.names.joined(separator: ", ")); "
-                    + "or convert the file: iconv -f \(Escape.shell(name)) -t UTF-8 FILE"
+                    + "or convert the file: iconv -f \(TextEscaper.quoteForShell(name)) -t UTF-8 FILE"
             )
         }
         return encoding

@@ -8,7 +8,9 @@ public enum AttributeFormatter {
         guard let members = key?.members else { return "?" }
         return members.map { member in
             let value = member.value.members?.first?.value
-            return Escape.terminal("\(member.name)=\(value?.string ?? value?.numberText ?? "?")")
+            return TextEscaper.escapeForTerminal(
+                "\(member.name)=\(value?.string ?? value?.numberText ?? "?")"
+            )
         }.joined(separator: " ")
     }
 
@@ -18,24 +20,32 @@ public enum AttributeFormatter {
     /// Returns an attribute value as one short line, such as `{"a":[1,2]}`, `<<"x">>` or `0x01ff`.
     ///
     /// If the value is too long, `…` first replaces the parts that it shares with `other`.
-    public static func formatValue(_ value: JSONValue, comparedTo other: JSONValue? = nil) -> String {
+    public static func formatValue(_ value: JSONValue, comparedTo other: JSONValue? = nil) -> String
+    {
         guard let member = value.members?.first else { return "?" }
         let (content, rival) = (member.value, other?[member.name])
         switch member.name {
-        case "S": return "\"\(self.abbreviateScalar(content.string ?? "", comparedTo: rival?.string))\""
+        case "S":
+            return "\"\(self.abbreviateScalar(content.string ?? "", comparedTo: rival?.string))\""
         case "B":
             let rival = rival?.string.map(self.hexadecimal)
-            return "0x" + self.abbreviateScalar(self.hexadecimal(base64: content.string ?? ""), comparedTo: rival)
+            return "0x"
+                + self.abbreviateScalar(
+                    self.hexadecimal(base64: content.string ?? ""),
+                    comparedTo: rival
+                )
         case "N": return content.string ?? "?"
         case "BOOL": return content.bool == true ? "true" : "false"
         case "NULL": return "null"
         case "M":
             let parts = (content.members ?? []).map { member in
                 let (name, rival) = (
-                    Escape.terminal(member.name, max: self.scalarLengthMax), rival?[member.name]
+                    TextEscaper.escapeForTerminal(member.name, max: self.scalarLengthMax),
+                    rival?[member.name]
                 )
                 return (
-                    "\"\(name)\":" + self.formatValue(member.value, comparedTo: rival), member.value == rival
+                    "\"\(name)\":" + self.formatValue(member.value, comparedTo: rival),
+                    member.value == rival
                 )
             }
             return "{\(self.abbreviateCollection(parts))}"
@@ -65,7 +75,7 @@ public enum AttributeFormatter {
     private static func abbreviateScalar(_ text: String, comparedTo other: String?) -> String {
         let shared = zip(text, other ?? "").prefix { $0 == $1 }.count
         let isHidden = shared >= self.scalarLengthMax && text != other
-        return Escape.terminal(
+        return TextEscaper.escapeForTerminal(
             isHidden ? "…" + text.dropFirst(shared - 4) : text,
             max: self.scalarLengthMax
         )
@@ -78,6 +88,9 @@ public enum AttributeFormatter {
         for part in parts where !(hidesShared && part.isShared && texts.last == "…") {
             texts.append(hidesShared && part.isShared ? "…" : part.text)
         }
-        return Escape.terminal(texts.joined(separator: ","), max: self.collectionLengthMax)
+        return TextEscaper.escapeForTerminal(
+            texts.joined(separator: ","),
+            max: self.collectionLengthMax
+        )
     }
 }

@@ -58,7 +58,8 @@ public enum BoundedMetric: Equatable, Sendable {
     /// Reads the three members in which the control API sends a measurement.
     public init(exact: UInt64?, lowerBound: UInt64?, upperBound: UInt64?) {
         self =
-            exact.map { .exact($0) } ?? upperBound.map(Self.atMost) ?? lowerBound.map(Self.atLeast) ?? .unknown
+            exact.map { .exact($0) } ?? upperBound.map(Self.atMost) ?? lowerBound.map(Self.atLeast)
+            ?? .unknown
     }
 }
 
@@ -72,7 +73,11 @@ extension SupervisorAPI.BacklogBounds {
     }
 
     public var bytes: BoundedMetric {
-        BoundedMetric(exact: self.backlogBytes, lowerBound: self.backlogBytesMin, upperBound: self.backlogBytesMax)
+        BoundedMetric(
+            exact: self.backlogBytes,
+            lowerBound: self.backlogBytesMin,
+            upperBound: self.backlogBytesMax
+        )
     }
 
     /// The age of the oldest change, in microseconds.

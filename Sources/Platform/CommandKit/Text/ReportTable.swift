@@ -42,15 +42,17 @@ public struct TextStyle: Sendable {
 
 /// One field of a table, with its control characters escaped.
 public struct TableCell: Equatable, Sendable {
-    fileprivate enum Tone { case plain, good, warning, bad, dim }
+    fileprivate enum Highlight { case plain, good, warning, bad, dim }
 
     public let text: String
-    private let tone: Tone
+    private let tone: Highlight
     /// Numbers are right-aligned.
     fileprivate let isNumber: Bool
 
-    private init(text: String, tone: Tone = .plain, isNumber: Bool = false) {
-        (self.text, self.tone, self.isNumber) = (Escape.controlCharacters(in: text), tone, isNumber)
+    private init(text: String, tone: Highlight = .plain, isNumber: Bool = false) {
+        (self.text, self.tone, self.isNumber) = (
+            TextEscaper.escapeControlCharacters(in: text), tone, isNumber
+        )
     }
 
     public static func plain(_ text: String) -> Self { Self(text: text) }
@@ -64,7 +66,7 @@ public struct TableCell: Equatable, Sendable {
     public static func bad(_ text: String) -> Self { Self(text: text, tone: .bad) }
     public static func dim(_ text: String) -> Self { Self(text: text, tone: .dim) }
 
-    fileprivate func applyTone(to text: String, style: TextStyle) -> String {
+    fileprivate func applyHighlight(to text: String, style: TextStyle) -> String {
         switch self.tone {
         case .plain: text
         case .good: style.green(text)
@@ -152,7 +154,8 @@ public struct ReportTable: Sendable {
             case .drop(let heading): columns.removeAll { self.heading(of: $0) == heading }
             case .shorten(let heading, let least):
                 for position in columns.indices
-                where self.heading(of: columns[position]) == heading && !columns[position].isNumber {
+                where self.heading(of: columns[position]) == heading && !columns[position].isNumber
+                {
                     let cut = columns[position].width - excess
                     columns[position].width = min(columns[position].width, max(least, cut))
                 }
@@ -194,16 +197,18 @@ public struct ReportTable: Sendable {
             if column.isWrapped {
                 let parts = Self.wrapText(cell.text, at: column.width)
                 let margin = "\n" + String(repeating: " ", count: start)
-                text += parts.map { cell.applyTone(to: $0, style: style) }.joined(separator: margin)
+                text += parts.map { cell.applyHighlight(to: $0, style: style) }.joined(
+                    separator: margin
+                )
                 continue
             }
             let shown = TerminalText.truncated(cell.text, to: column.width)
             let room = column.width - TerminalText.displayWidth(of: shown)
             let padding = String(repeating: " ", count: room)
             if column.isNumber {
-                text += padding + cell.applyTone(to: shown, style: style)
+                text += padding + cell.applyHighlight(to: shown, style: style)
             } else {
-                text += cell.applyTone(to: shown, style: style) + (isLast ? "" : padding)
+                text += cell.applyHighlight(to: shown, style: style) + (isLast ? "" : padding)
             }
             if !isLast { text += String(repeating: " ", count: self.gap) }
             start += column.width + self.gap

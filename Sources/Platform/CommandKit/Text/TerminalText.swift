@@ -37,14 +37,17 @@ public enum TerminalText {
     /// Returns one line whose width is certain, for a cell of a fixed grid.
     ///
     /// It drops invisible characters and keeps only the first scalar of a composed one, because
-    /// terminals disagree on their width. Use `Escape.terminal` wherever the width does not matter.
+    /// terminals disagree on their width. Use `TextEscaper.escapeForTerminal` wherever the width
+    /// does not matter.
     public static func sanitizedLine(_ text: String) -> String {
         guard !text.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else { return text }
         var line = ""
         for character in text {
             if character.isWhitespace {
                 line.append(" ")
-            } else if self.displayWidth(of: character) > 0, let first = character.unicodeScalars.first {
+            } else if self.displayWidth(of: character) > 0,
+                let first = character.unicodeScalars.first
+            {
                 line.unicodeScalars.append(first)
             }
         }
@@ -52,7 +55,8 @@ public enum TerminalText {
     }
 
     /// Truncates text to a width, with an ellipsis.
-    public static func truncated(_ text: String, to width: Int, ellipsis: Character = "…") -> String {
+    public static func truncated(_ text: String, to width: Int, ellipsis: Character = "…") -> String
+    {
         guard self.displayWidth(of: text) > width else { return text }
         guard width > 0 else { return "" }
         var (line, room) = ("", width - 1)

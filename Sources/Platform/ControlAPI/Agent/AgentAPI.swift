@@ -7,23 +7,23 @@ public enum AgentAPI {
         "/agent",
         "Reports the agent's disk, clock and node."
     )
-    public static let order = Route<AgentOrder, AgentReport>(
+    public static let order = Route<AgentDesiredState, AgentReport>(
         .post,
         "/agent",
         "Sets the desired state of the node."
     )
-    public static let keys = Route<NoParameters, SavedKeys>(
+    public static let keys = Route<NoParameters, KMSKeyState>(
         .get,
         "/keys",
         "Returns the agent's KMS keys."
     )
-    public static let recordStart = Route<Start, Acknowledgment>(
+    public static let recordStart = Route<NodeStartRecord, Acknowledgment>(
         .post,
         "/starts",
         "Records a start of another node of the region."
     )
 
-    public struct Start: Message, Equatable {
+    public struct NodeStartRecord: ControlAPIMessage, Equatable {
         public var node = ""
         public var disk = ""
         public var start: UInt64 = 0

@@ -2,9 +2,9 @@ public import JSON
 public import Topology
 
 /// The state of an agent and its node, as reported to the supervisor and to other agents.
-public struct AgentReport: Message, Equatable {
+public struct AgentReport: ControlAPIMessage, Equatable {
     /// A process of the node.
-    public struct Process: Equatable, Sendable {
+    public struct NodeProcessInfo: Equatable, Sendable {
         /// A unique ID; process IDs repeat, and in containers they do so immediately.
         public var id: String
         public var pid: Int32
@@ -25,17 +25,17 @@ public struct AgentReport: Message, Equatable {
     /// The ID of the node's disk; a replaced disk gets a new ID.
     public var disk = ""
     /// The disk IDs with which the cluster was bootstrapped, by node; nil before that.
-    @Omitted public var founders: [String]?
+    @OmitIfNil public var founders: [String]?
     /// The starts of the region's other nodes that the agent has recorded.
-    @Omitted public var starts: JSONValue?
+    @OmitIfNil public var starts: JSONValue?
     /// The members of ``nodeProcess``.
-    @Omitted private var process: String?
-    @Omitted private var pid: Int32?
-    @Omitted private var isFrozen: Bool?
+    @OmitIfNil private var process: String?
+    @OmitIfNil private var pid: Int32?
+    @OmitIfNil private var isFrozen: Bool?
     /// When the process started, on ``clockNs``; nil unless it had a predecessor.
-    @Omitted public var resumedAtNs: UInt64?
+    @OmitIfNil public var resumedAtNs: UInt64?
     /// Why there is no process: what the agent is waiting for, or how the last one exited.
-    @Omitted public var absence: String?
+    @OmitIfNil public var absence: String?
     public var isDamaged = false
     /// Changes whenever the agent heals its node's faults by itself.
     public var healings = 0
@@ -45,7 +45,7 @@ public struct AgentReport: Message, Equatable {
     /// Whether the agents have agreed on the measurement clock, which is then fixed.
     public var isClockSet = false
     /// In the response to an order: what the agent could not do.
-    @Omitted public var error: String?
+    @OmitIfNil public var error: String?
 
     public init() {}
 
@@ -57,10 +57,10 @@ public struct AgentReport: Message, Equatable {
         self = report
     }
 
-    public var nodeProcess: Process? {
+    public var nodeProcess: NodeProcessInfo? {
         get {
             guard let id = self.process, let pid = self.pid else { return nil }
-            var process = Process(id: id, pid: pid)
+            var process = NodeProcessInfo(id: id, pid: pid)
             process.isFrozen = self.isFrozen ?? false
             return process
         }

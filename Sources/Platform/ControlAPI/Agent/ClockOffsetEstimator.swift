@@ -55,7 +55,12 @@ public struct ClockOffsetEstimator: Sendable {
     ///   - own: the time on the local clock when the response arrived.
     ///   - roundTrip: the time from request to response.
     ///   - now: the time on the monotonic clock.
-    public mutating func addReading(_ reading: UInt64, own: UInt64, roundTrip: Nanoseconds, now: UInt64) {
+    public mutating func addReading(
+        _ reading: UInt64,
+        own: UInt64,
+        roundTrip: Nanoseconds,
+        now: UInt64
+    ) {
         let half = roundTrip - roundTrip / 2
         let ahead = Int128(reading) - Int128(own) + Int128(half)
         let offset = ClockOffset(Int64(clamping: ahead), error: half)

@@ -35,22 +35,22 @@ extension SupervisorAPI {
 }
 
 /// A fault and its timing; `kind`, the fault's options and the timing share one JSON object.
-public struct FaultRequest: Message, Equatable {
-    public struct Timing: Message, Equatable {
+public struct FaultRequest: ControlAPIMessage, Equatable {
+    public struct Timing: ControlAPIMessage, Equatable {
         /// The length of one occurrence; zero lasts until a heal.
-        @Defaulted public var forMs: UInt64 = 0
+        @ZeroIfAbsent public var forMs: UInt64 = 0
         /// The time from one start to the next; zero occurs once.
-        @Defaulted public var everyMs: UInt64 = 0
+        @ZeroIfAbsent public var everyMs: UInt64 = 0
         /// The number of occurrences; zero repeats until a heal.
-        @Defaulted public var count: UInt64 = 0
+        @ZeroIfAbsent public var count: UInt64 = 0
         /// The first start on the machine's monotonic clock; zero starts at once.
-        @Defaulted public var atNs: UInt64 = 0
+        @ZeroIfAbsent public var atNs: UInt64 = 0
         /// Exempts the durations from the topology's time scale.
-        @Defaulted public var isUnscaled = false
+        @ZeroIfAbsent public var isUnscaled = false
         public init() {}
     }
 
-    private struct Head: Codable { var kind: FaultSpec.Kind }
+    private struct KindField: Codable { var kind: FaultSpec.Kind }
 
     public var spec: FaultSpec
     public var timing = Timing()
@@ -61,14 +61,14 @@ public struct FaultRequest: Message, Equatable {
     public init() { self.init(.kill(.init())) }
 
     public init(from decoder: any Decoder) throws {
-        let kind = try Head(from: decoder).kind
+        let kind = try KindField(from: decoder).kind
         self.spec = try FaultSpec(kind, from: decoder)
         self.timing = try Timing(from: decoder)
         self.usesFormerName = kind == .pause
     }
 
     public func encode(to encoder: any Encoder) throws {
-        try Head(kind: self.kind).encode(to: encoder)
+        try KindField(kind: self.kind).encode(to: encoder)
         try self.spec.parts.options.encode(to: encoder)
         try self.timing.encode(to: encoder)
     }
@@ -77,9 +77,9 @@ public struct FaultRequest: Message, Equatable {
 }
 
 /// An active or healed fault.
-public struct FaultStatus: Message {
+public struct FaultStatus: ControlAPIMessage {
     /// Why a fault ended.
-    public enum End: String, JSONEnum {
+    public enum EndReason: String, JSONEnum {
         case byItself, healed, restarted, withoutEffect, removed
     }
 
@@ -92,7 +92,7 @@ public struct FaultStatus: Message {
     public var remainingMs: UInt64?
     public var measuring = false
     public var healing = false
-    public var measurements: [Measurement] = []
+    public var measurements: [FaultMeasurement] = []
     /// Why the latest attempt to heal the fault failed.
     public var problem: String?
     /// Whether the latest occurrence is in effect, and for how long it has been.
@@ -104,26 +104,26 @@ public struct FaultStatus: Message {
     public var occurrence: Int?
     public var count: Int?
     /// In the response to an injection: whether the fault is already over.
-    @Omitted public var ended: Bool?
+    @OmitIfNil public var ended: Bool?
     /// In the response to a heal: why the fault had already ended.
-    @Omitted public var endedBefore: End?
+    @OmitIfNil public var endedBefore: EndReason?
     /// For a fault that selects requests: what it has done to them.
-    @Omitted public var requests: RequestHits?
+    @OmitIfNil public var requests: RequestFaultHits?
     public init() {}
 
     /// Whether a forced wipe destroyed data.
     public var hasLostData: Bool {
-        self.measurements.contains { $0.expected == Measurement.forcedLoss }
+        self.measurements.contains { $0.expected == FaultMeasurement.forcedLoss }
     }
 }
 
 /// The requests that a fault has hit, over all its occurrences.
-public struct RequestHits: Message {
+public struct RequestFaultHits: ControlAPIMessage {
     /// The selected requests to which the effect can apply; any counter is nil if it is unknown.
     public var matched: UInt64?
     public var hitCount: UInt64?
     /// The latest known hits, oldest first.
-    public var hits: [RuleStatus.Hit] = []
+    public var hits: [FaultRuleStatus.AffectedRequest] = []
     /// The selected requests to which the effect cannot apply, and the latest reason.
     public var skipped: UInt64?
     public var skipReason: String?
@@ -135,46 +135,46 @@ public struct RequestHits: Message {
 }
 
 /// The fault that an FIS action has started, which is the action's `atollFault` member.
-public struct ActionFault: Message {
+public struct FISActionFault: ControlAPIMessage {
     public var id = ""
     public var title = ""
-    public var measurements: [Measurement] = []
+    public var measurements: [FaultMeasurement] = []
     public init() {}
 }
 
-public struct FaultList: Message {
+public struct FaultList: ControlAPIMessage {
     public var faults: [FaultStatus] = []
     public init() {}
 }
 
 /// The details of the error that an injection fails with.
-public struct FaultFailure: Message {
-    public var measurements: [Measurement] = []
+public struct FaultInjectionFailure: ControlAPIMessage {
+    public var measurements: [FaultMeasurement] = []
     public init() {}
 }
 
-public struct FaultQuery: Message {
+public struct FaultQuery: ControlAPIMessage {
     public var id = ""
     public init() {}
 }
 
-public struct HealRequest: Message {
-    @Omitted public var id: String?
+public struct HealRequest: ControlAPIMessage {
+    @OmitIfNil public var id: String?
     public init() {}
 }
 
 /// The result of a heal, which is also the details of its error if a problem remains.
-public struct HealReport: Message {
+public struct HealReport: ControlAPIMessage {
     public var healed: [FaultStatus] = []
     /// After healing all faults: the crashed nodes that were restarted.
-    @Omitted public var started: [String]?
+    @OmitIfNil public var started: [String]?
     /// After healing all faults: everything that still differs from the topology.
     public var left: [String] = []
     public init() {}
 }
 
 /// The state before a change, what a probe measured after it, and whether that was expected.
-public struct Measurement: Codable, Equatable, Sendable {
+public struct FaultMeasurement: Codable, Equatable, Sendable {
     /// The `expected` text of the data that a forced wipe destroyed.
     public static let forcedLoss = "as --force allows"
 

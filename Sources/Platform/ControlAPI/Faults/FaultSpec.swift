@@ -4,21 +4,21 @@ public import JSON
 ///
 /// A spec is not validated. `Fault` resolves it against a topology, and derives its effects.
 public enum FaultSpec: Equatable, Sendable {
-    case kill(Kill)
-    case freeze(Freeze)
-    case restart(Kill)
-    case partition(Partition)
-    case slow(Slow)
-    case clock(Clock)
+    case kill(KillNode)
+    case freeze(FreezeNode)
+    case restart(KillNode)
+    case partition(NetworkPartition)
+    case slow(SlowNetwork)
+    case clock(ClockSkew)
     case pauseReplication(PauseReplication)
     case denyReplication(DenyReplication)
-    case endpoint(Endpoint)
-    case regionDown(Endpoint)
-    case emptyDNS(EmptyDNS)
-    case request(Request)
+    case endpoint(EndpointOutage)
+    case regionDown(EndpointOutage)
+    case emptyDNS(EmptyDNSResponse)
+    case request(RequestFaultOptions)
     case pauseIndex(PauseIndex)
     case pauseStream(PauseStream)
-    case disk(Disk)
+    case disk(DiskFaultOptions)
 
     /// The name of a fault in commands and requests.
     public enum Kind: String, JSONEnum {
@@ -34,108 +34,108 @@ public enum FaultSpec: Equatable, Sendable {
     }
 
     /// Defines the target `leader`: the node that leads the partition of a key.
-    public struct Leader: Message, Equatable {
+    public struct LeaderTarget: ControlAPIMessage, Equatable {
         /// The word that stands for that node.
         public static let target = "leader"
 
         public var table = ""
         /// Such as `pk=tea`; nil if the table has only one partition.
-        @Omitted public var key: String?
+        @OmitIfNil public var key: String?
         /// Nil means the first region that has the table.
-        @Omitted public var region: String?
+        @OmitIfNil public var region: String?
         public init() {}
     }
 
-    public struct Kill: Message, Equatable {
+    public struct KillNode: ControlAPIMessage, Equatable {
         /// A region, zone, node, DAX cluster or DAX node, or `leader`.
         public var target = ""
-        @Omitted public var leader: Leader?
-        @Defaulted public var wipe = false
+        @OmitIfNil public var leader: LeaderTarget?
+        @ZeroIfAbsent public var wipe = false
         /// Allows a wipe that loses data.
-        @Defaulted public var force = false
+        @ZeroIfAbsent public var force = false
         public init() {}
     }
 
-    public struct Freeze: Message, Equatable {
+    public struct FreezeNode: ControlAPIMessage, Equatable {
         public var target = ""
-        @Omitted public var leader: Leader?
+        @OmitIfNil public var leader: LeaderTarget?
         public init() {}
     }
 
-    public struct Partition: Message, Equatable {
+    public struct NetworkPartition: ControlAPIMessage, Equatable {
         /// Each side is a region, zone or node, or `rest` for all other nodes.
         public var a = ""
         public var b = ""
-        @Omitted public var leader: Leader?
-        @Defaulted public var oneWay = false
+        @OmitIfNil public var leader: LeaderTarget?
+        @ZeroIfAbsent public var oneWay = false
         public init() {}
     }
 
-    public struct Slow: Message, Equatable {
+    public struct SlowNetwork: ControlAPIMessage, Equatable {
         public var a = ""
         public var b = ""
-        @Omitted public var leader: Leader?
-        @Defaulted public var oneWay = false
-        @Defaulted public var latencyUs: UInt64 = 0
-        @Defaulted public var jitterUs: UInt64 = 0
-        @Defaulted public var lossPpm: UInt64 = 0
+        @OmitIfNil public var leader: LeaderTarget?
+        @ZeroIfAbsent public var oneWay = false
+        @ZeroIfAbsent public var latencyUs: UInt64 = 0
+        @ZeroIfAbsent public var jitterUs: UInt64 = 0
+        @ZeroIfAbsent public var lossPpm: UInt64 = 0
         /// Bytes per second; zero is unlimited.
-        @Defaulted public var bandwidth: UInt64 = 0
+        @ZeroIfAbsent public var bandwidth: UInt64 = 0
         public init() {}
     }
 
-    public struct Clock: Message, Equatable {
+    public struct ClockSkew: ControlAPIMessage, Equatable {
         public var target = ""
-        @Omitted public var leader: Leader?
-        @Defaulted public var offsetNs: Int64 = 0
-        @Defaulted public var driftPpm: Int64 = 0
+        @OmitIfNil public var leader: LeaderTarget?
+        @ZeroIfAbsent public var offsetNs: Int64 = 0
+        @ZeroIfAbsent public var driftPpm: Int64 = 0
         public init() {}
     }
 
-    public struct PauseReplication: Message, Equatable {
+    public struct PauseReplication: ControlAPIMessage, Equatable {
         public var a = ""
         /// Nil means all other regions.
-        @Omitted public var b: String?
-        @Defaulted public var oneWay = false
+        @OmitIfNil public var b: String?
+        @ZeroIfAbsent public var oneWay = false
         /// Empty means all tables.
-        @Defaulted public var tables: [String] = []
+        @ZeroIfAbsent public var tables: [String] = []
         /// A pattern such as `pk=stock#*`; nil means all items.
-        @Omitted public var key: String?
+        @OmitIfNil public var key: String?
         public init() {}
     }
 
-    public struct PauseIndex: Message, Equatable {
+    public struct PauseIndex: ControlAPIMessage, Equatable {
         public var table = ""
         /// Nil means all global indexes of the table.
-        @Omitted public var index: String?
+        @OmitIfNil public var index: String?
         /// Nil means all regions.
-        @Omitted public var region: String?
+        @OmitIfNil public var region: String?
         public init() {}
     }
 
-    public struct PauseStream: Message, Equatable {
+    public struct PauseStream: ControlAPIMessage, Equatable {
         public var table = ""
         /// Nil means all regions.
-        @Omitted public var region: String?
+        @OmitIfNil public var region: String?
         public init() {}
     }
 
     /// A disk that is slow, failing or full.
-    public struct Disk: Message, Equatable {
+    public struct DiskFaultOptions: ControlAPIMessage, Equatable {
         public var target = ""
-        @Omitted public var leader: Leader?
+        @OmitIfNil public var leader: LeaderTarget?
         /// `slow`, `failing` or `full`; a latency implies `slow`.
-        @Omitted public var shape: String?
-        @Defaulted public var latencyUs: UInt64 = 0
+        @OmitIfNil public var shape: String?
+        @ZeroIfAbsent public var latencyUs: UInt64 = 0
         public init() {}
     }
 
     /// An effect for selected requests; the selector's members are beside `effect` in JSON.
-    public struct Request: Message, Equatable {
-        private struct Head: Codable {
+    public struct RequestFaultOptions: ControlAPIMessage, Equatable {
+        private struct EffectFields: Codable {
             var effect: String
-            @Omitted var error: JSONValue?
-            @Omitted var latencyUs: UInt64?
+            @OmitIfNil var error: JSONValue?
+            @OmitIfNil var latencyUs: UInt64?
         }
 
         public var effect = ""
@@ -146,46 +146,46 @@ public enum FaultSpec: Equatable, Sendable {
         public init() {}
 
         public init(from decoder: any Decoder) throws {
-            let head = try Head(from: decoder)
+            let head = try EffectFields(from: decoder)
             (self.effect, self.latencyUs) = (head.effect, head.latencyUs)
             self.error = head.error.map { $0.string ?? $0.numberText ?? "" }
             self.selector = try RequestSelector(from: decoder)
         }
 
         public func encode(to encoder: any Encoder) throws {
-            var head = Head(effect: self.effect)
+            var head = EffectFields(effect: self.effect)
             (head.error, head.latencyUs) = (self.error.map(JSONValue.string), self.latencyUs)
             try head.encode(to: encoder)
             try self.selector.encode(to: encoder)
         }
     }
 
-    public struct DenyReplication: Message, Equatable {
+    public struct DenyReplication: ControlAPIMessage, Equatable {
         public var region = ""
-        @Defaulted public var tables: [String] = []
+        @ZeroIfAbsent public var tables: [String] = []
         public init() {}
     }
 
     /// The outage of an endpoint, or of its whole region.
-    public struct Endpoint: Message, Equatable {
+    public struct EndpointOutage: ControlAPIMessage, Equatable {
         public var region = ""
-        @Omitted public var shape: String?
+        @OmitIfNil public var shape: String?
         /// An error's name, or an HTTP status as a number or a string.
-        @Omitted public var error: JSONValue?
-        @Defaulted public var latencyUs: UInt64 = 0
-        @Omitted public var inFlight: String?
+        @OmitIfNil public var error: JSONValue?
+        @ZeroIfAbsent public var latencyUs: UInt64 = 0
+        @OmitIfNil public var inFlight: String?
         /// These eight restrict the outage of an endpoint to some requests; see ``selector``.
-        @Omitted public var operations: [String]?
-        @Omitted public var table: String?
-        @Omitted public var index: String?
-        @Omitted public var key: String?
-        @Omitted public var nth: UInt64?
-        @Omitted public var times: UInt64?
-        @Omitted public var sharePpm: UInt64?
-        @Omitted public var seed: UInt64?
+        @OmitIfNil public var operations: [String]?
+        @OmitIfNil public var table: String?
+        @OmitIfNil public var index: String?
+        @OmitIfNil public var key: String?
+        @OmitIfNil public var nth: UInt64?
+        @OmitIfNil public var times: UInt64?
+        @OmitIfNil public var sharePpm: UInt64?
+        @OmitIfNil public var seed: UInt64?
         /// Deprecated forms of the shapes `refuse` and `silent`.
-        @Defaulted public var refuse = false
-        @Defaulted public var blackhole = false
+        @ZeroIfAbsent public var refuse = false
+        @ZeroIfAbsent public var blackhole = false
         public init() {}
 
         /// The requests that fail, without the region; nil if the whole endpoint fails.
@@ -207,7 +207,7 @@ public enum FaultSpec: Equatable, Sendable {
         }
     }
 
-    public struct EmptyDNS: Message, Equatable {
+    public struct EmptyDNSResponse: ControlAPIMessage, Equatable {
         public var region = ""
         public init() {}
     }
@@ -236,11 +236,11 @@ public enum FaultSpec: Equatable, Sendable {
     public var kind: Kind { self.parts.kind }
 
     /// The definition of the target `leader`, if the fault has one.
-    public var leader: Leader? { self.targetSelection.leader }
+    public var leader: LeaderTarget? { self.targetSelection.leader }
     /// The words that select the fault's nodes.
     public var targets: [String] { self.targetSelection.targets }
 
-    private var targetSelection: (targets: [String], leader: Leader?) {
+    private var targetSelection: (targets: [String], leader: LeaderTarget?) {
         switch self {
         case .kill(let options), .restart(let options): ([options.target], options.leader)
         case .freeze(let options): ([options.target], options.leader)
@@ -252,7 +252,7 @@ public enum FaultSpec: Equatable, Sendable {
         }
     }
 
-    var parts: (kind: Kind, options: any Message) {
+    var parts: (kind: Kind, options: any ControlAPIMessage) {
         switch self {
         case .kill(let options): (.kill, options)
         case .freeze(let options): (.freeze, options)

@@ -7,7 +7,7 @@ extension DaxNodeAPI {
         "/_atoll/status",
         "Reports the node's role and cache metrics."
     )
-    public static let entries = Route<EntriesRequest, Entries>(
+    public static let entries = Route<CacheEntriesRequest, CacheEntryList>(
         .get,
         "/_atoll/entries",
         "Lists the most recently used items."
@@ -23,7 +23,7 @@ extension DaxNodeAPI {
         "Rereads the members and the settings."
     )
 
-    public struct Status: Message {
+    public struct Status: ControlAPIMessage {
         public var name = ""
         public var place = 0
         /// `primary`, `replica` or `starting`.
@@ -46,19 +46,19 @@ extension DaxNodeAPI {
         public var expired: UInt64 = 0
         public var emptied: UInt64 = 0
         public var forwarded: UInt64 = 0
-        public var ages = Ages()
-        public var tables: [Table] = []
+        public var ages = CacheAgeHistograms()
+        public var tables: [TableCacheStats] = []
         public init() {}
 
         /// Histograms with one more bucket than there are bounds.
-        public struct Ages: Message {
+        public struct CacheAgeHistograms: ControlAPIMessage {
             public var boundsNs: [UInt64] = []
             public var hits: [UInt64] = []
             public var entries: [UInt64] = []
             public init() {}
         }
 
-        public struct Table: Message {
+        public struct TableCacheStats: ControlAPIMessage {
             public var name = ""
             public var itemHits: UInt64 = 0
             public var itemMisses: UInt64 = 0
@@ -71,17 +71,17 @@ extension DaxNodeAPI {
         }
     }
 
-    public struct EntriesRequest: Message {
-        @Omitted public var limit: Int?
+    public struct CacheEntriesRequest: ControlAPIMessage {
+        @OmitIfNil public var limit: Int?
         public init() {}
     }
 
-    public struct Entries: Message {
-        public var entries: [Entry] = []
+    public struct CacheEntryList: ControlAPIMessage {
+        public var entries: [CacheEntrySummary] = []
         public init() {}
     }
 
-    public struct Entry: Message {
+    public struct CacheEntrySummary: ControlAPIMessage {
         public var table = ""
         public var key = JSONValue.null
         public var isNegative = false
@@ -91,13 +91,13 @@ extension DaxNodeAPI {
         public var leftNs: UInt64?
         public var hits: UInt64 = 0
         /// Null for a negative entry; nil if the item is too large to report.
-        @IfPresent public var item: JSONValue?
+        @AbsentOrNullable public var item: JSONValue?
         public init() {}
     }
 
-    public struct FlushRequest: Message {
+    public struct FlushRequest: ControlAPIMessage {
         /// Nil means all tables.
-        @Omitted public var table: String?
+        @OmitIfNil public var table: String?
         public init() {}
     }
 }

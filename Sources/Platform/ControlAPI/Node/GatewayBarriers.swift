@@ -2,7 +2,7 @@ import HTTP
 import JSON
 
 extension GatewayAPI {
-    public static let setBarriers = Route<Barriers, BarrierStatus>(
+    public static let setBarriers = Route<RequestBarrierSet, RequestBarrierStatus>(
         .post,
         "/_atoll/barriers",
         "Replaces the barriers at which item requests wait, and reports how many have arrived."
@@ -11,24 +11,24 @@ extension GatewayAPI {
     /// The barriers of one experiment run; an empty list releases all requests and stops counting.
     ///
     /// The gateway removes barriers that their owner has not sent again for 30 seconds.
-    public struct Barriers: Message {
+    public struct RequestBarrierSet: ControlAPIMessage {
         public var owner = ""
         /// Counts requests from zero; otherwise the gateway must still have the owner's barriers.
-        @Defaulted public var starts = false
-        public var barriers: [Barrier] = []
+        @ZeroIfAbsent public var starts = false
+        public var barriers: [RequestBarrier] = []
         public init() {}
     }
 
     /// Holds one item request until the barrier is removed.
-    public struct Barrier: Message, Equatable {
+    public struct RequestBarrier: ControlAPIMessage, Equatable {
         /// The request's position among the item requests of all regions, counted from 1.
         public var request: UInt64 = 0
         /// Whether all later item requests wait too.
-        @Defaulted public var holdsLater = false
+        @ZeroIfAbsent public var holdsLater = false
         public init() {}
     }
 
-    public struct BarrierStatus: Message {
+    public struct RequestBarrierStatus: ControlAPIMessage {
         /// The item requests that have arrived, including those that wait.
         public var requests: UInt64 = 0
         /// The region that most of them are for; nil before the first.

@@ -2,33 +2,33 @@ import HTTP
 public import JSON
 
 extension GatewayAPI {
-    public static let setEndpoint = Route<Endpoint, Region>(
+    public static let setEndpoint = Route<EndpointFaultSettings, RegionStatus>(
         .post,
         "/_atoll/endpoint",
         "Replaces the faults of a region's endpoint."
     )
 
     /// The faults of a region's endpoint; `atoll gateway --endpoints` takes an array of these.
-    public struct Endpoint: Message {
+    public struct EndpointFaultSettings: ControlAPIMessage {
         public var region = ""
-        @Omitted public var refuse: Bool?
-        @Omitted public var silent: Bool?
+        @OmitIfNil public var refuse: Bool?
+        @OmitIfNil public var silent: Bool?
         /// Another name for ``silent``.
-        @Omitted public var blackhole: Bool?
-        @Omitted public var deliversInFlight: Bool?
+        @OmitIfNil public var blackhole: Bool?
+        @OmitIfNil public var deliversInFlight: Bool?
         public var error: ErrorName?
-        @Omitted public var rules: [ErrorRule]?
-        @Omitted public var latencyUs: UInt64?
-        @Omitted public var emptyRecord: Bool?
+        @OmitIfNil public var rules: [ErrorInjectionRule]?
+        @OmitIfNil public var latencyUs: UInt64?
+        @OmitIfNil public var emptyRecord: Bool?
         public init() {}
     }
 
     /// An error for some requests; a nil member selects all.
-    public struct ErrorRule: Message {
+    public struct ErrorInjectionRule: ControlAPIMessage {
         public var error = ErrorName("")
-        @Omitted public var operations: [String]?
+        @OmitIfNil public var operations: [String]?
         public var table: String?
-        @Omitted public var sharePpm: UInt64?
+        @OmitIfNil public var sharePpm: UInt64?
         public init() {}
     }
 

@@ -2,27 +2,27 @@ import HTTP
 public import JSON
 
 extension GatewayAPI {
-    public static let routing = Route<NoParameters, Routing>(
+    public static let routing = Route<NoParameters, RoutingStatus>(
         .get,
         "/_atoll/route",
         "Reports the state of the global endpoint."
     )
-    public static let setRouting = Route<RoutingRequest, Routing>(
+    public static let setRouting = Route<RoutingRequest, RoutingStatus>(
         .post,
         "/_atoll/route",
         "Switches regions on and off."
     )
 
     /// The routing controls, which `atoll gateway --routes` also takes.
-    public struct RoutingRequest: Message, Equatable {
+    public struct RoutingRequest: ControlAPIMessage, Equatable {
         public var off: [String] = []
         /// False suspends health checks while the cluster starts.
-        @Omitted public var checks: Bool?
+        @OmitIfNil public var checks: Bool?
         public init() {}
     }
 
     /// `now`, `since` and `at` are monotonic nanoseconds.
-    public struct Routing: Message {
+    public struct RoutingStatus: ControlAPIMessage {
         public var name = ""
         public var policy = ""
         public var intervalMs: UInt64 = 0
@@ -33,13 +33,13 @@ extension GatewayAPI {
         public var negativeTtlMs: UInt64 = 0
         public var now: UInt64 = 0
         public var regions: [Region] = []
-        public var answers: [Answer] = []
+        public var answers: [DNSResolution] = []
         public var events: [Event] = []
         public var proxyPort: UInt16 = 0
         public var dnsPort: UInt16 = 0
         public init() {}
 
-        public struct Region: Message {
+        public struct Region: ControlAPIMessage {
             public var region = ""
             public var address = ""
             public var healthy = false
@@ -48,12 +48,12 @@ extension GatewayAPI {
             public var on = false
             public var emptyRecord = false
             /// Only from the supervisor: `joining` or `leaving` if that keeps the region off.
-            @IfPresent public var withheld: String??
+            @AbsentOrNullable public var withheld: String??
             public init() {}
         }
 
         /// The DNS answer for clients in one region, and the one that the proxy has cached.
-        public struct Answer: Message {
+        public struct DNSResolution: ControlAPIMessage {
             public var from = ""
             public var regions: [String] = []
             public var held: String?
@@ -61,7 +61,7 @@ extension GatewayAPI {
             public init() {}
         }
 
-        public struct Event: Message {
+        public struct Event: ControlAPIMessage {
             public var at: UInt64 = 0
             public var kind = ""
             public var region = ""

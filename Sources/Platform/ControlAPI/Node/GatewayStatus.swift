@@ -7,12 +7,12 @@ extension GatewayAPI {
         "/_atoll/status",
         "Reports each region's traffic, faults and nodes."
     )
-    public static let usage = Route<NoParameters, Usage>(
+    public static let usage = Route<NoParameters, ErrorCountReport>(
         .get,
         "/_atoll/usage",
         "Counts the errors that the gateway itself returned."
     )
-    public static let drain = Route<NodeAPI.DrainRequest, Drain>(
+    public static let drain = Route<NodeAPI.DrainRequest, NodeDrainStatus>(
         .post,
         "/_atoll/drain",
         "Sends a node no new requests for a time."
@@ -22,28 +22,28 @@ extension GatewayAPI {
         "/_atoll/reload",
         "Rereads the regions and their nodes."
     )
-    public static let logEvent = Route<Remark, Acknowledgment>(
+    public static let logEvent = Route<HistoryNoteRequest, Acknowledgment>(
         .post,
         "/_atoll/remark",
         "Adds a line of text to the recorded history."
     )
 
-    public struct Status: Message {
+    public struct Status: ControlAPIMessage {
         public var port: UInt16 = 0
-        public var history: History?
+        public var history: HistoryRecordingStatus?
         public var traces: NodeAPI.TraceStatus?
-        public var regions: [Region] = []
+        public var regions: [RegionStatus] = []
         public init() {}
     }
 
-    public struct History: Message {
+    public struct HistoryRecordingStatus: ControlAPIMessage {
         public var file = ""
         public var operations: UInt64 = 0
         public var error: String?
         public init() {}
     }
 
-    public struct Region: Message {
+    public struct RegionStatus: ControlAPIMessage {
         public var region = ""
         public var port: UInt16 = 0
         public var reads: UInt64 = 0
@@ -56,18 +56,18 @@ extension GatewayAPI {
         public var refuse = false
         public var silent = false
         /// The same as ``silent``.
-        @Omitted public var blackhole: Bool?
-        @Omitted public var deliversInFlight: Bool?
-        @Omitted public var lateRequests: Int?
-        @Omitted public var lateRequestsDropped: UInt64?
+        @OmitIfNil public var blackhole: Bool?
+        @OmitIfNil public var deliversInFlight: Bool?
+        @OmitIfNil public var lateRequests: Int?
+        @OmitIfNil public var lateRequestsDropped: UInt64?
         public var error: String?
-        @Omitted public var errorRules: Int?
+        @OmitIfNil public var errorRules: Int?
         public var latencyUs: UInt64 = 0
-        public var nodes: [Node] = []
+        public var nodes: [NodeConnectionStatus] = []
         public init() {}
     }
 
-    public struct Node: Message {
+    public struct NodeConnectionStatus: ControlAPIMessage {
         public var node = ""
         /// `unknown`, `healthy`, `partial`, `suspect` or `down`.
         public var health = ""
@@ -78,13 +78,13 @@ extension GatewayAPI {
         public init() {}
     }
 
-    public struct Usage: Message {
+    public struct ErrorCountReport: ControlAPIMessage {
         /// Changes when the counts restart from zero.
         public var epoch: UInt64 = 0
-        public var errors: [Errors] = []
+        public var errors: [ErrorCount] = []
         public init() {}
 
-        public struct Errors: Message {
+        public struct ErrorCount: ControlAPIMessage {
             public var region = ""
             public var table = ""
             public var operation = ""
@@ -95,19 +95,19 @@ extension GatewayAPI {
         }
     }
 
-    public struct Drain: Message {
+    public struct NodeDrainStatus: ControlAPIMessage {
         public var asked = 0
         public var used = false
         public var health = ""
         public init() {}
     }
 
-    public struct Remark: Message {
+    public struct HistoryNoteRequest: ControlAPIMessage {
         /// `fault`, `heal` or `note`, which is the default.
-        @Omitted public var type: String?
+        @OmitIfNil public var type: String?
         public var text = ""
         /// Monotonic nanoseconds; nil means now.
-        @Omitted public var at: UInt64?
+        @OmitIfNil public var at: UInt64?
         public init() {}
     }
 }

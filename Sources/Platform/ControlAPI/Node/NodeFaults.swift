@@ -2,133 +2,133 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let setLinks = Route<LinksRequest, Acknowledgment>(
+    public static let setLinks = Route<LinkFaultsRequest, Acknowledgment>(
         .post,
         "/_atoll/links",
         "Sets the node's inbound links."
     )
-    public static let setClock = Route<ClockRequest, WallClock>(
+    public static let setClock = Route<ClockSkewRequest, WallClockReading>(
         .post,
         "/_atoll/clock",
         "Skews the node's wall clock."
     )
-    public static let setReplication = Route<ReplicationRequest, Paused>(
+    public static let setReplication = Route<PauseReplicationRequest, PauseReplicationResponse>(
         .post,
         "/_atoll/replication",
         "Pauses or denies replication."
     )
-    public static let setDisk = Route<DiskRequest, DiskState>(
+    public static let setDisk = Route<DiskFaultRequest, DiskState>(
         .post,
         "/_atoll/disk",
         "Makes the node's disk slow, failing or full."
     )
-    public static let setDeliveryRules = Route<RequestRules, RuleHits>(
+    public static let setDeliveryRules = Route<RequestFaultSpecList, FaultRuleStatusList>(
         .post,
         "/_atoll/delivery-rules",
         "Replaces the rules that deliver a trigger's batch twice."
     )
-    public static let deliveryHits = Route<NoParameters, RuleHits>(
+    public static let deliveryHits = Route<NoParameters, FaultRuleStatusList>(
         .get,
         "/_atoll/delivery-rules",
         "Reports the batches that were delivered twice."
     )
-    public static let heal = Route<NoParameters, Paused>(
+    public static let heal = Route<NoParameters, PauseReplicationResponse>(
         .post,
         "/_atoll/heal",
         "Removes the effects of all faults."
     )
-    public static let probe = Route<ProbeRequest, Probe>(
+    public static let probe = Route<LatencyProbeRequest, LatencyProbeResult>(
         .post,
         "/_atoll/probe",
         "Measures round trips to another node."
     )
-    public static let load = Route<LoadRequest, Load>(
+    public static let load = Route<LinkLoadTestRequest, LinkLoadTestRun>(
         .post,
         "/_atoll/load",
         "Sends a burst of frames to another node."
     )
-    public static let arrivals = Route<ArrivalsRequest, Arrivals>(
+    public static let arrivals = Route<ProbeDeliveryRequest, ProbeDeliveryStats>(
         .get,
         "/_atoll/arrivals",
         "Reports what arrived of a probe or burst."
     )
 
-    public struct LinksRequest: Message {
-        @Omitted public var links: [Link]?
+    public struct LinkFaultsRequest: ControlAPIMessage {
+        @OmitIfNil public var links: [InboundLinkFault]?
         /// The nodes that this node cannot reach; nil leaves them unchanged.
-        @Omitted public var outboundCut: [String]?
+        @OmitIfNil public var outboundCut: [String]?
         public init() {}
     }
 
     /// The link from another node; a nil member means no impairment.
-    public struct Link: Message {
+    public struct InboundLinkFault: ControlAPIMessage {
         public var from = ""
-        @Omitted public var latencyUs: UInt64?
-        @Omitted public var jitterUs: UInt64?
-        @Omitted public var lossPpm: UInt64?
+        @OmitIfNil public var latencyUs: UInt64?
+        @OmitIfNil public var jitterUs: UInt64?
+        @OmitIfNil public var lossPpm: UInt64?
         /// In bytes per second.
         public var bandwidth: UInt64?
-        @Omitted public var cut: Bool?
+        @OmitIfNil public var cut: Bool?
         public init() {}
     }
 
-    public struct ClockRequest: Message {
-        @Omitted public var offsetNs: Int64?
-        @Omitted public var driftPpm: Int64?
+    public struct ClockSkewRequest: ControlAPIMessage {
+        @OmitIfNil public var offsetNs: Int64?
+        @OmitIfNil public var driftPpm: Int64?
         public init() {}
     }
 
     /// Replaces the faults of the disk; an empty request removes them.
-    public struct DiskRequest: Message {
+    public struct DiskFaultRequest: ControlAPIMessage {
         /// The delay of each commit.
-        @Defaulted public var latencyUs: UInt64 = 0
+        @ZeroIfAbsent public var latencyUs: UInt64 = 0
         /// Writes fail with an I/O error.
-        @Defaulted public var failing = false
+        @ZeroIfAbsent public var failing = false
         /// Writes fail for lack of space.
-        @Defaulted public var full = false
+        @ZeroIfAbsent public var full = false
         public init() {}
     }
 
-    public struct DiskState: Message {
+    public struct DiskState: ControlAPIMessage {
         /// The result of a test write: its duration, and its error if it failed.
         public var writeUs: UInt64 = 0
         public var error: String?
         public init() {}
     }
 
-    public struct WallClock: Message {
+    public struct WallClockReading: ControlAPIMessage {
         public var wallTimeNs: UInt64 = 0
         public init() {}
     }
 
     /// Replaces all earlier pauses and denials.
-    public struct ReplicationRequest: Message {
+    public struct PauseReplicationRequest: ControlAPIMessage {
         /// The destination regions that are paused for all tables.
-        @Omitted public var paused: [String]?
-        @Omitted public var tables: [TablePause]?
-        @Omitted public var denied: DeniedTables?
-        @Omitted public var keys: [KeyPause]?
-        @Omitted public var indexes: [IndexPause]?
+        @OmitIfNil public var paused: [String]?
+        @OmitIfNil public var tables: [TablePause]?
+        @OmitIfNil public var denied: TablesDeniedReplication?
+        @OmitIfNil public var keys: [KeyPause]?
+        @OmitIfNil public var indexes: [IndexPause]?
         /// The tables whose streams are paused.
-        @Omitted public var streams: [String]?
+        @OmitIfNil public var streams: [String]?
         public init() {}
 
         /// Pauses the items that match a key pattern; a nil table means all tables.
-        public struct KeyPause: Message {
-            @Omitted public var table: String?
+        public struct KeyPause: ControlAPIMessage {
+            @OmitIfNil public var table: String?
             public var to = ""
             public var key = ""
             public init() {}
         }
 
         /// A nil index means all global indexes of the table.
-        public struct IndexPause: Message {
+        public struct IndexPause: ControlAPIMessage {
             public var table = ""
-            @Omitted public var index: String?
+            @OmitIfNil public var index: String?
             public init() {}
         }
 
-        public struct TablePause: Message {
+        public struct TablePause: ControlAPIMessage {
             public var table = ""
             public var to = ""
             public init() {}
@@ -136,7 +136,7 @@ extension NodeAPI {
     }
 
     /// The tables that have lost their replication permission: `"all"` or a list of names.
-    public enum DeniedTables: Codable, Sendable {
+    public enum TablesDeniedReplication: Codable, Sendable {
         case all
         case named([String])
 
@@ -151,19 +151,19 @@ extension NodeAPI {
         }
     }
 
-    public struct Paused: Message {
+    public struct PauseReplicationResponse: ControlAPIMessage {
         public var paused: [String] = []
         public init() {}
     }
 
-    public struct ProbeRequest: Message {
+    public struct LatencyProbeRequest: ControlAPIMessage {
         public var to = ""
-        @Omitted public var count: Int?
-        @Omitted public var timeoutMs: Int?
+        @OmitIfNil public var count: Int?
+        @OmitIfNil public var timeoutMs: Int?
         public init() {}
     }
 
-    public struct Probe: Message {
+    public struct LatencyProbeResult: ControlAPIMessage {
         public var to = ""
         public var sent = 0
         public var roundTripsUs: [UInt64] = []
@@ -175,28 +175,28 @@ extension NodeAPI {
         public init() {}
     }
 
-    public struct LoadRequest: Message {
+    public struct LinkLoadTestRequest: ControlAPIMessage {
         public var to = ""
-        @Omitted public var frames: Int?
-        @Omitted public var bytes: Int?
-        @Omitted public var spanMs: Int?
+        @OmitIfNil public var frames: Int?
+        @OmitIfNil public var bytes: Int?
+        @OmitIfNil public var spanMs: Int?
         public init() {}
     }
 
-    public struct Load: Message {
+    public struct LinkLoadTestRun: ControlAPIMessage {
         public var run: UInt64 = 0
         public var frames = 0
         public init() {}
     }
 
-    public struct ArrivalsRequest: Message {
+    public struct ProbeDeliveryRequest: ControlAPIMessage {
         public var from = ""
         public var run: UInt64 = 0
-        @Omitted public var latencyUs: UInt64?
+        @OmitIfNil public var latencyUs: UInt64?
         public init() {}
     }
 
-    public struct Arrivals: Message {
+    public struct ProbeDeliveryStats: ControlAPIMessage {
         public var arrived = 0
         /// The frames that were retransmitted, of the ``among`` for which that can be determined.
         public var lost = 0

@@ -2,49 +2,49 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let copies = Route<CopiesRequest, Copies>(
+    public static let copies = Route<ReplicaHealthRequest, ReplicaHealth>(
         .get,
         "/_atoll/copies",
         "Reports which replicas are in sync."
     )
-    public static let ring = Route<RingRequest, Ring>(
+    public static let ring = Route<HashRingRequest, HashRingStatus>(
         .get,
         "/_atoll/ring",
         "Reports the progress of rebalancing."
     )
-    public static let reload = Route<NoParameters, Reloaded>(
+    public static let reload = Route<NoParameters, MembershipReloadResult>(
         .post,
         "/_atoll/reload",
         "Rereads the membership and the topology."
     )
-    public static let drain = Route<DrainRequest, Relief>(
+    public static let drain = Route<DrainRequest, LeaderDrainStatus>(
         .post,
         "/_atoll/relief",
         "Moves leadership off a node for a time."
     )
 
     /// Each member is a comma-separated list.
-    public struct CopiesRequest: Message {
+    public struct ReplicaHealthRequest: ControlAPIMessage {
         /// Adds `endangered`: the groups that would be lost with these nodes' disks.
-        @Omitted public var losing: String?
+        @OmitIfNil public var losing: String?
         /// The nodes that respond, as `NODE:INCARNATION`.
-        @Omitted public var alive: String?
+        @OmitIfNil public var alive: String?
         /// Adds `accounts` of the groups with these ids.
-        @Omitted public var groups: String?
+        @OmitIfNil public var groups: String?
         public init() {}
     }
 
-    public struct Copies: Message {
+    public struct ReplicaHealth: ControlAPIMessage {
         public var incarnation: UInt32 = 0
         public var catalogVersion: UInt64 = 0
         public var groups: [UInt64] = []
         public var led: [UInt64] = []
-        public var refills: [Refill] = []
-        @Omitted public var endangered: Endangered?
-        @Omitted public var accounts: [Account]?
+        public var refills: [NodeRebuild] = []
+        @OmitIfNil public var endangered: AtRiskGroups?
+        @OmitIfNil public var accounts: [GroupLeaderStatus]?
         public init() {}
 
-        public struct Refill: Message {
+        public struct NodeRebuild: ControlAPIMessage {
             public var node = ""
             public var incarnation: UInt32 = 0
             public var placed = 0
@@ -56,31 +56,31 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Endangered: Message {
+        public struct AtRiskGroups: ControlAPIMessage {
             public var count = 0
             /// The first 20.
-            public var groups: [Group] = []
+            public var groups: [AtRiskGroup] = []
             public init() {}
         }
 
-        public struct Group: Message {
+        public struct AtRiskGroup: ControlAPIMessage {
             public var id: UInt64 = 0
             public var name = ""
             public var items: UInt64 = 0
             public var changing = false
             public var left = 0
             public var needed = 0
-            public var lacking: [Lacking] = []
+            public var lacking: [UnavailableReplica] = []
             public init() {}
         }
 
-        public struct Lacking: Message {
+        public struct UnavailableReplica: ControlAPIMessage {
             public var node = ""
             public var condition = ""
             public init() {}
         }
 
-        public struct Account: Message {
+        public struct GroupLeaderStatus: ControlAPIMessage {
             public var id: UInt64 = 0
             public var name = ""
             public var leader: String?
@@ -90,20 +90,20 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Voter: Message {
+        public struct Voter: ControlAPIMessage {
             public var node = ""
             public var incarnation: UInt32 = 0
             public init() {}
         }
     }
 
-    public struct RingRequest: Message {
+    public struct HashRingRequest: ControlAPIMessage {
         /// `all` adds the placement of each group.
-        @Omitted public var groups: String?
+        @OmitIfNil public var groups: String?
         public init() {}
     }
 
-    public struct Ring: Message {
+    public struct HashRingStatus: ControlAPIMessage {
         public var pid: Int32 = 0
         public var adoptedVersion: UInt64 = 0
         public var catalogVersion: UInt64 = 0
@@ -119,10 +119,10 @@ extension NodeAPI {
         public var heardByAll = false
         public var waitsFor: [String] = []
         public var members: [Member] = []
-        @Omitted public var groups: [Group]?
+        @OmitIfNil public var groups: [RaftGroupNodes]?
         public init() {}
 
-        public struct Member: Message {
+        public struct Member: ControlAPIMessage {
             public var id: UInt16 = 0
             public var phase = ""
             public var replicas = 0
@@ -131,26 +131,26 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Group: Message {
+        public struct RaftGroupNodes: ControlAPIMessage {
             public var token: UInt64 = 0
             public var nodes: [UInt16] = []
             public init() {}
         }
     }
 
-    public struct Reloaded: Message {
+    public struct MembershipReloadResult: ControlAPIMessage {
         public var version: UInt64 = 0
         public init() {}
     }
 
-    public struct DrainRequest: Message {
+    public struct DrainRequest: ControlAPIMessage {
         public var node = ""
         /// The duration; zero ends a drain.
         public var ms: UInt64 = 0
         public init() {}
     }
 
-    public struct Relief: Message {
+    public struct LeaderDrainStatus: ControlAPIMessage {
         /// The number of groups whose leadership this node can still transfer.
         public var leading = 0
         public init() {}

@@ -2,36 +2,36 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let lag = Route<NoParameters, Lag>(
+    public static let lag = Route<NoParameters, ReplicationLagReport>(
         .get,
         "/_atoll/lag",
         "Reports replication lag and backlogs."
     )
-    public static let changes = Route<NoParameters, Changes>(
+    public static let changes = Route<NoParameters, ReplicationProgress>(
         .get,
         "/_atoll/changes",
         "Reports how far each partition has replicated."
     )
-    public static let conflicts = Route<ConflictsRequest, Conflicts>(
+    public static let conflicts = Route<ConflictsRequest, WriteConflictList>(
         .get,
         "/_atoll/conflicts",
         "Lists a partition's conflicts."
     )
 
-    public struct Lag: Message {
-        public var inbound: [Inbound] = []
-        public var outbound: [Outbound] = []
+    public struct ReplicationLagReport: ControlAPIMessage {
+        public var inbound: [InboundLagStats] = []
+        public var outbound: [OutboundBacklog] = []
         /// The lag of global secondary indexes, whose `table` is `TABLE/INDEX`.
-        public var indexes = Indexes()
+        public var indexes = GlobalIndexLag()
         public init() {}
 
-        public struct Indexes: Message {
-            public var inbound: [Inbound] = []
-            public var outbound: [Outbound] = []
+        public struct GlobalIndexLag: ControlAPIMessage {
+            public var inbound: [InboundLagStats] = []
+            public var outbound: [OutboundBacklog] = []
             public init() {}
         }
 
-        public struct Inbound: Message {
+        public struct InboundLagStats: ControlAPIMessage {
             public var table = ""
             public var source = ""
             public var destination = ""
@@ -44,57 +44,57 @@ extension NodeAPI {
             public var maxUs: UInt64 = 0
             /// `[bucket, count]` pairs, as is ``untilSent``.
             public var histogram: [[UInt64]] = []
-            @Omitted public var untilSent: [[UInt64]]?
+            @OmitIfNil public var untilSent: [[UInt64]]?
             public init() {}
         }
 
-        public struct Outbound: Message {
+        public struct OutboundBacklog: ControlAPIMessage {
             public var table = ""
             public var source = ""
             public var destination = ""
             public var backlogChanges: UInt64 = 0
-            @Omitted public var backlogBytes: UInt64?
+            @OmitIfNil public var backlogBytes: UInt64?
             /// For an index, how many of its table's ``partitions`` this node leads.
-            @Omitted public var led: Int?
-            @Omitted public var partitions: Int?
+            @OmitIfNil public var led: Int?
+            @OmitIfNil public var partitions: Int?
             public var watermarkAgeUs: UInt64 = 0
             public init() {}
         }
     }
 
-    public struct Changes: Message {
+    public struct ReplicationProgress: ControlAPIMessage {
         public var ready = false
         public var disk = ""
         public var leading = 0
-        public var arrivals: [Arrivals] = []
+        public var arrivals: [InboundChangeStats] = []
         public var catalogVersion: UInt64 = 0
         public var tables: [Table] = []
-        @Omitted public var strongTables: [StrongTable]?
+        @OmitIfNil public var strongTables: [MRSCTableStatus]?
         public var replicas: [Replica] = []
-        public var successions: [Succession] = []
-        @Omitted public var triggers: TriggerProgress?
+        public var successions: [RepartitionStatus] = []
+        @OmitIfNil public var triggers: TriggerProgress?
         public init() {}
 
-        public struct Arrivals: Message {
+        public struct InboundChangeStats: ControlAPIMessage {
             public var source = ""
             public var count: UInt64 = 0
             public var longestUs: UInt64?
             public init() {}
         }
 
-        public struct Table: Message {
+        public struct Table: ControlAPIMessage {
             public var name = ""
             public var partitions: [UInt64] = []
             /// The start of each partition but the first, in hexadecimal.
             public var cuts: [String] = []
-            public var retired: [Retired] = []
+            public var retired: [RetiredPartitionInfo] = []
             public var regions: [Region] = []
-            @Omitted public var lost: Bool?
-            @Omitted public var voters: [String]?
+            @OmitIfNil public var lost: Bool?
+            @OmitIfNil public var voters: [String]?
             public init() {}
         }
 
-        public struct Retired: Message {
+        public struct RetiredPartitionInfo: ControlAPIMessage {
             public var from = ""
             public var to: String?
             public var id: UInt64 = 0
@@ -102,23 +102,23 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Region: Message {
+        public struct Region: ControlAPIMessage {
             public var region = ""
             public var joining = false
             public init() {}
         }
 
-        public struct Replica: Message {
+        public struct Replica: ControlAPIMessage {
             public var partition: UInt64 = 0
             public var changes: UInt64 = 0
             public var closed = false
-            public var inbound: [Cursor] = []
+            public var inbound: [SourceCursor] = []
             /// Nil on a follower.
-            public var lead: Lead?
+            public var lead: LeaderProgress?
             public init() {}
         }
 
-        public struct Cursor: Message {
+        public struct SourceCursor: ControlAPIMessage {
             public var source = ""
             public var partition: UInt64 = 0
             public var upTo: UInt64 = 0
@@ -126,19 +126,19 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Lead: Message {
+        public struct LeaderProgress: ControlAPIMessage {
             public var term: UInt64 = 0
-            public var ways: [Way] = []
+            public var ways: [DestinationProgress] = []
             public var conflicts: UInt64 = 0
             public var conflictsKept: UInt64 = 0
             public init() {}
         }
 
-        public struct Way: Message {
+        public struct DestinationProgress: ControlAPIMessage {
             public var destination = ""
             public var acknowledged: UInt64 = 0
             /// The later changes that were delivered past a pause; the backlog excludes them.
-            @Omitted public var early: UInt64?
+            @OmitIfNil public var early: UInt64?
             public var backlogChanges: UInt64 = 0
             public var backlogBytes: UInt64 = 0
             /// The monotonic time of the oldest unacknowledged change.
@@ -147,18 +147,18 @@ extension NodeAPI {
         }
     }
 
-    public struct ConflictsRequest: Message {
+    public struct ConflictsRequest: ControlAPIMessage {
         public var partition: UInt64 = 0
-        @Omitted public var after: UInt64?
+        @OmitIfNil public var after: UInt64?
         public init() {}
     }
 
-    public struct Conflicts: Message {
-        public var conflicts: [Conflict] = []
+    public struct WriteConflictList: ControlAPIMessage {
+        public var conflicts: [WriteConflictInfo] = []
         public init() {}
     }
 
-    public struct Conflict: Message {
+    public struct WriteConflictInfo: ControlAPIMessage {
         public var number: UInt64 = 0
         public var table = ""
         public var key = JSONValue.null
@@ -169,7 +169,7 @@ extension NodeAPI {
         public var loser = Write()
         public init() {}
 
-        public struct Write: Message {
+        public struct Write: ControlAPIMessage {
             /// Nanoseconds, as text because a JSON reader may round so large a number.
             public var time = ""
             public var region = ""
@@ -182,11 +182,11 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Transaction: Message {
+        public struct Transaction: ControlAPIMessage {
             public var id = ""
             public var writes = 0
             /// How many of the writes lost a conflict; only the supervisor sets this.
-            @Omitted public var lost: Int?
+            @OmitIfNil public var lost: Int?
             public init() {}
         }
     }

@@ -2,12 +2,12 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let archive = Route<ArchiveRequest, Archive>(
+    public static let archive = Route<BackupArchiveRequest, BackupArchiveStatus>(
         .post,
         "/_atoll/archive",
         "Brings an archive up to a restore time."
     )
-    public static let copy = Route<CopyRequest, Acknowledgment>(
+    public static let copy = Route<BackupCheckpointRequest, Acknowledgment>(
         .post,
         "/_atoll/copy",
         "Writes a checkpoint to the backup vault."
@@ -23,14 +23,14 @@ extension NodeAPI {
         "Appends final states to the apply log."
     )
 
-    public struct ArchiveRequest: Message {
+    public struct BackupArchiveRequest: ControlAPIMessage {
         public var archive: UInt64 = 0
         /// The restore time, in nanoseconds since 1970.
         public var moment: UInt64 = 0
         public init() {}
     }
 
-    public struct Archive: Message {
+    public struct BackupArchiveStatus: ControlAPIMessage {
         public var node = ""
         /// The catalog's version.
         public var version: UInt64 = 0
@@ -38,11 +38,11 @@ extension NodeAPI {
         /// The partitions that are archived up to the requested time.
         public var held: [UInt64] = []
         public var failure: String?
-        @Omitted public var lacksQuorum: Bool?
+        @OmitIfNil public var lacksQuorum: Bool?
         public init() {}
     }
 
-    public struct CopyRequest: Message {
+    public struct BackupCheckpointRequest: ControlAPIMessage {
         public var archive: UInt64 = 0
         public var copy: UInt64 = 0
         public init() {}

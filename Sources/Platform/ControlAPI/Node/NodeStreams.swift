@@ -2,28 +2,28 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let streams = Route<NoParameters, Streams>(
+    public static let streams = Route<NoParameters, StreamList>(
         .get,
         "/_atoll/streams",
         "Reports the stream partitions that it leads."
     )
-    public static let rollShards = Route<RollRequest, Acknowledgment>(
+    public static let rollShards = Route<ShardRolloverRequest, Acknowledgment>(
         .post,
         "/_atoll/shards",
         "Closes open shards and opens new ones."
     )
-    public static let triggers = Route<NoParameters, Triggers>(
+    public static let triggers = Route<NoParameters, TriggerList>(
         .get,
         "/_atoll/triggers",
         "Reports triggers and their latest calls."
     )
 
-    public struct Streams: Message {
+    public struct StreamList: ControlAPIMessage {
         public var catalogVersion: UInt64 = 0
         public var streams: [Stream] = []
         public init() {}
 
-        public struct Stream: Message {
+        public struct Stream: ControlAPIMessage {
             public var table = ""
             public var deleted = false
             /// The stream's label.
@@ -36,7 +36,7 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Partition: Message {
+        public struct Partition: ControlAPIMessage {
             public var partition: UInt64 = 0
             /// The log entry that opened the current shard.
             public var open: UInt64?
@@ -44,35 +44,35 @@ extension NodeAPI {
             public var bytes: UInt64 = 0
             public var bytesMax: UInt64 = 0
             public var shortened = false
-            public var range = Span()
+            public var range = PartitionKeyBounds()
             public var closed = false
             public var followsParent = false
             public init() {}
         }
     }
 
-    public struct RollRequest: Message {
+    public struct ShardRolloverRequest: ControlAPIMessage {
         /// Each shard is `[partition, the log entry that opened it]`.
         public var roll: [[UInt64]] = []
         public init() {}
     }
 
-    public struct TriggerProgress: Message {
+    public struct TriggerProgress: ControlAPIMessage {
         public var triggers: [Trigger] = []
-        public var readers: [TriggerReader] = []
+        public var readers: [TriggerReaderProgress] = []
         public init() {}
     }
 
-    public struct Triggers: Message {
+    public struct TriggerList: ControlAPIMessage {
         public var triggers: [Trigger] = []
-        public var readers: [TriggerReader] = []
+        public var readers: [TriggerReaderProgress] = []
         public var region = ""
         public var catalogVersion: UInt64 = 0
-        public var calls: [TriggerCall] = []
+        public var calls: [TriggerInvocationRecord] = []
         public init() {}
     }
 
-    public struct Trigger: Message {
+    public struct Trigger: ControlAPIMessage {
         public var id = ""
         public var table = ""
         public var function = ""
@@ -80,12 +80,12 @@ extension NodeAPI {
         public var ended = false
         public var deleted = false
         public var partitions = 0
-        @Omitted public var warnings: [String]?
+        @OmitIfNil public var warnings: [String]?
         public init() {}
     }
 
     /// The progress of one trigger in one partition.
-    public struct TriggerReader: Message {
+    public struct TriggerReaderProgress: ControlAPIMessage {
         public var id = ""
         public var partition: UInt64 = 0
         public var taken: UInt64 = 0
@@ -104,7 +104,7 @@ extension NodeAPI {
         public init() {}
     }
 
-    public struct TriggerCall: Message {
+    public struct TriggerInvocationRecord: ControlAPIMessage {
         public var id = ""
         public var table = ""
         public var function = ""
@@ -113,7 +113,7 @@ extension NodeAPI {
         public var tookNs: UInt64 = 0
         public var error: String?
         /// Only the supervisor sets this.
-        @Omitted public var region: String?
+        @OmitIfNil public var region: String?
         public init() {}
     }
 }

@@ -1,24 +1,24 @@
 import HTTP
 
 extension NodeAPI {
-    public static let transactions = Route<NoParameters, Transactions>(
+    public static let transactions = Route<NoParameters, TransactionStats>(
         .get,
         "/_atoll/transactions",
         "Reports recent transactions."
     )
 
-    public struct Transactions: Message {
+    public struct TransactionStats: ControlAPIMessage {
         public var region = ""
         public var startedAtNs: UInt64 = 0
         public var completeSinceNs: UInt64 = 0
         public var tables: [Table] = []
-        public var held: [Held] = []
-        public var arrivals: [Arrival] = []
+        public var held: [PendingIntents] = []
+        public var arrivals: [ReplicatedTransaction] = []
         public var forgotten = false
         public var readsForgotten = false
         public init() {}
 
-        public struct Table: Message {
+        public struct Table: ControlAPIMessage {
             public var table = ""
             public var committed: UInt64 = 0
             public var cancelled: UInt64 = 0
@@ -28,7 +28,7 @@ extension NodeAPI {
         }
 
         /// Write intents that wait for a decision.
-        public struct Held: Message {
+        public struct PendingIntents: ControlAPIMessage {
             public var partition = ""
             public var waitsFor = ""
             public var items = 0
@@ -37,7 +37,7 @@ extension NodeAPI {
         }
 
         /// The replicated writes of one transaction; all times but `beganNs` are monotonic.
-        public struct Arrival: Message {
+        public struct ReplicatedTransaction: ControlAPIMessage {
             public var id = ""
             public var beganNs: UInt64 = 0
             public var source = ""

@@ -2,67 +2,67 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let usage = Route<UsageRequest, Usage>(
+    public static let usage = Route<UsageMetricsRequest, UsageMetrics>(
         .get,
         "/_atoll/usage",
         "Returns unacknowledged pages of usage counters."
     )
-    public static let resources = Route<NoParameters, Resources>(
+    public static let resources = Route<NoParameters, TableAndIndexList>(
         .get,
         "/_atoll/resources",
         "Lists tables and indexes with capacities."
     )
 
-    public struct UsageRequest: Message {
+    public struct UsageMetricsRequest: ControlAPIMessage {
         /// Whether to also end the current period of key rankings.
-        @Omitted public var keys: Bool?
+        @OmitIfNil public var keys: Bool?
         /// With ``through``, acknowledges the pages of this process up to that number.
-        @Omitted public var boot: UInt64?
-        @Omitted public var through: UInt64?
+        @OmitIfNil public var boot: UInt64?
+        @OmitIfNil public var through: UInt64?
         public init() {}
     }
 
     /// A tally is `[count, sum, minimum, maximum]`; a tally or a counter of zero is nil.
-    public struct Usage: Message {
+    public struct UsageMetrics: ControlAPIMessage {
         public var boot: UInt64 = 0
         public var catalogVersion: UInt64 = 0
-        public var backfills: [Backfill] = []
+        public var backfills: [BackfillProgress] = []
         public var pages: [Page] = []
         public init() {}
 
-        public struct Backfill: Message {
+        public struct BackfillProgress: ControlAPIMessage {
             public var table = ""
             public var index = ""
             public var millionths: UInt64 = 0
             public init() {}
         }
 
-        public struct Page: Message {
+        public struct Page: ControlAPIMessage {
             public var number: UInt64 = 0
             public var hasGap = false
             public var userErrors: UInt64 = 0
-            public var cells: [Cell] = []
-            public var requests: [Requests] = []
-            public var rankings: [Ranking] = []
+            public var cells: [PartitionMetrics] = []
+            public var requests: [OperationMetrics] = []
+            public var rankings: [TopKeysReport] = []
             public init() {}
         }
 
-        public struct Cell: Message {
+        public struct PartitionMetrics: ControlAPIMessage {
             public var table = ""
-            @Omitted public var index: String?
-            @Omitted public var partition: Int?
-            @Omitted public var reads: [UInt64]?
-            @Omitted public var writes: [UInt64]?
-            @Omitted public var replicated: [UInt64]?
-            @Omitted public var records: [UInt64]?
-            @Omitted public var recordBytes: [UInt64]?
-            @Omitted public var expired: UInt64?
-            public var throttles: [Throttles] = []
-            public var arrivals: [Arrivals] = []
+            @OmitIfNil public var index: String?
+            @OmitIfNil public var partition: Int?
+            @OmitIfNil public var reads: [UInt64]?
+            @OmitIfNil public var writes: [UInt64]?
+            @OmitIfNil public var replicated: [UInt64]?
+            @OmitIfNil public var records: [UInt64]?
+            @OmitIfNil public var recordBytes: [UInt64]?
+            @OmitIfNil public var expired: UInt64?
+            public var throttles: [ThrottleCount] = []
+            public var arrivals: [InboundReplication] = []
             public init() {}
         }
 
-        public struct Throttles: Message {
+        public struct ThrottleCount: ControlAPIMessage {
             /// The raw values of `CapacityKind` and `ThrottleCause`.
             public var use: UInt8 = 0
             public var cause: UInt8 = 0
@@ -70,62 +70,62 @@ extension NodeAPI {
             public init() {}
         }
 
-        public struct Arrivals: Message {
+        public struct InboundReplication: ControlAPIMessage {
             public var source = ""
             public var bytes: UInt64 = 0
-            @Omitted public var lags: Durations?
+            @OmitIfNil public var lags: DurationHistogram?
             public init() {}
         }
 
-        public struct Requests: Message {
+        public struct OperationMetrics: ControlAPIMessage {
             public var table = ""
             public var operation = ""
-            @Omitted public var verb: String?
-            @Omitted public var latencies: Durations?
-            @Omitted public var items: [UInt64]?
-            @Omitted public var throttled: UInt64?
-            @Omitted public var failedConditions: UInt64?
-            @Omitted public var systemErrors: UInt64?
-            @Omitted public var conflicts: UInt64?
+            @OmitIfNil public var verb: String?
+            @OmitIfNil public var latencies: DurationHistogram?
+            @OmitIfNil public var items: [UInt64]?
+            @OmitIfNil public var throttled: UInt64?
+            @OmitIfNil public var failedConditions: UInt64?
+            @OmitIfNil public var systemErrors: UInt64?
+            @OmitIfNil public var conflicts: UInt64?
             public init() {}
         }
 
         /// A tally of nanoseconds, and `[bucket, count]` pairs.
-        public struct Durations: Message {
+        public struct DurationHistogram: ControlAPIMessage {
             public var tally: [UInt64] = []
             public var buckets: [[UInt64]] = []
             public init() {}
         }
 
-        public struct Ranking: Message {
+        public struct TopKeysReport: ControlAPIMessage {
             public var table = ""
-            @Omitted public var index: String?
+            @OmitIfNil public var index: String?
             public var rule = ""
-            @Omitted public var insightRule: String?
+            @OmitIfNil public var insightRule: String?
             public var total: UInt64 = 0
             public var keyCount: UInt64 = 0
             public var othersMax: UInt64 = 0
-            public var keys: [Key] = []
+            public var keys: [RankedKey] = []
             public init() {}
         }
 
-        public struct Key: Message {
+        public struct RankedKey: ControlAPIMessage {
             public var key = ""
-            @Omitted public var partition: Int?
-            @Omitted public var reads: UInt64?
-            @Omitted public var writes: UInt64?
-            @Omitted public var error: UInt64?
+            @OmitIfNil public var partition: Int?
+            @OmitIfNil public var reads: UInt64?
+            @OmitIfNil public var writes: UInt64?
+            @OmitIfNil public var error: UInt64?
             public init() {}
         }
     }
 
-    public struct Resources: Message {
+    public struct TableAndIndexList: ControlAPIMessage {
         public var catalogVersion: UInt64 = 0
-        public var resources: [Resource] = []
+        public var resources: [TableOrIndexInfo] = []
         public init() {}
     }
 
-    public struct Resource: Message {
+    public struct TableOrIndexInfo: ControlAPIMessage {
         public var table = ""
         public var index: String?
         public var status = ""
@@ -140,7 +140,7 @@ extension NodeAPI {
         public var insightRules: [String] = []
         public init() {}
 
-        public struct Capacity: Message {
+        public struct Capacity: ControlAPIMessage {
             public var provisioned: UInt64 = 0
             public var warm: UInt64 = 0
             public var maximum: Int?

@@ -3,10 +3,10 @@ public import JSON
 /// A request that failed, with the HTTP status and the body of its response.
 public struct APIError: Error, Equatable, Sendable {
     /// The members that every error response has.
-    public struct Body: Message {
+    public struct Body: ControlAPIMessage {
         public var error = ""
         /// What the user can do about the error.
-        @Omitted public var hint: String?
+        @OmitIfNil public var hint: String?
         public init() {}
     }
 
@@ -20,7 +20,7 @@ public struct APIError: Error, Equatable, Sendable {
         _ status: Int,
         _ message: String,
         hint: String? = nil,
-        details: some Message = NoParameters()
+        details: some ControlAPIMessage = NoParameters()
     ) {
         self.status = status
         self.message = message

@@ -33,7 +33,11 @@ extension HTTPClient {
         port: UInt16,
         timeoutMilliseconds: UInt64 = 2_000
     ) async -> Response? {
-        let request = route.makeRequest(request, port: port, timeoutMilliseconds: timeoutMilliseconds)
+        let request = route.makeRequest(
+            request,
+            port: port,
+            timeoutMilliseconds: timeoutMilliseconds
+        )
         return route.decodeResponse(await self.send(request))
     }
 }

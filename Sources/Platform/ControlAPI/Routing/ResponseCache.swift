@@ -1,7 +1,7 @@
 public import HTTPClient
 
 /// Decodes the responses of a route that is polled, but only those that differ from the last one.
-public struct ResponseCache<Request: Message, Response: Codable & Sendable> {
+public struct ResponseCache<Request: ControlAPIMessage, Response: Codable & Sendable> {
     private let route: Route<Request, Response>
     private var latest: [UInt16: (body: [UInt8], response: Response?)] = [:]
 

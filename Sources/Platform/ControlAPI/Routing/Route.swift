@@ -7,7 +7,7 @@ import Topology
 ///
 /// A GET or DELETE request carries its members as query parameters, and any other as a JSON body.
 /// A path that ends in `{name}` carries that member.
-public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
+public struct Route<Request: ControlAPIMessage, Response: Codable & Sendable>: Sendable {
     public let method: HTTPMethod
     public let path: String
     /// One sentence for the API reference.
@@ -67,7 +67,8 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
     ) throws(APIError) -> Request {
         guard Request.self != NoParameters.self else { return Request() }
         let members = self.shape.members(of: Request.self)
-        var json = try self.hasBody ? Self.parseBody(body) : Self.queryToJSON(query, members: members)
+        var json =
+            try self.hasBody ? Self.parseBody(body) : Self.queryToJSON(query, members: members)
         if let parameter = self.pathParameter {
             json[parameter.name] = .string(String(path.dropFirst(parameter.prefix.count)))
         }
@@ -76,7 +77,9 @@ public struct Route<Request: Message, Response: Codable & Sendable>: Sendable {
         let absent = names.filter { json[$0] == nil }
         let known = names + Request.variants.flatMap(\.members).map(\.name)
         for member in json.members ?? [] where !known.contains(member.name) {
-            guard let meant = SpellingSuggestion.nearest(to: member.name, among: absent) else { continue }
+            guard let meant = SpellingSuggestion.nearest(to: member.name, among: absent) else {
+                continue
+            }
             throw APIError(400, "unknown field \"\(member.name)\"; did you mean \"\(meant)\"?")
         }
         do throws(JSONDecodingError) {

@@ -68,14 +68,18 @@ public struct RouteDispatcher {
         _ route: Route<Request, Response>,
         _ handle: (Request, RouteReply<Response>) throws(APIError) -> Void
     ) {
-        guard self.unmatchedRoutes != nil, route.matches(method: self.method, path: self.path) else {
+        guard self.unmatchedRoutes != nil, route.matches(method: self.method, path: self.path)
+        else {
             self.unmatchedRoutes?.append((route.method, route.path))
             return
         }
         self.unmatchedRoutes = nil
         let reply = RouteReply<Response>(respond: self.respond)
         do throws(APIError) {
-            try handle(route.decodeRequest(path: self.path, query: self.query, body: self.body), reply)
+            try handle(
+                route.decodeRequest(path: self.path, query: self.query, body: self.body),
+                reply
+            )
         } catch {
             reply.fail(error)
         }

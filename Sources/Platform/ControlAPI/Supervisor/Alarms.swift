@@ -14,7 +14,7 @@ extension SupervisorAPI {
     )
 }
 
-public struct AlarmList: Message {
+public struct AlarmList: ControlAPIMessage {
     /// Seconds since 1970.
     public var now = 0.0
     /// `DescribeAlarms` documents, plus `Region`, `Latest`, `WithoutData` and `Unrouted`.
@@ -23,15 +23,15 @@ public struct AlarmList: Message {
     public init() {}
 }
 
-public struct AlarmRouteRequest: Message {
+public struct AlarmRouteRequest: ControlAPIMessage {
     /// An ARN, its last part, or `*` for all other actions.
     public var action = ""
     /// Nil removes the route.
-    @Omitted public var address: String?
+    @OmitIfNil public var address: String?
     public init() {}
 }
 
-public struct AlarmRouteList: Message {
+public struct AlarmRouteList: ControlAPIMessage {
     /// The address of each action.
     public var routes: [String: String] = [:]
     public init() {}

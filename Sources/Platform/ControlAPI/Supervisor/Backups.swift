@@ -10,10 +10,10 @@ extension SupervisorAPI {
 }
 
 /// Each list has the oldest entry first; times are in nanoseconds since 1970.
-public struct BackupList: Message {
+public struct BackupList: ControlAPIMessage {
     public var vault = ""
     public var limitBytes: UInt64 = 0
-    public var windows: [Window] = []
+    public var windows: [RestoreWindow] = []
     public var backups: [Backup] = []
     public var jobs: [Job] = []
     /// The folder that holds the buckets, unless `s3` is the address of a server.
@@ -21,14 +21,14 @@ public struct BackupList: Message {
     public var s3: String?
     public init() {}
 
-    public struct Request: Message {
-        @Omitted public var table: String?
-        @Omitted public var region: String?
+    public struct Request: ControlAPIMessage {
+        @OmitIfNil public var table: String?
+        @OmitIfNil public var region: String?
         public init() {}
     }
 
     /// The times to which one region can restore a table.
-    public struct Window: Message {
+    public struct RestoreWindow: ControlAPIMessage {
         public var region = ""
         public var table = ""
         public var tableId = ""
@@ -45,7 +45,7 @@ public struct BackupList: Message {
         public init() {}
     }
 
-    public struct Backup: Message {
+    public struct Backup: ControlAPIMessage {
         public var region = ""
         public var table = ""
         public var name = ""
@@ -60,7 +60,7 @@ public struct BackupList: Message {
         public init() {}
     }
 
-    public struct Job: Message {
+    public struct Job: ControlAPIMessage {
         public var id = ""
         public var kind = ""
         public var region = ""
@@ -80,7 +80,7 @@ public struct BackupList: Message {
         public init() {}
     }
 
-    public struct Failure: Message {
+    public struct Failure: ControlAPIMessage {
         public var code = ""
         public var message = ""
         public init() {}

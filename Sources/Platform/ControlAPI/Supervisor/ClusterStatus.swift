@@ -7,21 +7,21 @@ extension SupervisorAPI {
         "/v1/status",
         "Reports the regions, nodes, faults and latest events."
     )
-    public static let shutdown = Route<NoParameters, Shutdown>(
+    public static let shutdown = Route<NoParameters, ShutdownResponse>(
         .post,
         "/v1/shutdown",
         "Begins to stop the cluster."
     )
 
-    public struct Shutdown: Message {
+    public struct ShutdownResponse: ControlAPIMessage {
         public var stopping = true
         public init() {}
     }
 }
 
 /// The state of a cluster; the omitted members are absent only from earlier versions.
-public struct ClusterStatus: Message {
-    public struct Region: Message {
+public struct ClusterStatus: ControlAPIMessage {
+    public struct Region: ControlAPIMessage {
         public var name = ""
         public var port: UInt16 = 0
         /// How a fault makes the region's endpoint fail.
@@ -34,7 +34,7 @@ public struct ClusterStatus: Message {
         public init() {}
     }
 
-    public struct Node: Message {
+    public struct Node: ControlAPIMessage {
         public var name = ""
         public var zone = ""
         public var port: UInt16 = 0
@@ -50,20 +50,20 @@ public struct ClusterStatus: Message {
         public init() {}
     }
 
-    public struct Gateway: Message {
+    public struct Gateway: ControlAPIMessage {
         /// `starting`, `ready`, `silent` or `dead`.
         public var state = ""
         public var pid: Int32?
         public var port: UInt16 = 0
         public var restarts = 0
-        public var lastEnd: Exit?
+        public var lastEnd: LastProcessExit?
         public var nextStartMs: UInt64?
         /// Absent if the gateway does not respond, and null if it exports no spans.
-        @IfPresent public var traces: NodeAPI.TraceStatus??
+        @AbsentOrNullable public var traces: NodeAPI.TraceStatus??
         public init() {}
     }
 
-    public struct Exit: Message {
+    public struct LastProcessExit: ControlAPIMessage {
         public var how = ""
         public var agoMs: UInt64 = 0
         public var inARow = 0
@@ -71,7 +71,7 @@ public struct ClusterStatus: Message {
     }
 
     /// A pair of hosts that cannot connect, and one pair of their nodes that shows it.
-    public struct Cut: Message {
+    public struct UnreachableHostPair: ControlAPIMessage {
         public var from = ""
         public var to = ""
         public var source = ""
@@ -80,14 +80,14 @@ public struct ClusterStatus: Message {
         public init() {}
     }
 
-    public struct StrongTable: Message {
+    public struct MRSCTableStatus: ControlAPIMessage {
         public var table = ""
         public var partitions = 0
-        public var regions: [StrongRegion] = []
+        public var regions: [MRSCRegionStatus] = []
         public init() {}
     }
 
-    public struct StrongRegion: Message {
+    public struct MRSCRegionStatus: ControlAPIMessage {
         public var region = ""
         /// `replica` or `witness`.
         public var role = ""
@@ -97,7 +97,7 @@ public struct ClusterStatus: Message {
         public init() {}
     }
 
-    public struct Event: Message {
+    public struct Event: ControlAPIMessage {
         public var agoMs: UInt64 = 0
         public var text = ""
         public init() {}
@@ -107,26 +107,26 @@ public struct ClusterStatus: Message {
     public var phase = ""
     /// The path of the topology file.
     public var topology = ""
-    @Omitted public var hosts: [HostStatus]?
-    @Omitted public var cuts: [Cut]?
+    @OmitIfNil public var hosts: [HostStatus]?
+    @OmitIfNil public var cuts: [UnreachableHostPair]?
     public var uptimeMs: UInt64 = 0
     public var gatewayPort: UInt16 = 0
-    @Omitted public var scheme: String?
-    @Omitted public var gatewayRuns: Bool?
+    @OmitIfNil public var scheme: String?
+    @OmitIfNil public var gatewayRuns: Bool?
     public var gateway = Gateway()
     public var regions: [Region] = []
-    @Omitted public var dax: [DaxClusterStatus]?
-    public var programs: [ProgramStatus] = []
+    @OmitIfNil public var dax: [DaxClusterStatus]?
+    public var programs: [BinaryVersionStatus] = []
     /// The latest membership change.
-    public var change: ChangeStatus?
-    public var route: GatewayAPI.Routing?
+    public var change: TopologyChangeStatus?
+    public var route: GatewayAPI.RoutingStatus?
     /// The factor by which long timeouts are accelerated.
-    @Omitted public var time: UInt64?
+    @OmitIfNil public var time: UInt64?
     /// The added replication lag, as `--replication` takes it.
-    @Omitted public var replication: String?
-    @Omitted public var strong: [StrongTable]?
+    @OmitIfNil public var replication: String?
+    @OmitIfNil public var strong: [MRSCTableStatus]?
     public var stranded: [SupervisorAPI.Stranded] = []
-    public var leaderless: [LeaderlessStatus] = []
+    public var leaderless: [LeaderlessPartitions] = []
     public var shortStreams: [SupervisorAPI.Stream] = []
     public var faults: [FaultStatus] = []
     public var events: [Event] = []
@@ -137,8 +137,8 @@ public struct ClusterStatus: Message {
 }
 
 /// A host of an attached cluster.
-public struct HostStatus: Message {
-    public struct Agent: Message {
+public struct HostStatus: ControlAPIMessage {
+    public struct Agent: ControlAPIMessage {
         public var node = ""
         public var port: UInt16 = 0
         /// Why the agent does not accept commands.

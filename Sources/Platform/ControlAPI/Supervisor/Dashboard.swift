@@ -1,17 +1,17 @@
 import HTTP
 
 extension SupervisorAPI {
-    public static let timelineSize = Route<NoParameters, FilmSize>(
+    public static let timelineSize = Route<NoParameters, TimelineSize>(
         .get,
         "/v1/film/size",
         "Reports the memory that the timeline, conflicts and metrics take."
     )
-    public static let createSample = Route<NoParameters, Sample>(
+    public static let createSample = Route<NoParameters, SampleItemState>(
         .post,
         "/v1/sample",
         "Creates the sample table in a cluster without tables."
     )
-    public static let writeSample = Route<SampleWrite, SampleWritten>(
+    public static let writeSample = Route<SampleItemWriteRequest, SampleItemWriteResult>(
         .put,
         "/v1/sample",
         "Writes the sample item in one region."
@@ -22,40 +22,40 @@ extension SupervisorAPI {
         "Shows the progress of an experiment on the dashboard."
     )
 
-    public struct FilmSize: Message {
+    public struct TimelineSize: ControlAPIMessage {
         public var bytes = 0
         public var conflictBytes = 0
         public var metricBytes: Int?
         public init() {}
     }
 
-    public struct Sample: Message {
+    public struct SampleItemState: ControlAPIMessage {
         public var table = ""
         /// `absent`, `making`, `there` or `unneeded`.
         public var state = ""
         public var regions: [Region] = []
         public init() {}
 
-        public struct Region: Message {
+        public struct Region: ControlAPIMessage {
             public var value: String?
             public var isKnown = false
             public init() {}
         }
     }
 
-    public struct SampleWrite: Message {
+    public struct SampleItemWriteRequest: ControlAPIMessage {
         public var region = ""
         public var value = ""
         public init() {}
     }
 
-    public struct SampleWritten: Message {
+    public struct SampleItemWriteResult: ControlAPIMessage {
         public var status = 200
         public var tookUs: UInt64 = 0
         public init() {}
     }
 
-    public struct ExperimentProgress: Message {
+    public struct ExperimentProgress: ControlAPIMessage {
         public var title = ""
         /// The final states are `held`, `broken` and `undecided`.
         public var state = ""
@@ -69,7 +69,7 @@ extension SupervisorAPI {
         public var again = ""
         public init() {}
 
-        public struct Expectation: Message {
+        public struct Expectation: ControlAPIMessage {
             public var text = ""
             public var limit = ""
             public var measured: String?

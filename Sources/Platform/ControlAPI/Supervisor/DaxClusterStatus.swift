@@ -8,13 +8,13 @@ extension SupervisorAPI {
     )
 }
 
-public struct DaxClusterList: Message {
+public struct DaxClusterList: ControlAPIMessage {
     public var clusters: [DaxClusterStatus] = []
     public init() {}
 }
 
-public struct DaxClusterStatus: Message {
-    public struct Node: Message {
+public struct DaxClusterStatus: ControlAPIMessage {
+    public struct Node: ControlAPIMessage {
         public var place = 0
         public var name = ""
         public var zone = ""

@@ -2,43 +2,43 @@ import HTTP
 public import JSON
 
 extension SupervisorAPI {
-    public static let load = Route<NoParameters, LoadStatus>(
+    public static let load = Route<NoParameters, LoadGeneratorStatus>(
         .get,
         "/v1/load",
         "Reports the generated traffic."
     )
-    public static let startLoad = Route<LoadRequest, LoadStatus>(
+    public static let startLoad = Route<LoadGeneratorRequest, LoadGeneratorStatus>(
         .post,
         "/v1/load",
         "Starts generated traffic in place of any that is running."
     )
-    public static let stopLoad = Route<NoParameters, LoadStatus>(
+    public static let stopLoad = Route<NoParameters, LoadGeneratorStatus>(
         .delete,
         "/v1/load",
         "Stops the generated traffic."
     )
 
-    public struct LoadRequest: Message {
+    public struct LoadGeneratorRequest: ControlAPIMessage {
         /// Requests per second, in all regions together.
-        @Omitted public var rate: Int?
-        @Omitted public var regions: [String]?
-        @Omitted public var readPercent: Int?
+        @OmitIfNil public var rate: Int?
+        @OmitIfNil public var regions: [String]?
+        @OmitIfNil public var readPercent: Int?
         /// The share of the requests that go to one key.
-        @Omitted public var hotPercent: Int?
-        @Omitted public var table: String?
+        @OmitIfNil public var hotPercent: Int?
+        @OmitIfNil public var table: String?
         public init() {}
     }
 
     /// The running traffic, or else the latest.
-    public struct LoadStatus: Message {
+    public struct LoadGeneratorStatus: ControlAPIMessage {
         public var isRunning = false
         /// The request with its defaults filled in; nil before the first start.
-        public var settings: LoadRequest?
+        public var settings: LoadGeneratorRequest?
         public var hotKey: String?
         public var regions: [Region] = []
         public init() {}
 
-        public struct Region: Message {
+        public struct Region: ControlAPIMessage {
             public var region = ""
             /// The requests that have succeeded.
             public var reads = 0

@@ -2,12 +2,12 @@ import HTTP
 public import JSON
 
 extension SupervisorAPI {
-    public static let pending = Route<PendingRequest, PendingChanges>(
+    public static let pending = Route<PendingChangesRequest, PendingChanges>(
         .get,
         "/v1/pending",
         "Lists the changes that wait for another region, a global index or a stream."
     )
-    public static let deliver = Route<DeliverRequest, DeliveredChanges>(
+    public static let deliver = Route<DeliverChangesRequest, DeliveredChanges>(
         .post,
         "/v1/deliver",
         "Lets pending changes through a pause, and responds when they are applied."
@@ -15,12 +15,12 @@ extension SupervisorAPI {
 }
 
 extension NodeAPI {
-    public static let pending = Route<PendingRequest, PendingChanges>(
+    public static let pending = Route<PendingChangesRequest, PendingChanges>(
         .get,
         "/_atoll/pending",
         "Lists the pending changes of the partitions that the node leads."
     )
-    public static let deliver = Route<DeliverRequest, DeliveredChanges>(
+    public static let deliver = Route<DeliverChangesRequest, DeliveredChanges>(
         .post,
         "/_atoll/deliver",
         "Delivers pending changes of the partitions that the node leads."
@@ -28,7 +28,7 @@ extension NodeAPI {
 }
 
 /// A committed change that has not reached one of its destinations.
-public struct PendingChange: Message {
+public struct PendingChange: ControlAPIMessage {
     public enum Kind: String, JSONEnum { case replication, index, stream }
 
     /// Identifies the change and its destination, also after a leader has changed.
@@ -49,16 +49,16 @@ public struct PendingChange: Message {
 }
 
 /// Selects pending changes; a nil member selects all.
-public struct PendingRequest: Message {
-    @Omitted public var table: String?
-    @Omitted public var source: String?
-    @Omitted public var destination: String?
+public struct PendingChangesRequest: ControlAPIMessage {
+    @OmitIfNil public var table: String?
+    @OmitIfNil public var source: String?
+    @OmitIfNil public var destination: String?
     /// The default is 100.
-    @Omitted public var limit: Int?
+    @OmitIfNil public var limit: Int?
     public init() {}
 }
 
-public struct PendingChanges: Message {
+public struct PendingChanges: ControlAPIMessage {
     /// Oldest first.
     public var changes: [PendingChange] = []
     /// Whether more changes are pending than are listed.
@@ -69,17 +69,17 @@ public struct PendingChanges: Message {
 }
 
 /// Names changes by their IDs, or the oldest or all of those that match the other members.
-public struct DeliverRequest: Message, Equatable {
-    @Defaulted public var ids: [String] = []
-    @Defaulted public var next = false
-    @Defaulted public var all = false
-    @Omitted public var table: String?
-    @Omitted public var source: String?
-    @Omitted public var destination: String?
+public struct DeliverChangesRequest: ControlAPIMessage, Equatable {
+    @ZeroIfAbsent public var ids: [String] = []
+    @ZeroIfAbsent public var next = false
+    @ZeroIfAbsent public var all = false
+    @OmitIfNil public var table: String?
+    @OmitIfNil public var source: String?
+    @OmitIfNil public var destination: String?
     public init() {}
 }
 
-public struct DeliveredChanges: Message {
+public struct DeliveredChanges: ControlAPIMessage {
     /// The first hundred, in the order of their delivery.
     public var delivered: [PendingChange] = []
     public var count = 0

@@ -21,7 +21,7 @@ extension GatewayAPI {
     public static let dashboardParameter = "atoll-dashboard"
 
     /// This is a POST so that only the cluster's user can read the bodies.
-    public static let requests = Route<RequestLogQuery, RawRequests>(
+    public static let requests = Route<RequestLogQuery, UnparsedRequestLog>(
         .post,
         "/_atoll/requests",
         "Lists the latest client requests, unparsed."
@@ -33,35 +33,35 @@ extension GatewayAPI {
     )
 
     /// Logged requests whose tables, indexes and keys are still to be parsed from their bodies.
-    public struct RawRequests: Message {
+    public struct UnparsedRequestLog: ControlAPIMessage {
         public var page = RequestLogPage()
         /// One for each request of the page.
-        public var bodies: [RawBody] = []
+        public var bodies: [RequestBodyExcerpt] = []
         public init() {}
     }
 
-    public struct RawBody: Message {
+    public struct RequestBodyExcerpt: ControlAPIMessage {
         /// The whole body, or its start if there is a ``tail``.
         public var head = ""
         /// The end of a long body.
-        @Omitted public var tail: String?
+        @OmitIfNil public var tail: String?
         public init() {}
     }
 }
 
-public struct RequestLogQuery: Message {
+public struct RequestLogQuery: ControlAPIMessage {
     public static let limitMax = 1_000
 
     /// The `next` of an earlier response.
-    @Omitted public var after: UInt64?
+    @OmitIfNil public var after: UInt64?
     /// The default is 100; if more requests match, the newest are returned.
-    @Omitted public var limit: Int?
-    @Omitted public var table: String?
-    @Omitted public var region: String?
+    @OmitIfNil public var limit: Int?
+    @OmitIfNil public var table: String?
+    @OmitIfNil public var region: String?
     public init() {}
 }
 
-public struct RequestLogPage: Message {
+public struct RequestLogPage: ControlAPIMessage {
     /// In the order in which they ended, oldest first.
     public var requests: [LoggedRequest] = []
     /// The sequence number of the latest request, whether or not it matches the filters.
@@ -76,7 +76,7 @@ public struct RequestLogPage: Message {
 }
 
 /// A client's request that has ended.
-public struct LoggedRequest: Message {
+public struct LoggedRequest: ControlAPIMessage {
     /// The sequence number, counted from 1.
     public var seq: UInt64 = 0
     /// The arrival time, in milliseconds since 1970.
@@ -104,22 +104,22 @@ public struct LoggedRequest: Message {
     public init() {}
 }
 
-public struct RequestMetricsQuery: Message {
+public struct RequestMetricsQuery: ControlAPIMessage {
     public static let secondsMax: UInt64 = 300
 
     /// The number of seconds; the default is 120.
-    @Omitted public var last: UInt64?
+    @OmitIfNil public var last: UInt64?
     public init() {}
 }
 
 /// Time series with one value for each completed second, oldest first.
-public struct RequestMetrics: Message {
+public struct RequestMetrics: ControlAPIMessage {
     /// The start of the first second, in milliseconds since 1970.
     public var startMs: UInt64 = 0
     public var regions: [Region] = []
     public init() {}
 
-    public struct Region: Message {
+    public struct Region: ControlAPIMessage {
         public var region = ""
         public var requests: [UInt64] = []
         /// Server errors, throttled requests, and requests without a response.

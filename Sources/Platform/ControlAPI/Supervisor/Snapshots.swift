@@ -14,14 +14,14 @@ extension SupervisorAPI {
     )
 }
 
-public struct SnapshotRequest: Message {
+public struct SnapshotRequest: ControlAPIMessage {
     /// The number that names the staging folder.
-    @Defaulted public var folder: Int64 = 0
+    @ZeroIfAbsent public var folder: Int64 = 0
     public init() {}
 }
 
-public struct SavedSnapshot: Message {
-    public struct Fault: Message {
+public struct SavedSnapshot: ControlAPIMessage {
+    public struct Fault: ControlAPIMessage {
         public var title = ""
         /// The body of the injection, which the snapshot stores unchanged.
         public var request = JSONValue.null
@@ -34,7 +34,7 @@ public struct SavedSnapshot: Message {
     public init() {}
 }
 
-public struct LoadedSnapshot: Message {
+public struct LoadedSnapshot: ControlAPIMessage {
     /// The folder to which the history recorded so far is moved.
     public var recording: String?
     public init() {}

@@ -17,21 +17,21 @@ extension SupervisorAPI {
         "/v1/dynamodb",
         "Sends one DynamoDB operation to a region, and returns DynamoDB's response."
     )
-    public static let deleteStoryTable = Route<StoryTable, Acknowledgment>(
+    public static let deleteDemoTable = Route<DeleteDemoTableRequest, Acknowledgment>(
         .post,
         "/v1/stories/cleanup",
-        "Deletes a table of a dashboard story, with its replicas and cache entries."
+        "Deletes a table of a dashboard demo, with its replicas and cache entries."
     )
 
-    public struct StoryTable: Message {
-        /// The name must begin with `atoll-story-`.
+    public struct DeleteDemoTableRequest: ControlAPIMessage {
+        /// The name must begin with `atoll-demo-` or `atoll-story-`.
         public var table = ""
         /// The regions that may have the table; the first one created it.
         public var regions: [String] = []
         public init() {}
     }
 
-    public struct TableList: Message {
+    public struct TableList: ControlAPIMessage {
         /// Sorted by name; unrelated tables in different regions can share a name.
         public var tables: [TableSummary] = []
         /// The regions that did not respond.
@@ -40,7 +40,7 @@ extension SupervisorAPI {
     }
 
     /// A table; its enumerated values are those of DescribeTable.
-    public struct TableSummary: Message {
+    public struct TableSummary: ControlAPIMessage {
         public var name = ""
         public var partitionKey = Key()
         public var sortKey: Key?
@@ -56,14 +56,14 @@ extension SupervisorAPI {
         public var witnesses: [String] = []
         public init() {}
 
-        public struct Key: Message {
+        public struct Key: ControlAPIMessage {
             public var name = ""
             /// `S`, `N` or `B`.
             public var type = ""
             public init() {}
         }
 
-        public struct Index: Message {
+        public struct Index: ControlAPIMessage {
             public var name = ""
             /// `global`, `local` or `vector`; the key of the last is its `HASH` attribute, if any.
             public var kind = ""
@@ -79,7 +79,7 @@ extension SupervisorAPI {
         }
 
         /// The table in one region; a nil member is unknown.
-        public struct Replica: Message {
+        public struct Replica: ControlAPIMessage {
             public var region = ""
             public var status: String?
             public var itemCount: UInt64?
@@ -89,37 +89,37 @@ extension SupervisorAPI {
         }
     }
 
-    public struct ItemReport: Message {
+    public struct ItemReport: ControlAPIMessage {
         public var regions: [Region] = []
         /// The latest conflicts on the item, newest first.
-        public var conflicts: [Conflict] = []
+        public var conflicts: [WriteConflictInfo] = []
         public init() {}
 
-        public struct Region: Message {
+        public struct Region: ControlAPIMessage {
             public var region = ""
             /// Whether the leader of the item's partition responded.
             public var known = false
             /// Nil if the region stores neither the item nor a tombstone.
-            public var current: StoredVersion?
+            public var current: StoredItemVersion?
             /// The versions that the partition's log still has, newest first.
-            public var versions: [StoredVersion] = []
+            public var versions: [StoredItemVersion] = []
             public init() {}
         }
     }
 
-    public struct DynamoDBRequest: Message {
+    public struct DynamoDBRequest: ControlAPIMessage {
         public var region = ""
         /// Such as `GetItem`.
         public var operation = ""
         public var request = JSONValue.null
         /// Whether faults, the request log and the metrics treat the request as a client's.
-        @Defaulted public var asClient = false
+        @ZeroIfAbsent public var asClient = false
         /// Whether the request goes through the region's first DAX cluster, as a client's.
-        @Defaulted public var viaDax = false
+        @ZeroIfAbsent public var viaDax = false
         public init() {}
     }
 
-    public struct DynamoDBResponse: Message {
+    public struct DynamoDBResponse: ControlAPIMessage {
         /// The HTTP status; nil if there was no response.
         public var status: Int?
         public var body = JSONValue.null
@@ -142,12 +142,12 @@ extension NodeAPI {
         "Reports the recent versions of an item without consuming capacity."
     )
 
-    public struct TableDescriptions: Message {
+    public struct TableDescriptions: ControlAPIMessage {
         public var catalogVersion: UInt64 = 0
         public var tables: [Table] = []
         public init() {}
 
-        public struct Table: Message {
+        public struct Table: ControlAPIMessage {
             /// Equal in all replicas of a global table; nil for another table.
             public var globalId: String?
             /// The `Table` of a DescribeTable response.
@@ -158,29 +158,29 @@ extension NodeAPI {
         }
 
         /// The counts are nil unless the node leads the partition.
-        public struct Partition: Message {
+        public struct Partition: ControlAPIMessage {
             public var id: UInt64 = 0
-            @Omitted public var items: UInt64?
-            @Omitted public var bytes: UInt64?
+            @OmitIfNil public var items: UInt64?
+            @OmitIfNil public var bytes: UInt64?
             public init() {}
         }
     }
 
-    public struct ItemHistory: Message {
+    public struct ItemHistory: ControlAPIMessage {
         /// The regions that have the table; empty if the node's region does not.
         public var replicas: [String] = []
         /// The names of the table's key attributes, each with its type.
         public var keySchema = ""
         /// The key in canonical form; null if it does not match the schema.
         public var key = JSONValue.null
-        public var current: StoredVersion?
+        public var current: StoredItemVersion?
         /// Newest first; nil unless the node leads the item's partition.
-        public var versions: [StoredVersion]?
+        public var versions: [StoredItemVersion]?
         public init() {}
     }
 }
 
-public struct ItemRequest: Message {
+public struct ItemRequest: ControlAPIMessage {
     public var table = ""
     /// In DynamoDB JSON.
     public var key = JSONValue.null
@@ -188,7 +188,7 @@ public struct ItemRequest: Message {
 }
 
 /// An item as one write left it.
-public struct StoredVersion: Message {
+public struct StoredItemVersion: ControlAPIMessage {
     /// In DynamoDB JSON; null if the write deleted the item.
     public var item = JSONValue.null
     /// `NANOSECONDS.RANK`, which identifies the version in all regions.

@@ -1,6 +1,6 @@
 import CUV
 
-/// One attempt to resolve, connect to and authenticate a port of a ``HostDirectory``.
+/// One attempt to resolve, connect to and authenticate a port of a ``HostPortMap``.
 final class HostConnectAttempt {
     private let connection: TCPConnection
     private let host: String
@@ -20,9 +20,9 @@ final class HostConnectAttempt {
         self.done = done
     }
 
-    func start(using directory: HostDirectory) {
+    func start(using directory: HostPortMap) {
         let state = self.connection.state
-        self.timer = LoopTimer.start(state, after: HostDirectory.timeout, every: nil) {
+        self.timer = LoopTimer.start(state, after: HostPortMap.timeout, every: nil) {
             self.fail(UV_ETIMEDOUT.rawValue)
         }
         directory.names.resolve(self.host, on: state) { response in
@@ -38,7 +38,10 @@ final class HostConnectAttempt {
         }
     }
 
-    private func handleConnectResult(_ result: Result<TCPConnection, LoopError>, directory: HostDirectory) {
+    private func handleConnectResult(
+        _ result: Result<TCPConnection, LoopError>,
+        directory: HostPortMap
+    ) {
         if case .failure(let error) = result { return self.fail(error.code) }
         self.connection.onClose = { reason in
             guard let reason, reason.isKeyMismatch else { return self.fail(UV_ECONNRESET.rawValue) }
@@ -63,22 +66,22 @@ final class HostConnectAttempt {
     }
 }
 
-/// The inbound connections on a ``HostDirectory`` port that have not authenticated yet.
+/// The inbound connections on a ``HostPortMap`` port that have not authenticated yet.
 final class PendingHandshakes {
     /// The limit at which the oldest connection is dropped; it fits all peers of the largest
     /// cluster.
     private static let countMax = 512
 
-    private let directory: HostDirectory
+    private let directory: HostPortMap
     private var waiting: [TCPConnection] = []
 
-    init(_ directory: HostDirectory) { self.directory = directory }
+    init(_ directory: HostPortMap) { self.directory = directory }
 
     /// Calls `admitted` if the connection's handshake succeeds in time.
     func authenticate(_ connection: TCPConnection, admitted: @escaping () -> Void) {
         if self.waiting.count >= Self.countMax { self.waiting.removeFirst().abort() }
         self.waiting.append(connection)
-        let timer = LoopTimer.start(connection.state, after: HostDirectory.timeout, every: nil) {
+        let timer = LoopTimer.start(connection.state, after: HostPortMap.timeout, every: nil) {
             connection.abort()
         }
         let forget = {

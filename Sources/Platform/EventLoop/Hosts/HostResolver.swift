@@ -20,7 +20,11 @@ final class HostResolver {
     private var entries: [String: Entry] = [:]
 
     /// `done` may be called before this returns.
-    func resolve(_ name: String, on state: LoopState, completion done: @escaping (Resolution) -> Void) {
+    func resolve(
+        _ name: String,
+        on state: LoopState,
+        completion done: @escaping (Resolution) -> Void
+    ) {
         if let address = ListenAddress(name) { return done(.success(address)) }
         var entry = self.entries[name] ?? Entry()
         let isDue = entry.resolution == nil || uv_hrtime() - entry.resolvedAt > Self.refreshInterval
@@ -28,14 +32,19 @@ final class HostResolver {
         entry.isResolving = entry.isResolving || startsLookup
         if entry.resolution == nil { entry.waiters.append(done) }
         self.entries[name] = entry
-        if startsLookup { AddressLookup(name, state) { self.cacheResolution($0, for: name) }.submit() }
+        if startsLookup {
+            AddressLookup(name, state) { self.cacheResolution($0, for: name) }.submit()
+        }
         if let response = entry.resolution { done(response) }
     }
 
     private func cacheResolution(_ response: Resolution, for name: String) {
         guard let former = self.entries[name] else { return }
         let kept = (try? response.get()) == nil && (try? former.resolution?.get()) != nil
-        self.entries[name] = Entry(resolution: kept ? former.resolution : response, resolvedAt: uv_hrtime())
+        self.entries[name] = Entry(
+            resolution: kept ? former.resolution : response,
+            resolvedAt: uv_hrtime()
+        )
         for waiter in former.waiters { waiter(response) }
     }
 }
@@ -68,7 +77,10 @@ private final class AddressLookup {
                 to: sockaddr_in.self,
                 capacity: 1
             ) { ListenAddress($0.pointee) }
-            Unmanaged<AddressLookup>.fromOpaque(data).takeRetainedValue().handleCompletion(status: status, address: address)
+            Unmanaged<AddressLookup>.fromOpaque(data).takeRetainedValue().handleCompletion(
+                status: status,
+                address: address
+            )
         }
         let status = uv_getaddrinfo(self.state.loop, self.request, callback, self.name, nil, &hints)
         guard status < 0 else { return }

@@ -15,9 +15,17 @@ extension TCPConnection {
         self.cipher = cipher
         self.onEstablished = established
         self.setSocketOption(level: SOL_SOCKET, option: SO_KEEPALIVE, value: 1)
-        self.setSocketOption(level: Int32(IPPROTO_TCP), option: TCP_KEEPIDLE, value: Self.ackTimeoutSeconds - 2)
+        self.setSocketOption(
+            level: Int32(IPPROTO_TCP),
+            option: TCP_KEEPIDLE,
+            value: Self.ackTimeoutSeconds - 2
+        )
         self.setSocketOption(level: Int32(IPPROTO_TCP), option: TCP_KEEPINTVL, value: 1)
-        self.setSocketOption(level: Int32(IPPROTO_TCP), option: TCP_USER_TIMEOUT, value: Self.ackTimeoutSeconds * 1_000)
+        self.setSocketOption(
+            level: Int32(IPPROTO_TCP),
+            option: TCP_USER_TIMEOUT,
+            value: Self.ackTimeoutSeconds * 1_000
+        )
         self.flush()
     }
 

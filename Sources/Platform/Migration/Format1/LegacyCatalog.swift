@@ -47,7 +47,10 @@ struct LegacyCatalog {
             let slot = self.index(ofTable: try reader.readU64())
             let partitions = try reader.readLegacyList { reader in
                 let id = PartitionID(try reader.readVarint())
-                _ = try (lastToken: reader.readU64(), reader.readRawBytes(Int(reader.readU8()) * Self.replicaBytes))
+                _ = try (
+                    lastToken: reader.readU64(),
+                    reader.readRawBytes(Int(reader.readU8()) * Self.replicaBytes)
+                )
                 return id
             }
             if let slot { self.tables[slot].partitions = partitions }
@@ -66,7 +69,9 @@ struct LegacyCatalog {
             for _ in table.record.options.globals { _ = self.allocatePartitions() }
             self.tables.append(table)
         case .deleteTable:
-            if let slot = self.index(ofTable: try reader.readVarint()) { self.tables.remove(at: slot) }
+            if let slot = self.index(ofTable: try reader.readVarint()) {
+                self.tables.remove(at: slot)
+            }
         case .updateTable:
             guard let slot = self.index(ofTable: try reader.readVarint()) else { return }
             let settings = try reader.readLegacyOptional { try TableSettings(decoding: &$0) }

@@ -46,8 +46,10 @@ struct LegacyCluster {
     /// Visits the partitions of one region's copy of a table.
     func forEachPartition(of table: LegacyTable, _ visit: (LegacyPartition) throws -> Void) throws {
         for id in table.partitions {
-            if let replica = try LegacyReplica.mostUpToDate(id, in: self.databases[table.region] ?? [])
-            {
+            if let replica = try LegacyReplica.mostUpToDate(
+                id,
+                in: self.databases[table.region] ?? []
+            ) {
                 try visit(LegacyPartition(replica))
             }
         }
@@ -66,8 +68,12 @@ struct LegacyCluster {
             unassigned = catalog.nextPartition
         }
         let from = PartitionStoreKeys.prefix(PartitionID(unassigned))
-        for node in nodes where try !node.readPage(.meta, from: from, to: [0xFF], bytesMax: 0).isEmpty {
-            throw self.topologyMismatchError("\(node.path) has partitions of no known table", in: region)
+        for node in nodes
+        where try !node.readPage(.meta, from: from, to: [0xFF], bytesMax: 0).isEmpty {
+            throw self.topologyMismatchError(
+                "\(node.path) has partitions of no known table",
+                in: region
+            )
         }
     }
 

@@ -47,7 +47,10 @@ struct LegacyPartition {
         try self.replica.scanRecords(in: .item) { page in
             var batch: [KeyedItemRecord] = []
             for (key, value) in page {
-                let version = try self.verifyChecksum(key: key, record: self.decodeItemRecord(value))
+                let version = try self.verifyChecksum(
+                    key: key,
+                    record: self.decodeItemRecord(value)
+                )
                 if !version.record.isTombstone { live += 1 }
                 collected[key] = nil
                 if self.unapplied[key] == nil { batch.append(version) }
@@ -58,7 +61,9 @@ struct LegacyPartition {
             throw self.replica.corruptionError("found \(live) items, expected \(self.itemCount)")
         }
         for (key, record) in self.unapplied { collected[key] = record }
-        for (key, record) in collected { try visit([self.verifyChecksum(key: key, record: record)]) }
+        for (key, record) in collected {
+            try visit([self.verifyChecksum(key: key, record: record)])
+        }
     }
 
     /// Visits the recorded conflicts, oldest first.
@@ -91,11 +96,12 @@ struct LegacyPartition {
         switch command {
         case .write, .indexedWrite:
             let isRemoval = try reader.readBool()
-            _ = (try ChangeTotals(from: &reader), committedAt: try reader.readU64())
+            _ = (try LocalWriteTotals(from: &reader), committedAt: try reader.readU64())
             try reader.skipCounterDeltas()
             let key = try reader.readSizedBytes()
             if command == .indexedWrite { try reader.skipIndexDeltas() }
-            let record = isRemoval ? nil : try self.decodeItemRecord(reader.readRawBytes(reader.remaining))
+            let record =
+                isRemoval ? nil : try self.decodeItemRecord(reader.readRawBytes(reader.remaining))
             if isApplied {
                 self.loggedDeletes[key] = record?.isTombstone == true ? record : nil
             } else {
@@ -103,7 +109,10 @@ struct LegacyPartition {
             }
         case .remoteBatch, .indexedRemoteBatch:
             guard !isApplied else { return }
-            _ = (source: try reader.readU8(), epoch: try reader.readVarint(), ordinal: try reader.readVarint())
+            _ = (
+                source: try reader.readU8(), epoch: try reader.readVarint(),
+                ordinal: try reader.readVarint()
+            )
             for _ in 0..<(try reader.readCount()) {
                 let key = try reader.readSizedBytes()
                 try reader.skipCounterDeltas()
@@ -124,7 +133,10 @@ struct LegacyPartition {
 
 extension ByteReader {
     fileprivate mutating func skipCounterDeltas() throws {
-        _ = try (items: self.readVarint(), tombstones: self.readVarint(), size: self.readVarint(), self.readU64())
+        _ = try (
+            items: self.readVarint(), tombstones: self.readVarint(), size: self.readVarint(),
+            self.readU64()
+        )
     }
 
     fileprivate mutating func skipIndexDeltas() throws {

@@ -40,7 +40,9 @@ struct LegacyReplica {
         self.metadata = metadata
         guard !metadata.isEmpty, self[.installing] == nil else { return nil }
         var last = self.last
-        if var base = self[.logBase] { (last.index, last.term) = (try base.readU64(), try base.readU64()) }
+        if var base = self[.logBase] {
+            (last.index, last.term) = (try base.readU64(), try base.readU64())
+        }
         try self.scanLog { index, term, _ in last = (term, index) }
         self.last = last
     }
@@ -53,7 +55,11 @@ struct LegacyReplica {
     func scanRecords(in space: Format1Database.KeySpace, _ visit: (Page) throws -> Void) throws {
         var from = PartitionStoreKeys.prefix(self.group)
         while true {
-            let page = try self.readPage(space, from: from, to: PartitionStoreKeys.upperBound(of: self.group))
+            let page = try self.readPage(
+                space,
+                from: from,
+                to: PartitionStoreKeys.upperBound(of: self.group)
+            )
             guard let last = page.last else { return }
             from = last.key + [0]
             do {
@@ -65,7 +71,8 @@ struct LegacyReplica {
     }
 
     /// Visits all commands in the log, and checks that none is missing after index `applied`.
-    func forEachCommand(applied: UInt64, _ visit: (UInt64, inout ByteReader) throws -> Void) throws {
+    func forEachCommand(applied: UInt64, _ visit: (UInt64, inout ByteReader) throws -> Void) throws
+    {
         var reached = applied
         try self.scanLog { index, _, entry in
             if index > reached {
@@ -75,7 +82,9 @@ struct LegacyReplica {
             let isCommand = try entry.readU8() == 0
             if isCommand { try visit(index, &entry) }
         }
-        guard reached == self.last.index else { throw self.corruptionError("the log is incomplete") }
+        guard reached == self.last.index else {
+            throw self.corruptionError("the log is incomplete")
+        }
     }
 
     func corruptionError(_ reason: String) -> ClusterError {
@@ -93,7 +102,8 @@ struct LegacyReplica {
         }
     }
 
-    private func readPage(_ space: Format1Database.KeySpace, from: [UInt8], to: [UInt8]) throws -> Page
+    private func readPage(_ space: Format1Database.KeySpace, from: [UInt8], to: [UInt8]) throws
+        -> Page
     {
         do {
             return try self.database.readPage(space, from: from, to: to, bytesMax: Self.pageBytes)

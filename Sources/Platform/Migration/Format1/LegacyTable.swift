@@ -92,7 +92,9 @@ struct LegacyTable {
             options.globals[slot].status = status
         case .indexThroughput:
             let (name, throughput) = try (reader.readString(), reader.readLegacyThroughput())
-            let (onDemand, warm) = try (reader.readLegacyOnDemand(), reader.readLegacyWarmThroughput())
+            let (onDemand, warm) = try (
+                reader.readLegacyOnDemand(), reader.readLegacyWarmThroughput()
+            )
             guard let slot = options.globals.firstIndex(where: { $0.name == name }) else { break }
             options.globals[slot].throughput = throughput
             options.globals[slot].onDemand = onDemand
@@ -108,14 +110,23 @@ struct LegacyTable {
         case .warm: options.warm = try reader.readLegacyWarmThroughput()
         case .encryption:
             options.encryption = try reader.readLegacyOptional {
-                try Encryption(isEnabled: $0.readBool(), key: $0.readLegacyOptional { try $0.readString() })
+                try Encryption(
+                    isEnabled: $0.readBool(),
+                    key: $0.readLegacyOptional { try $0.readString() }
+                )
             }
         case .throughputDates:
-            options.throughputDates.increasedAt = try reader.readLegacyOptional { try $0.readWallTime() }
-            options.throughputDates.decreasedAt = try reader.readLegacyOptional { try $0.readWallTime() }
+            options.throughputDates.increasedAt = try reader.readLegacyOptional {
+                try $0.readWallTime()
+            }
+            options.throughputDates.decreasedAt = try reader.readLegacyOptional {
+                try $0.readWallTime()
+            }
             options.throughputDates.decreases = try reader.readVarint()
         case .tags:
-            options.tags = try reader.readLegacyList { try Tag(key: $0.readString(), value: $0.readString()) }
+            options.tags = try reader.readLegacyList {
+                try Tag(key: $0.readString(), value: $0.readString())
+            }
         case .policy:
             options.policy = try reader.readLegacyOptional {
                 try ResourcePolicy(text: $0.readString(), revision: $0.readU64())
@@ -147,7 +158,9 @@ extension ByteReader {
         var index = IndexRecord(definition: try IndexDefinition(from: &self))
         (index.status, _) = try (self.readEnum(), self.readBool())
         index.throughput = try self.readLegacyThroughput()
-        (index.onDemand, index.warm) = try (self.readLegacyOnDemand(), self.readLegacyWarmThroughput())
+        (index.onDemand, index.warm) = try (
+            self.readLegacyOnDemand(), self.readLegacyWarmThroughput()
+        )
         return index
     }
 
@@ -165,6 +178,8 @@ extension ByteReader {
     }
 
     fileprivate mutating func readLegacyWarmThroughput() throws -> WarmThroughput? {
-        try self.readLegacyOptional { try WarmThroughput(readUnits: $0.readVarint(), writeUnits: $0.readVarint()) }
+        try self.readLegacyOptional {
+            try WarmThroughput(readUnits: $0.readVarint(), writeUnits: $0.readVarint())
+        }
     }
 }

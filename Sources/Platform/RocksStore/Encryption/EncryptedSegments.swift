@@ -35,14 +35,17 @@ public final class EncryptedSegments: SegmentFiles {
     public func write(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
         throws(StoreError)
     {
-        guard let cipher = try self.loadCipher(forSegment: number) else { throw Self.corruptionError(segment: number) }
+        guard let cipher = try self.loadCipher(forSegment: number) else {
+            throw Self.corruptionError(segment: number)
+        }
         let hidden = cipher.applyingKeystream(to: Array(bytes), at: offset)
         try self.files.write(hidden, to: number, at: Self.start + offset)
     }
 
     public func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8] {
         let bytes = try self.files.read(number, at: Self.start + offset, count: count)
-        return try self.loadCipher(forSegment: number)?.applyingKeystream(to: bytes, at: offset) ?? []
+        return try self.loadCipher(forSegment: number)?.applyingKeystream(to: bytes, at: offset)
+            ?? []
     }
 
     public func remove(_ number: UInt64) {
@@ -60,7 +63,9 @@ public final class EncryptedSegments: SegmentFiles {
             throw .io("segment \(number) of the log is \(error.message)")
         }
         // Treating a headerless segment as empty would drop its acknowledged writes.
-        if self.ciphers[number] == nil, try !self.isSegmentAllZeros(number) { throw Self.corruptionError(segment: number) }
+        if self.ciphers[number] == nil, try !self.isSegmentAllZeros(number) {
+            throw Self.corruptionError(segment: number)
+        }
         return self.ciphers[number]
     }
 

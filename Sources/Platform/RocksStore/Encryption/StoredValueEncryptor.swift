@@ -15,7 +15,9 @@ struct StoredValueEncryptor {
         guard let keys else { return nil }
         let options = rocksdb_readoptions_create()
         defer { rocksdb_readoptions_destroy(options) }
-        guard let salt = try StoredKey.salt.readRawValue(in: database, options: options) else { return nil }
+        guard let salt = try StoredKey.salt.readRawValue(in: database, options: options) else {
+            return nil
+        }
         self.cipher = ValueCipher(keys, salt: salt)
     }
 
@@ -28,7 +30,11 @@ struct StoredValueEncryptor {
     }
 
     func encrypt(_ value: [UInt8], at key: StoredKey) -> [UInt8] {
-        self.cipher.encrypt(value, at: key.bytes, partition: key.bytes.withUnsafeBytes(Self.partitionNumber))
+        self.cipher.encrypt(
+            value,
+            at: key.bytes,
+            partition: key.bytes.withUnsafeBytes(Self.partitionNumber)
+        )
     }
 
     func decrypt(_ sealed: [UInt8], at key: StoredKey) throws(StoreError) -> [UInt8] {

@@ -50,7 +50,9 @@ import Topology
             self.settings,
             saved: context.store.load(Self.storeName, advice: advice)
         )
-        for warning in state.reconcileIndex(with: self.records.scanBackupStore()) { context.logEvent(warning) }
+        for warning in state.recoverUnindexedFolders(from: self.records.scanBackupStore()) {
+            context.logEvent(warning)
+        }
         self.state = state
     }
 
@@ -79,27 +81,36 @@ import Topology
         self.cluster.tables().s3Port.map { .string("http://127.0.0.1:\($0)") }
     }
 
-    public func respond(to request: ServiceCall) async -> ServiceReply {
+    public func respond(to request: AWSServiceRequest) async -> ServiceReply {
         guard let input = try? JSONValue(parsing: request.body) else {
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json10)
         }
         if self.cluster.isAttached,
-            let reason = MultiHostRestrictions.unsupportedReason(operation: request.operation, input: input)
+            let reason = MultiHostRestrictions.unsupportedReason(
+                operation: request.operation,
+                input: input
+            )
         {
             return ServiceReply(ServiceFailure("ValidationException", reason), .json10)
         }
-        let call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
+        let call = BackupRequestContext(
+            request.operation,
+            input,
+            in: request.region,
+            at: self.context.now
+        )
         return await self.respond(to: call)
     }
 
-    public func respond(to call: BackupCall) async -> ServiceReply {
+    public func respond(to call: BackupRequestContext) async -> ServiceReply {
         var call = call
         self.updateJobProgress()
-        while let step = self.withState({ $0.runCall(&call, at: $1) }) {
+        while let step = self.updateCoordinator({ $0.processRequest(&call, at: $1) }) {
             switch step {
             case .reply(let status, let body): return ServiceReply(body, .json10, status: status)
-            case .sendRequest(let query): call.recordResponse(await self.queryRegion(query), to: query)
+            case .sendRequest(let query):
+                call.recordResponse(await self.sendRegionRequest(query), to: query)
             case .wait: await self.context.loop.sleep(milliseconds: 10)
             }
         }
@@ -109,7 +120,7 @@ import Topology
 
     public func tick(now: WallTime) {
         self.updateJobProgress()
-        self.withState { _, _ in }
+        self.updateCoordinator { _, _ in }
     }
 
     private func updateJobProgress() {
@@ -121,17 +132,23 @@ import Topology
     public func listBackups(_ request: BackupList.Request) throws(APIError) -> BackupList {
         self.updateJobProgress()
         let (table, region) = (request.table, request.region)
-        guard let report = self.state?.makeStatusReport(table: table, region: region, at: self.context.now)
+        guard
+            let report = self.state?.makeStatusReport(
+                table: table,
+                region: region,
+                at: self.context.now
+            )
         else { throw APIError(409, "the cluster is stopping") }
         let buckets = JSONValue.string(self.cluster.directory.buckets)
         do throws(JSONDecodingError) {
-            return try report.addingMembers(["buckets": buckets, "s3": self.s3Endpoint ?? .null]).decoded()
+            return try report.addingMembers(["buckets": buckets, "s3": self.s3Endpoint ?? .null])
+                .decoded()
         } catch {
             throw APIError(500, "the response does not fit its type: \(error)")
         }
     }
 
-    private func queryRegion(_ query: BackupNodeRequest) async -> JSONValue? {
+    private func sendRegionRequest(_ query: BackupNodeRequest) async -> JSONValue? {
         await self.cluster.queryRegion(query.operation, query.body, query.region)
     }
 
@@ -139,7 +156,9 @@ import Topology
     ///
     /// Returns nil after the host has stopped.
     @discardableResult
-    private func withState<Output>(_ body: (inout BackupCoordinator, WallTime) -> Output) -> Output? {
+    private func updateCoordinator<Output>(_ body: (inout BackupCoordinator, WallTime) -> Output)
+        -> Output?
+    {
         guard var state = self.state.take() else { return nil }
         let now = self.context.now
         state.settings = self.settings
@@ -149,40 +168,46 @@ import Topology
             do throws(FileError) {
                 switch effect {
                 case .removeFolder(let folder): try Files.remove(folder)
-                case .writeRecord(let record, let folder): try self.records.writeRecord(record, in: folder)
+                case .writeRecord(let record, let folder):
+                    try self.records.writeRecord(record, in: folder)
                 default: continue
                 }
             } catch {
                 self.context.logEvent("warning: \(error)")
             }
         }
-        if let saved = state.snapshotIfChanged() { self.context.store.save(saved, as: Self.storeName) }
+        if let saved = state.snapshotIfChanged() {
+            self.context.store.save(saved, as: Self.storeName)
+        }
         self.state = state
         for effect in effects { self.startTask(effect) }
         return output
     }
 
-    private func startTask(_ effect: BackupEffect) {
-        func finishTask(_ ticket: BackupEffectOwner, _ outcome: JSONValue?) {
-            self.withState { $0.handleCompletion(of: ticket, outcome: outcome, at: $1) }
+    private func startTask(_ effect: BackupHostAction) {
+        func finishTask(_ ticket: BackupActionOwner, _ outcome: JSONValue?) {
+            self.updateCoordinator { $0.handleCompletion(of: ticket, outcome: outcome, at: $1) }
         }
         switch effect {
         case .removeFolder, .writeRecord: return
         case .logEvent(let text): self.context.logEvent(text)
         case .stopJob(let ticket): self.runner.stopJob(ticket)
         case .sendRequest(let ticket, let query):
-            MainLoop.startTask { finishTask(ticket, await self.queryRegion(query)) }
+            MainLoop.startTask { finishTask(ticket, await self.sendRegionRequest(query)) }
         case .runJob(let ticket, let members):
             var order = members.addingMembers(self.cluster.ports())
             order["buckets"] = .string(self.cluster.directory.buckets)
             order["s3"] = self.s3Endpoint
             order["isSynced"] = .bool(self.records.isSynced)
             do throws(ClusterError) {
-                try self.runner.startJob(order, for: ticket, executable: try self.cluster.program()) {
+                try self.runner.startJob(order, for: ticket, executable: try self.cluster.program())
+                {
                     finishTask(ticket, $0)
                 }
             } catch {
-                let line = BackupJobRunner.makeFailureOutput("its job cannot be started: \(error.message)")
+                let line = BackupJobRunner.makeFailureOutput(
+                    "its job cannot be started: \(error.message)"
+                )
                 MainLoop.startTask { finishTask(ticket, line) }
             }
         }

@@ -20,7 +20,7 @@ import JSON
 
     private let loop: EventLoop
     private let folder: String
-    private var jobs: [BackupEffectOwner: Job] = [:]
+    private var jobs: [BackupActionOwner: Job] = [:]
     private var startedCount = 0
 
     init(folder: String, on loop: EventLoop) {
@@ -42,7 +42,7 @@ import JSON
     /// Starts a job and calls `onEnd` with its last output line.
     func startJob(
         _ order: JSONValue,
-        for ticket: BackupEffectOwner,
+        for ticket: BackupActionOwner,
         executable program: String,
         onEnd: @escaping (JSONValue) -> Void
     ) throws(ClusterError) {
@@ -66,8 +66,14 @@ import JSON
                 let end =
                     signal != 0 ? "was killed by signal \(signal)" : "exited with status \(status)"
                 let line =
-                    Self.lastJSONLine(of: path, limit: Self.lineBytesMax, withAnyOf: ["result", "failure"])
-                    ?? Self.makeFailureOutput("its job \(end): \(Files.lastLine(path + ".log") ?? "")")
+                    Self.lastJSONLine(
+                        of: path,
+                        limit: Self.lineBytesMax,
+                        withAnyOf: ["result", "failure"]
+                    )
+                    ?? Self.makeFailureOutput(
+                        "its job \(end): \(Files.lastLine(path + ".log") ?? "")"
+                    )
                 self.jobs[ticket] = nil
                 for end in [".json", ".log"] { try? Files.remove(path + end) }
                 onEnd(line)
@@ -78,7 +84,9 @@ import JSON
         }
     }
 
-    private static func lastJSONLine(of path: String, limit: Int, withAnyOf members: [String]) -> JSONValue? {
+    private static func lastJSONLine(of path: String, limit: Int, withAnyOf members: [String])
+        -> JSONValue?
+    {
         for line in Files.readTail(path + ".log", limit: limit).split(separator: 0x0A).reversed() {
             guard let json = try? JSONValue(parsing: Array(line)) else { continue }
             if members.contains(where: { json[$0] != nil }) { return json }
@@ -87,13 +95,13 @@ import JSON
     }
 
     /// The latest progress that each running job has reported.
-    var progress: [BackupEffectOwner: JSONValue] {
+    var progress: [BackupActionOwner: JSONValue] {
         self.jobs.compactMapValues {
             Self.lastJSONLine(of: $0.path, limit: 8_192, withAnyOf: ["progress"])?["progress"]
         }
     }
 
-    func stopJob(_ ticket: BackupEffectOwner) {
+    func stopJob(_ ticket: BackupActionOwner) {
         guard let child = self.jobs[ticket]?.child else { return }
         try? child.kill(SIGTERM)
         self.loop.startTimer(afterNanoseconds: Self.gracePeriod) { try? child.kill(SIGKILL) }

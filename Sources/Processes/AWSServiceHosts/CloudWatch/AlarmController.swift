@@ -98,7 +98,7 @@ import Primitives
                 var json = alarm.json
                 let definition = alarm.definition
                 json["Region"] = .string(region)
-                json["Latest"] = alarm.recent.last.map { .real($0.value) } ?? .null
+                json["Latest"] = alarm.recent.last.map { .floatingPoint($0.value) } ?? .null
                 json["WithoutData"] = .string(definition.treatment.rawValue)
                 let actions =
                     definition.alarmActions + definition.okActions

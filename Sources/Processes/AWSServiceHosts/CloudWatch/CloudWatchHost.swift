@@ -28,7 +28,11 @@ public import Primitives
         self.context = context
         for input in context.store.load(Self.dashboardsName)?.array ?? [] {
             do throws(ServiceFailure) {
-                _ = try self.dashboards.performOperation("PutDashboard", input: input, at: context.now)
+                _ = try self.dashboards.performOperation(
+                    "PutDashboard",
+                    input: input,
+                    at: context.now
+                )
             } catch {
                 context.logEvent("could not restore a CloudWatch dashboard: \(error.message)")
             }
@@ -52,8 +56,8 @@ public import Primitives
         self.listeners.append(listener)
     }
 
-    public func respond(to call: ServiceCall) async -> ServiceReply {
-        let conversation = MultiProtocolCall(call, CloudWatch.model)
+    public func respond(to call: AWSServiceRequest) async -> ServiceReply {
+        let conversation = MultiProtocolRequest(call, CloudWatch.model)
         self.requestCount += 1
         let id = "atoll-\(self.requestCount)"
         do throws(ServiceFailure) {
@@ -72,8 +76,12 @@ public import Primitives
             }
             if Self.readOperations.contains(conversation.operation) { await self.collectUsage() }
             let now = self.context.now
-            let output = try self[call.region].performOperation(conversation.operation, input: input, at: now)
-            self.publishAlarmChanges(self[call.region].drainChanges(), in: call.region)
+            let output = try self[call.region].performOperation(
+                conversation.operation,
+                input: input,
+                at: now
+            )
+            self.publishAlarmChanges(self[call.region].drainAlarmChanges(), in: call.region)
             return conversation.makeReply(output, requestID: id)
         } catch {
             return conversation.makeErrorReply(error, requestID: id)
@@ -85,7 +93,11 @@ public import Primitives
         -> JSONValue?
     {
         let revision = self.dashboards.revision
-        let output = try self.dashboards.performOperation(operation, input: input, at: self.context.now)
+        let output = try self.dashboards.performOperation(
+            operation,
+            input: input,
+            at: self.context.now
+        )
         if self.dashboards.revision != revision {
             self.context.store.save(self.dashboards.definitions, as: Self.dashboardsName)
         }
@@ -98,7 +110,10 @@ public import Primitives
             self.regions[region] = nil
         }
         for region in regions {
-            self.publishAlarmChanges(self[region].advance(to: now, lag: Self.evaluationDelay), in: region)
+            self.publishAlarmChanges(
+                self[region].advance(to: now, lag: Self.evaluationDelay),
+                in: region
+            )
         }
     }
 

@@ -21,7 +21,7 @@ struct InsightRules {
     ]
 
     let usage: UsageCollector
-    let scale: () -> CapacityScale?
+    let scale: () -> CapacityScaleFactor?
 
     /// Serves a Contributor Insights operation, or returns nil for any other operation.
     func respond(to operation: String, input: JSONValue, in region: String)
@@ -58,9 +58,13 @@ struct InsightRules {
         let period = try Self.intParameter("Period", of: input, in: 1...Int(Int32.max)) ?? 60
         let limit = try Self.intParameter("MaxContributorCount", of: input, in: 1...100) ?? 10
         let times = ["StartTime", "EndTime"].map { min(max(input[$0]?.real ?? 0, 0), 1e10) }
-        guard times[0] < times[1] else { throw Self.invalidParameterError("StartTime must be before EndTime.") }
+        guard times[0] < times[1] else {
+            throw Self.invalidParameterError("StartTime must be before EndTime.")
+        }
         guard input.stringArrayMember("Metrics").allSatisfy(Self.metrics.contains) else {
-            throw Self.invalidParameterError("Metrics must be among \(Self.metrics.joined(separator: ", ")).")
+            throw Self.invalidParameterError(
+                "Metrics must be among \(Self.metrics.joined(separator: ", "))."
+            )
         }
         let order = input["OrderBy"]?.string ?? "Sum"
         guard order == "Sum" || order == "Maximum" else {
@@ -71,12 +75,23 @@ struct InsightRules {
             let message = "The rule \(name.prefix(128)) does not exist."
             throw ServiceFailure("ResourceNotFoundException", message, status: 404)
         }
-        let points = self.hotKeysByPeriod(of: rule, from: times[0], to: times[1], period: UInt64(period))
-        return self.encodeReport(points, rule: rule, limit: limit, byMaximum: order == "Maximum", metrics: input.stringArrayMember("Metrics"))
+        let points = self.hotKeysByPeriod(
+            of: rule,
+            from: times[0],
+            to: times[1],
+            period: UInt64(period)
+        )
+        return self.encodeReport(
+            points,
+            rule: rule,
+            limit: limit,
+            byMaximum: order == "Maximum",
+            metrics: input.stringArrayMember("Metrics")
+        )
     }
 
     private func listRules(in region: String) async -> [Rule] {
-        await self.usage.collect()
+        await self.usage.collectUsageNow()
         return (self.usage.tablesAndIndexes(in: region) ?? []).flatMap { resource in
             resource.insightRules.compactMap { name in
                 name.split(separator: "-").dropFirst().first
@@ -114,7 +129,7 @@ struct InsightRules {
         metrics: [String]
     ) -> JSONValue {
         let factor = rule.kind.countsAccesses ? (self.scale() ?? .real).unitsPerHalfUnit : 1
-        let value = { (weight: UInt64) in JSONValue.real(Double(weight) * factor) }
+        let value = { (weight: UInt64) in JSONValue.floatingPoint(Double(weight) * factor) }
         var merged = HotKeys()
         for point in points { merged.mergeAndTrim(point.keys) }
         let ranked = merged.hottest.map { key -> (key: HotKeys.Key, rank: UInt64) in
@@ -136,7 +151,8 @@ struct InsightRules {
         let datapoints = points.map { second, keys -> JSONValue in
             let most = value(keys.hottest.first?.minWeight ?? 0)
             let known: JSONValue = [
-                "UniqueContributors": .real(Double(keys.keyCount)), "Sum": value(keys.total),
+                "UniqueContributors": .floatingPoint(Double(keys.keyCount)),
+                "Sum": value(keys.total),
                 "MaxContributorValue": most, "Maximum": most,
             ]
             let requested = (known.members ?? []).filter { metrics.contains($0.name) }
@@ -180,12 +196,18 @@ struct InsightRules {
         ]
     }
 
-    private static func intParameter(_ name: String, of input: JSONValue, in range: ClosedRange<Int>)
+    private static func intParameter(
+        _ name: String,
+        of input: JSONValue,
+        in range: ClosedRange<Int>
+    )
         throws(ServiceFailure) -> Int?
     {
         guard let given = input[name] else { return nil }
         guard let count = given.int, range.contains(count) else {
-            throw Self.invalidParameterError("\(name) must be from \(range.lowerBound) to \(range.upperBound).")
+            throw Self.invalidParameterError(
+                "\(name) must be from \(range.lowerBound) to \(range.upperBound)."
+            )
         }
         return count
     }

@@ -15,7 +15,7 @@ final class TableMetricsPublisher {
 
     private let usage: UsageCollector
     private let monitoring: CloudWatchHost
-    private let scale: () -> CapacityScale?
+    private let scale: () -> CapacityScaleFactor?
     /// The time of the round that is being published.
     private var time = WallTime(nanoseconds: 0)
 
@@ -27,7 +27,11 @@ final class TableMetricsPublisher {
     /// The capacity settings that were last published, by region.
     private var publishedSettings: [String: [TableOrIndexID: TableOrIndexCapacity]] = [:]
 
-    init(_ usage: UsageCollector, _ monitoring: CloudWatchHost, scale: @escaping () -> CapacityScale?) {
+    init(
+        _ usage: UsageCollector,
+        _ monitoring: CloudWatchHost,
+        scale: @escaping () -> CapacityScaleFactor?
+    ) {
         self.usage = usage
         self.monitoring = monitoring
         self.scale = scale
@@ -35,7 +39,9 @@ final class TableMetricsPublisher {
     }
 
     func publishUsage(_ round: UsagePollResult) {
-        if round.at / Self.minute > self.currentMinute { self.closeMetricsMinute(reporting: round.respondingRegions, now: round.at) }
+        if round.at / Self.minute > self.currentMinute {
+            self.publishIdleResourceZeros(reporting: round.respondingRegions, now: round.at)
+        }
         self.time = WallTime(nanoseconds: round.at)
         self.undercountedRegions.formUnion(round.incompleteRegions)
         for (subject, counts) in round.counts {
@@ -43,34 +49,47 @@ final class TableMetricsPublisher {
             self.publishRequests(counts, of: subject)
         }
         for (region, count) in round.userErrors {
-            self.recordMetric("UserErrors", StatisticSet(events: count), dimensions: [:], in: region)
+            self.recordMetric(
+                "UserErrors",
+                StatisticSet(events: count),
+                dimensions: [:],
+                in: region
+            )
         }
-        for (index, millionths) in round.backfills where !round.incompleteRegions.contains(index.region) {
+        for (index, millionths) in round.backfills
+        where !round.incompleteRegions.contains(index.region) {
             let percent = StatisticSet((Double(millionths) / 10_000).rounded())
             self.recordMetric("OnlineIndexPercentageProgress", percent, of: index)
             // DynamoDB's backfills do not consume the index's capacity.
             self.recordMetric("OnlineIndexConsumedWriteCapacity", StatisticSet(0), of: index)
             self.recordMetric("OnlineIndexThrottleEvents", StatisticSet(0), of: index)
         }
-        for region in round.respondingRegions where self.publishedSettings[region] == nil || round.changedRegions.contains(region) {
+        for region in round.respondingRegions
+        where self.publishedSettings[region] == nil || round.changedRegions.contains(region) {
             self.publishSettings(in: region, at: max(round.at, self.currentMinute * Self.minute))
         }
         let next = round.at + UsageCollector.lead
-        if next / Self.minute > self.currentMinute { self.closeMetricsMinute(reporting: round.respondingRegions, now: next) }
+        if next / Self.minute > self.currentMinute {
+            self.publishIdleResourceZeros(reporting: round.respondingRegions, now: next)
+        }
     }
 
     /// Records a zero for each resource known to be idle in this minute, so that it can scale in.
     ///
     /// Skips on-demand resources that were never used, so that hundreds of idle tables cost
     /// nothing.
-    private func closeMetricsMinute(reporting regions: Set<String>, now: UInt64) {
+    private func publishIdleResourceZeros(reporting regions: Set<String>, now: UInt64) {
         self.time = WallTime(nanoseconds: (self.currentMinute + 1) * Self.minute - 1)
         for region in regions.subtracting(self.undercountedRegions) {
             for (subject, resource) in self.publishedSettings[region] ?? [:]
             where !resource.isOnDemand || self.usage.totals.counts[subject] != nil {
-                for use in CapacityKind.allCases where self.consumers[use]?.contains(subject) != true
-                {
-                    self.recordMetric("Consumed\(use.metricNamePart)CapacityUnits", StatisticSet(0), of: subject)
+                for use in CapacityKind.allCases
+                where self.consumers[use]?.contains(subject) != true {
+                    self.recordMetric(
+                        "Consumed\(use.metricNamePart)CapacityUnits",
+                        StatisticSet(0),
+                        of: subject
+                    )
                 }
             }
         }
@@ -89,10 +108,15 @@ final class TableMetricsPublisher {
             if self.time.nanoseconds / Self.minute == self.currentMinute {
                 self.consumers[use, default: []].insert(subject)
             }
-            self.recordMetric("Consumed\(use.metricNamePart)CapacityUnits", units(tally), of: subject)
+            self.recordMetric(
+                "Consumed\(use.metricNamePart)CapacityUnits",
+                units(tally),
+                of: subject
+            )
         }
         if subject.index == nil,
-            counts.replicated.count > 0 || self.usage.capacitySettings(of: subject)?.isGlobal == true
+            counts.replicated.count > 0
+                || self.usage.capacitySettings(of: subject)?.isGlobal == true
         {
             for (source, tally) in [
                 ("Customer", counts.writes), ("GlobalTable", counts.replicated),
@@ -107,40 +131,90 @@ final class TableMetricsPublisher {
         }
         for (reason, count) in counts.throttles {
             let limit = reason.cause.name.dropLast("Exceeded".count)
-            self.recordMetric("\(reason.use.metricNamePart)ThrottleEvents", StatisticSet(events: count), of: subject)
+            self.recordMetric(
+                "\(reason.use.metricNamePart)ThrottleEvents",
+                StatisticSet(events: count),
+                of: subject
+            )
             self.recordMetric(
                 "\(reason.use.metricNamePart)\(limit)ThrottleEvents",
                 StatisticSet(events: count),
                 of: subject
             )
         }
-        self.recordMetric("TimeToLiveDeletedItemCount", StatisticSet(events: counts.expired), of: subject)
+        self.recordMetric(
+            "TimeToLiveDeletedItemCount",
+            StatisticSet(events: counts.expired),
+            of: subject
+        )
         // Published in the source region, and only for writes that arrived. A stalled link has no
         // datapoints.
         for (source, lags) in counts.lags {
             let dimensions = ["TableName": subject.table, "ReceivingRegion": subject.region]
-            self.recordMetric("ReplicationLatency", StatisticSet(lags), dimensions: dimensions, in: source, unit: "Milliseconds")
+            self.recordMetric(
+                "ReplicationLatency",
+                StatisticSet(lags),
+                dimensions: dimensions,
+                in: source,
+                unit: "Milliseconds"
+            )
         }
     }
 
     private func publishRequests(_ counts: UsageCounts, of table: TableOrIndexID) {
         var stream = ["Operation": "GetRecords"]
         stream["StreamLabel"] = self.usage.capacitySettings(of: table)?.streamLabel
-        self.recordMetric("ReturnedRecordsCount", StatisticSet(counts.records), of: table, dimensions: stream)
-        self.recordMetric("ReturnedBytes", StatisticSet(counts.recordBytes), of: table, dimensions: stream, unit: "Bytes")
+        self.recordMetric(
+            "ReturnedRecordsCount",
+            StatisticSet(counts.records),
+            of: table,
+            dimensions: stream
+        )
+        self.recordMetric(
+            "ReturnedBytes",
+            StatisticSet(counts.recordBytes),
+            of: table,
+            dimensions: stream,
+            unit: "Bytes"
+        )
         for (kind, requests) in counts.requests {
             let failed = StatisticSet(events: requests.failedConditions)
             self.recordMetric("ConditionalCheckFailedRequests", failed, of: table)
-            self.recordMetric("TransactionConflict", StatisticSet(events: requests.conflicts), of: table)
+            self.recordMetric(
+                "TransactionConflict",
+                StatisticSet(events: requests.conflicts),
+                of: table
+            )
             var sets = [["Operation": kind.operation]]
             if let verb = kind.verb { sets.append(["Operation": kind.operation, "Verb": verb]) }
             if kind.operation == "GetRecords", stream.count > 1 { sets.append(stream) }
             for set in sets {
                 let latencies = StatisticSet(requests.latencies)
-                self.recordMetric("SuccessfulRequestLatency", latencies, of: table, dimensions: set, unit: "Milliseconds")
-                self.recordMetric("ReturnedItemCount", StatisticSet(requests.items), of: table, dimensions: set)
-                self.recordMetric("ThrottledRequests", StatisticSet(events: requests.throttled), of: table, dimensions: set)
-                self.recordMetric("SystemErrors", StatisticSet(events: requests.systemErrors), of: table, dimensions: set)
+                self.recordMetric(
+                    "SuccessfulRequestLatency",
+                    latencies,
+                    of: table,
+                    dimensions: set,
+                    unit: "Milliseconds"
+                )
+                self.recordMetric(
+                    "ReturnedItemCount",
+                    StatisticSet(requests.items),
+                    of: table,
+                    dimensions: set
+                )
+                self.recordMetric(
+                    "ThrottledRequests",
+                    StatisticSet(events: requests.throttled),
+                    of: table,
+                    dimensions: set
+                )
+                self.recordMetric(
+                    "SystemErrors",
+                    StatisticSet(events: requests.systemErrors),
+                    of: table,
+                    dimensions: set
+                )
             }
         }
     }
@@ -153,16 +227,27 @@ final class TableMetricsPublisher {
         self.time = WallTime(nanoseconds: time)
         guard let resources = self.usage.tablesAndIndexes(in: region) else { return }
         let published = self.publishedSettings[region] ?? [:]
-        self.publishedSettings[region] = Dictionary(resources.map { ($0.subject, $0) }) { first, _ in first }
+        self.publishedSettings[region] = Dictionary(resources.map { ($0.subject, $0) }) {
+            first,
+            _ in first
+        }
         for use in CapacityKind.allCases {
             let changed = resources.filter { published[$0.subject]?[use] != $0[use] }
             for resource in changed {
                 if !resource.isOnDemand {
                     let units = StatisticSet(Double(resource[use].provisioned))
-                    self.recordMetric("Provisioned\(use.metricNamePart)CapacityUnits", units, of: resource.subject)
+                    self.recordMetric(
+                        "Provisioned\(use.metricNamePart)CapacityUnits",
+                        units,
+                        of: resource.subject
+                    )
                 } else if let maximum = resource[use].maximum {
                     let units = StatisticSet(Double(maximum))
-                    self.recordMetric("OnDemandMax\(use.metricNamePart)RequestUnits", units, of: resource.subject)
+                    self.recordMetric(
+                        "OnDemandMax\(use.metricNamePart)RequestUnits",
+                        units,
+                        of: resource.subject
+                    )
                 }
             }
             guard !changed.isEmpty else { continue }
@@ -181,7 +266,13 @@ final class TableMetricsPublisher {
                 ),
             ]
             for (name, value, unit) in metrics {
-                self.recordMetric(name, StatisticSet(value), dimensions: [:], in: region, unit: unit)
+                self.recordMetric(
+                    name,
+                    StatisticSet(value),
+                    dimensions: [:],
+                    in: region,
+                    unit: unit
+                )
             }
         }
     }
@@ -214,10 +305,10 @@ final class TableMetricsPublisher {
 
 extension CloudWatchHost {
     /// Publishes the nodes' usage counters as metrics and Contributor Insights.
-    func publishUsage(_ usage: UsageCollector, scale: @escaping () -> CapacityScale?) {
+    func publishUsage(_ usage: UsageCollector, scale: @escaping () -> CapacityScaleFactor?) {
         let metrics = TableMetricsPublisher(usage, self, scale: scale)
         usage.addObserver { metrics.publishUsage($0) }
-        self.collectUsage = { await usage.collect(withKeys: false) }
+        self.collectUsage = { await usage.collectUsageNow(includingHotKeys: false) }
         self.insights = InsightRules(usage: usage, scale: scale)
     }
 }
@@ -253,7 +344,9 @@ extension StatisticSet {
             sum: Double(tally.sum) / 1e6,
             minimum: Double(tally.min) / 1e6,
             maximum: Double(tally.max) / 1e6,
-            spread: durations.histogram.nonEmptyBuckets.map { (Double($0.value) / 1e6, Double($0.count)) }
+            spread: durations.histogram.nonEmptyBuckets.map {
+                (Double($0.value) / 1e6, Double($0.count))
+            }
         )
     }
 }

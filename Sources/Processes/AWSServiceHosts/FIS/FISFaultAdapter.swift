@@ -21,7 +21,9 @@ import Topology
 
     // MARK: Inventory
 
-    func fetchTargetInventory(of region: String, withTables: Bool) async throws(FaultError) -> FISTargetInventory {
+    func fetchTargetInventory(of region: String, withTables: Bool) async throws(FaultError)
+        -> FISTargetInventory
+    {
         let zones = self.processes.members.filter { $0.region == region }.map {
             region + $0.node.zone
         }
@@ -33,7 +35,9 @@ import Topology
         guard withTables else { return inventory }
         // Query the nodes directly: the endpoint may be faulty, and counts every request.
         for node in self.processes.members where node.region == region && node.shouldRespond {
-            guard let tables = await self.fetchGlobalTables(at: node.port, in: region) else { continue }
+            guard let tables = await self.fetchGlobalTables(at: node.port, in: region) else {
+                continue
+            }
             inventory.globalTables = tables
             return inventory
         }
@@ -58,10 +62,13 @@ import Topology
     /// Returns nil if no node responds; a table that is being created or deleted has no tags.
     private func fetchTags(of table: String, in region: String) async -> [Tag]? {
         let client = self.processes.regionClient
-        var query: JSONValue = ["ResourceArn": .string(FISTargetInventory.arn(of: table, in: region))]
+        var query: JSONValue = [
+            "ResourceArn": .string(FISTargetInventory.arn(of: table, in: region))
+        ]
         var tags: [Tag] = []
         repeat {
-            guard let page = await client.sendRequest("ListTagsOfResource", body: query, in: region),
+            guard
+                let page = await client.sendRequest("ListTagsOfResource", body: query, in: region),
                 [nil, "ResourceNotFoundException"].contains(page.errorName)
             else { return nil }
             tags += page.arrayMember("Tags").map {
@@ -74,7 +81,7 @@ import Topology
 
     // MARK: Faults
 
-    /// Returns when the fault is verified; it starts only if `isRequested` returns true then.
+    /// Returns when the fault is verified; it starts only if `isWanted` returns true then.
     func injectFault(
         _ disruption: FISDisruption,
         lasting span: Nanoseconds,
@@ -87,7 +94,9 @@ import Topology
         return try await self.faults.scheduler.inject(request, isWanted: isWanted)
     }
 
-    func healFault(_ fault: ActiveFault) async { _ = await self.faults.scheduler.healFaults([fault]) }
+    func healFault(_ fault: ActiveFault) async {
+        _ = await self.faults.scheduler.healFaults([fault])
+    }
 
     private static func makeFaultSpec(for disruption: FISDisruption) -> FaultSpec {
         switch disruption {

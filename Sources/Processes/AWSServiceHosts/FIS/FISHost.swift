@@ -23,7 +23,7 @@ import Primitives
     /// The saved revision of each region.
     private var savedRevisions: [String: Int] = [:]
     /// The faults that experiments consider active.
-    private var faults: [(region: String, action: ActionID, fault: ActiveFault)] = []
+    private var faults: [(region: String, action: FISActionID, fault: ActiveFault)] = []
     private var timer: LoopTimer?
 
     /// How often a running experiment checks for alarms and ended faults.
@@ -35,9 +35,11 @@ import Primitives
         self.adapter = adapter
     }
 
-    func respond(to call: ServiceCall) async -> ServiceReply {
+    func respond(to call: AWSServiceRequest) async -> ServiceReply {
         let now = self.context.now
-        var injector = self.injectors.removeValue(forKey: call.region) ?? self.loadInjector(of: call.region)
+        var injector =
+            self.injectors.removeValue(forKey: call.region)
+            ?? self.loadFaultInjector(of: call.region)
         let reply = injector.respond(to: call, at: now)
         self.injectors[call.region] = injector
         self.advanceExperiments()
@@ -47,7 +49,7 @@ import Primitives
     /// Does nothing: the host runs its own, faster timer while an experiment is active.
     func tick(now: WallTime) {}
 
-    private func loadInjector(of region: String) -> FaultInjector {
+    private func loadFaultInjector(of region: String) -> FaultInjector {
         let (now, saved) = (self.context.now, self.context.store.load("fis-\(region)"))
         return FaultInjector(region: region, seed: .random(in: 0 ... .max), saved: saved, at: now)
     }
@@ -66,7 +68,10 @@ import Primitives
                     at: now
                 )
             }
-            let alarms = self.alarmStates(of: self.injectors[region]?.watchedAlarms ?? [], from: region)
+            let alarms = self.alarmStates(
+                of: self.injectors[region]?.watchedAlarms ?? [],
+                from: region
+            )
             for effect in self.injectors[region]?.advance(to: now, alarms: alarms) ?? [] {
                 self.performEffect(effect, in: region)
             }
@@ -81,7 +86,7 @@ import Primitives
 
     private func reportEndedFaults(at now: WallTime) {
         for (region, action, fault) in self.faults {
-            let update: FISFaultUpdate? =
+            let update: FISFaultStateChange? =
                 switch fault.end {
                 case .byItself: .expired
                 case .healed, .restarted, .withoutEffect, .removed: .healed
@@ -110,7 +115,8 @@ import Primitives
     }
 
     private func saveIfChanged(_ region: String) {
-        guard let injector = self.injectors[region], injector.revision != self.savedRevisions[region] ?? 0
+        guard let injector = self.injectors[region],
+            injector.revision != self.savedRevisions[region] ?? 0
         else { return }
         self.savedRevisions[region] = injector.revision
         self.context.store.save(injector.saved, as: "fis-\(region)")
@@ -118,7 +124,7 @@ import Primitives
 
     // MARK: Effects
 
-    private func performEffect(_ effect: FISEffect, in region: String) {
+    private func performEffect(_ effect: FISHostAction, in region: String) {
         switch effect {
         case .logEvent(let text): self.context.logEvent(text)
         case .fetchInventory(let experiment, let withTables):
@@ -142,10 +148,21 @@ import Primitives
 
     private func fetchInventory(for experiment: String, in region: String, withTables: Bool) async {
         do throws(FaultError) {
-            let inventory = try await self.adapter.fetchTargetInventory(of: region, withTables: withTables)
-            self.injectors[region]?.resolveTargets(in: inventory, for: experiment, at: self.context.now)
+            let inventory = try await self.adapter.fetchTargetInventory(
+                of: region,
+                withTables: withTables
+            )
+            self.injectors[region]?.resolveTargets(
+                in: inventory,
+                for: experiment,
+                at: self.context.now
+            )
         } catch {
-            self.injectors[region]?.failTargetResolution(experiment, because: error.message, at: self.context.now)
+            self.injectors[region]?.failTargetResolution(
+                experiment,
+                because: error.message,
+                at: self.context.now
+            )
         }
         self.advanceExperiments()
     }
@@ -153,16 +170,16 @@ import Primitives
     private func injectFault(
         _ disruption: FISDisruption,
         lasting span: Nanoseconds,
-        for action: ActionID,
+        for action: FISActionID,
         in region: String
     ) async {
-        let update: FISFaultUpdate
+        let update: FISFaultStateChange
         do throws(FaultError) {
             let fault = try await self.adapter.injectFault(disruption, lasting: span) {
                 self.injectors[region]?.needsInjection(action) == true
             }
             self.faults.append((region, action, fault))
-            let started = ActionFault {
+            let started = FISActionFault {
                 ($0.id, $0.title, $0.measurements) = (
                     fault.name, fault.fault.title, fault.startMeasurements ?? []
                 )

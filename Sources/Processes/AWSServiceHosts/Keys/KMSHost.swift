@@ -32,8 +32,8 @@ import Topology
         self.backups = backups
         let saved = context.store.load(RegionalKeyStore.storeName) ?? [:]
         self.regions = RegionalKeyStore.decodeAll(from: saved)
-        processes.hosts?.keys = SavedKeys(saved)
-        processes.hosts?.onNewerKeys = { [unowned self] in self.adoptKeys($0) }
+        processes.hosts?.keys = KMSKeyState(saved)
+        processes.hosts?.onNewerKeys = { [unowned self] in self.importSupervisorKeys($0) }
         backups.keys = KMSKeyStates(self.regions)
     }
 
@@ -46,7 +46,7 @@ import Topology
     }
 
     /// Adopts the keys of another supervisor.
-    public func adoptKeys(_ keys: SavedKeys) {
+    public func importSupervisorKeys(_ keys: KMSKeyState) {
         self.processes.hosts?.keys = keys
         self.saveKeys(RegionalKeyStore.decodeAll(from: keys.json))
     }
@@ -55,14 +55,17 @@ import Topology
         self.regions = regions
         let saved = RegionalKeyStore.encodeAll(regions)
         let shared = self.processes.hosts?.keys.nextVersion(regions: saved, at: LocalTimeFormat.now)
-        self.isSaved = self.context.store.save(shared?.json ?? saved, as: RegionalKeyStore.storeName)
+        self.isSaved = self.context.store.save(
+            shared?.json ?? saved,
+            as: RegionalKeyStore.storeName
+        )
         if self.isSaved, let shared { self.processes.hosts?.keys = shared }
         let states = KMSKeyStates(regions)
         if states != self.backups.keys { self.revision += 1 }
         self.backups.keys = states
     }
 
-    public func respond(to call: ServiceCall) async -> ServiceReply {
+    public func respond(to call: AWSServiceRequest) async -> ServiceReply {
         let (time, before) = (self.cluster.topology.tables.time, self.backups.keys)
         let former = self.regions
         let output: JSONValue
@@ -73,7 +76,12 @@ import Topology
             if ["DisableKey", "ScheduleKeyDeletion"].contains(call.operation) {
                 try self.requireNodeKMSSupport()
             }
-            output = try self[call.region].handleRequest(call.operation, input, time, at: self.context.now)
+            output = try self[call.region].handleRequest(
+                call.operation,
+                input,
+                time,
+                at: self.context.now
+            )
             guard self.isSaved || self.regions == former else {
                 self.saveKeys(former)
                 let text = "The keys could not be saved, so nothing was changed."
@@ -83,7 +91,9 @@ import Topology
             return ServiceReply(error, .json11)
         }
         for (key, loss) in self.backups.keys.losses where loss != before.losses[key] {
-            self.context.logEvent("\(key) is \(loss.until == nil ? loss.cause.rawValue : "Enabled")")
+            self.context.logEvent(
+                "\(key) is \(loss.until == nil ? loss.cause.rawValue : "Enabled")"
+            )
         }
         // Update the nodes first: the client may use the key as soon as it has the response.
         if self.backups.keys != before { await self.reloadKeysOnNodes() }
@@ -107,7 +117,9 @@ import Topology
         let present = self.regions.filter { self.context.regions().contains($0.region) }
         if present.count < self.regions.count || !self.isSaved { self.saveKeys(present) }
         for region in present.map(\.region) {
-            for key in self[region].deleteDueKeys(at: now) { self.context.logEvent("\(key) is Deleted") }
+            for key in self[region].deleteDueKeys(at: now) {
+                self.context.logEvent("\(key) is Deleted")
+            }
             self.archiver.archiveDueTables(in: region)
         }
         guard !self.isCatchingUp, !self.staleNodes.isEmpty else { return }

@@ -24,8 +24,12 @@ import Topology
     /// No other table can start to use such a key.
     private var handledKeyLosses: [String: [String: WallTime]] = [:]
 
-    init(_ host: KMSHost, _ context: ServiceContext, _ processes: ClusterProcessManager, _ backups: BackupHost)
-    {
+    init(
+        _ host: KMSHost,
+        _ context: ServiceContext,
+        _ processes: ClusterProcessManager,
+        _ backups: BackupHost
+    ) {
         self.host = host
         self.context = context
         self.processes = processes
@@ -40,9 +44,11 @@ import Topology
             self.busyRegions.insert(region).inserted
         else { return }
         MainLoop.startTask {
-            if hasNewLosses, await self.startDueArchivals(in: region) { self.handledKeyLosses[region] = overdue }
+            if hasNewLosses, await self.startDueArchivals(in: region) {
+                self.handledKeyLosses[region] = overdue
+            }
             for archival in self.host[region].archivals where !archival.isDone {
-                await self.advanceBackup(of: archival, in: region)
+                await self.startOrPollBackup(of: archival, in: region)
             }
             await self.host.reloadKeysOnNodes()
             self.busyRegions.remove(region)
@@ -50,7 +56,10 @@ import Topology
     }
 
     private func keysDueForArchival(in region: String) -> [String: WallTime] {
-        self.host[region].keysDueForArchival(self.cluster.topology.tables.time, at: self.context.now)
+        self.host[region].keysDueForArchival(
+            self.cluster.topology.tables.time,
+            at: self.context.now
+        )
     }
 
     /// Begins the archivals that are due, and forgets those of tables that are gone.
@@ -77,7 +86,7 @@ import Topology
                 isComplete = false
                 continue
             }
-            let archival = TableArchival(table: name, tableID: id, beganAt: self.context.now)
+            let archival = TableArchivalRecord(table: name, tableID: id, beganAt: self.context.now)
             let others = self.host[region].archivals.filter { $0.table != name }
             self.host[region].archivals = others + [archival]
             self.context.logEvent(
@@ -91,16 +100,20 @@ import Topology
     private func listTables(in region: String) async -> [String]? {
         var pages = ListTablesPaginator()
         while let request = pages.nextRequest {
-            let page = await self.processes.regionClient.sendRequest("ListTables", body: request, in: region)
+            let page = await self.processes.regionClient.sendRequest(
+                "ListTables",
+                body: request,
+                in: region
+            )
             guard let page, page["TableNames"]?.array != nil else { return nil }
-            pages.add(page)
+            pages.addPage(page)
         }
         return pages.names
     }
 
     /// Starts an archival's backup, or checks whether it has finished.
-    private func advanceBackup(of archival: TableArchival, in region: String) async {
-        var next: TableArchival? = archival
+    private func startOrPollBackup(of archival: TableArchivalRecord, in region: String) async {
+        var next: TableArchivalRecord? = archival
         var request: JSONValue = ["TableName": .string(archival.table)]
         let response = await self.processes.regionClient
             .sendRequest("DescribeTable", body: request, in: region)
@@ -108,7 +121,11 @@ import Topology
         if response["Table"]?["TableId"]?.string != archival.tableID {
             next = nil
         } else if let backup = archival.backup {
-            let found = await self.callBackupAPI("DescribeBackup", input: ["BackupArn": .string(backup)], in: region)
+            let found = await self.callBackupAPI(
+                "DescribeBackup",
+                input: ["BackupArn": .string(backup)],
+                in: region
+            )
             let status = found?["BackupDescription"]?["BackupDetails"]?["BackupStatus"]
             next?.isDone = status == "AVAILABLE"
             if found?.isNotFound == true { next?.backup = nil }
@@ -122,9 +139,10 @@ import Topology
         }
     }
 
-    private func callBackupAPI(_ operation: String, input: JSONValue, in region: String) async -> JSONValue?
+    private func callBackupAPI(_ operation: String, input: JSONValue, in region: String) async
+        -> JSONValue?
     {
-        var call = BackupCall(operation, input, in: region, at: self.context.now)
+        var call = BackupRequestContext(operation, input, in: region, at: self.context.now)
         call.isForArchival = true
         return await self.backups.respond(to: call).json
     }

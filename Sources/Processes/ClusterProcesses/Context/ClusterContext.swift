@@ -71,7 +71,11 @@ public import Topology
         let others = "; regions are " + known.joined(separator: ", ")
         guard !regions.isEmpty else { throw APIError(400, "no region given" + others) }
         guard let unknown = regions.first(where: { !known.contains($0) }) else { return }
-        let clause = SpellingSuggestion.didYouMeanSuffix(for: unknown, among: known, otherwise: others)
+        let clause = SpellingSuggestion.didYouMeanSuffix(
+            for: unknown,
+            among: known,
+            otherwise: others
+        )
         throw APIError(400, "there is no region \(unknown)" + clause)
     }
 

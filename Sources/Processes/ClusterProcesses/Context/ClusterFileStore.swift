@@ -32,7 +32,9 @@ import Topology
     /// Whether the directory was deleted or replaced, so that nothing may be written to its path.
     var hasLostDirectory: Bool { self.options.lock.isStale(for: self.directory) }
 
-    public var securitySetup: ClusterSecuritySetup { ClusterSecuritySetup(directory: self.directory, settings: self.topology.security) }
+    public var securitySetup: ClusterSecuritySetup {
+        ClusterSecuritySetup(directory: self.directory, settings: self.topology.security)
+    }
 
     public func prepareDirectory() throws(ClusterError) {
         self.warnOfChangedSecurity()
@@ -72,7 +74,9 @@ import Topology
 
     public func saveMembership() throws(FileError) {
         let (bytes, path) = (self.membership.recordText, self.directory.membershipFile)
-        guard self.topology.durability == .disk else { return try self.writeIfChanged(bytes, at: path) }
+        guard self.topology.durability == .disk else {
+            return try self.writeIfChanged(bytes, at: path)
+        }
         try Files.writeDurably(bytes, to: path)
     }
 
@@ -114,7 +118,8 @@ import Topology
     var directoryLostError: ClusterError {
         ClusterError(
             "\(self.directory.path) was deleted, moved or replaced, so the cluster is stopping",
-            hint: "Start it again: \(self.options.start.commandLine(without: StartCommand.dataResetOptions))"
+            hint:
+                "Start it again: \(self.options.start.commandLine(without: StartCommand.dataResetOptions))"
         )
     }
 }

@@ -15,7 +15,7 @@ public import ControlAPI
     }
 
     /// Adopts a new plan, and returns the processes that it drops.
-    public func applyPlan(_ plan: DaxClusterLayout) -> [DaxProcess] {
+    public func applyLayout(_ plan: DaxClusterLayout) -> [DaxProcess] {
         guard plan != self.plan else { return [] }
         let former = self.nodes
         self.plan = plan

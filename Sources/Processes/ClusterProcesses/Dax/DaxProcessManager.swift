@@ -20,7 +20,7 @@ import Primitives
         public let isClosedInside: Bool
         /// Returns the binary to start; throws if the cluster's directory was deleted or replaced.
         public let program: () throws(ClusterError) -> String
-        public let faultEffect: (DaxClusterLayout.Node) -> ProcessEffect?
+        public let faultEffect: (DaxClusterLayout.Node) -> ProcessFaultEffect?
         /// Called when a node has been removed from its plan.
         public let onRemoved: (DaxClusterLayout.Node) -> Void
         public let logEvent: (String) -> Void
@@ -51,7 +51,10 @@ import Primitives
     // MARK: Processes
 
     /// Replaces the clusters of one origin with these.
-    public func setClusterPlans(_ plans: [DaxClusterLayout], from origin: DaxClusterLayout.Origin) {
+    public func setClusterPlans(
+        _ plans: [DaxClusterLayout],
+        from origin: DaxClusterLayout.DefinitionSource
+    ) {
         let former = self.clusters.filter { $0.plan.origin == origin }
         guard former.count != plans.count || !former.allSatisfy({ plans.contains($0.plan) })
         else { return }
@@ -59,7 +62,7 @@ import Primitives
         let earlier = self.removed.count
         for cluster in former {
             if let plan = plans.first(where: { $0.label == cluster.plan.label }) {
-                self.removed += cluster.applyPlan(plan)
+                self.removed += cluster.applyLayout(plan)
                 continue
             }
             self.removed += cluster.nodes
@@ -145,7 +148,9 @@ import Primitives
 
     // MARK: Files
 
-    private func directoryPath(of plan: DaxClusterLayout) -> String { self.dependencies.folder + "/" + plan.label }
+    private func directoryPath(of plan: DaxClusterLayout) -> String {
+        self.dependencies.folder + "/" + plan.label
+    }
 
     /// Writes a cluster's configuration file, and returns its path.
     private func writeConfiguration(_ plan: DaxClusterLayout) throws(ClusterError) -> String {
@@ -234,7 +239,7 @@ import Primitives
     }
 
     /// Describes what still differs from the plans, for `atoll heal --all`.
-    public func findUnhealedProblems() async -> [String] {
+    public func findMismatchedNodes() async -> [String] {
         let stopped = self.nodes.compactMap { node -> String? in
             guard let pid = node.pid, ProcessTable.isStopped(pid) else { return nil }
             return "\(node.name) is stopped; to resume it: kill -CONT \(pid)"

@@ -76,15 +76,15 @@ extension ClusterProcessManager {
         let endpoints = self.cluster.topology.presentRanks.filter {
             self.plan.endpointEffect(of: $0) != .none
         }.map { self.endpointSettings(of: $0) }
-        let rules = RequestRules { $0.rules = self.plan.gatewayRules }
+        let rules = RequestFaultSpecList { $0.rules = self.plan.gatewayRules }
         return (endpoints.isEmpty ? [] : ["--endpoints", encodeJSON(endpoints)])
             + (rules.rules.isEmpty ? [] : ["--request-rules", encodeJSON(rules)])
     }
 
     /// The active faults of a region's endpoint.
-    public func endpointSettings(of region: Int) -> GatewayAPI.Endpoint {
+    public func endpointSettings(of region: Int) -> GatewayAPI.EndpointFaultSettings {
         let effect = self.plan.endpointEffect(of: region)
-        return GatewayAPI.Endpoint {
+        return GatewayAPI.EndpointFaultSettings {
             $0.region = self.cluster.topology.regions[region].name
             ($0.refuse, $0.silent) = (effect.rejects, effect.isSilent)
             $0.deliversInFlight = effect.inFlight == .deliver
@@ -96,7 +96,7 @@ extension ClusterProcessManager {
     /// Makes a region's endpoint reject connections, in place of its faults.
     public func closeEndpoint(of region: String, timeoutMilliseconds timeout: UInt64 = 2_000) async
     {
-        let request = GatewayAPI.Endpoint { ($0.region, $0.refuse) = (region, true) }
+        let request = GatewayAPI.EndpointFaultSettings { ($0.region, $0.refuse) = (region, true) }
         let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
         _ = await http.call(
             GatewayAPI.setEndpoint,
@@ -116,13 +116,20 @@ extension ClusterProcessManager {
                 text + "; restarting \(pause)" + self.readLogTail(self.cluster.directory.gatewayLog)
             )
         case .cannotStart(let error):
-            self.cluster.logEvent(self.cluster.style.red(error.message) + "\n  " + error.hint, .gateway)
+            self.cluster.logEvent(
+                self.cluster.style.red(error.message) + "\n  " + error.hint,
+                .gateway
+            )
         case .servesAgain(let elapsed, let end):
-            self.cluster.logEvent("the gateway is back after \(DisplayFormat.duration(elapsed))", .gateway)
+            self.cluster.logEvent(
+                "the gateway is back after \(DisplayFormat.duration(elapsed))",
+                .gateway
+            )
             MainLoop.startTask {
                 await self.annotateHistory(
                     kind: "note",
-                    text: "the gateway exited (\(end.cause)) and was restarted; requests in flight have "
+                    text:
+                        "the gateway exited (\(end.cause)) and was restarted; requests in flight have "
                         + "unknown outcomes"
                 )
             }

@@ -16,12 +16,20 @@ extension ClusterProcessManager {
     public func annotateHistory(kind type: String, text: String, at time: UInt64? = nil) async {
         guard self.cluster.options.recording != nil else { return }
         let at = time ?? self.cluster.loop.now
-        let annotation = GatewayAPI.Remark { ($0.type, $0.text, $0.at) = (type, text, at) }
+        let annotation = GatewayAPI.HistoryNoteRequest {
+            ($0.type, $0.text, $0.at) = (type, text, at)
+        }
         // A request that timed out may still be recorded, so it waits long and is not repeated.
-        _ = await self.gateway.waitUntilServing(withinMilliseconds: self.cluster.isStopping ? 0 : 2_000)
+        _ = await self.gateway.waitUntilServing(
+            withinMilliseconds: self.cluster.isStopping ? 0 : 2_000
+        )
         let timeout: UInt64 = self.cluster.isStopping ? 1_000 : 15_000
         let port = self.cluster.ports.gateway
-        let request = GatewayAPI.logEvent.makeRequest(annotation, port: port, timeoutMilliseconds: timeout)
+        let request = GatewayAPI.logEvent.makeRequest(
+            annotation,
+            port: port,
+            timeoutMilliseconds: timeout
+        )
         if case .failure(let error) = await self.cluster.http.send(request) {
             self.cluster.logEvent(
                 self.cluster.style.yellow("warning: ")

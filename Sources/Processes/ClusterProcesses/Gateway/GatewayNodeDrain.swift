@@ -35,7 +35,9 @@ import EventLoop
     ///
     /// - Returns: whether the gateway considers it healthy.
     @discardableResult
-    public func returnToRotation() async -> Bool { await self.requestDrain(milliseconds: 0)?.health == "healthy" }
+    public func returnToRotation() async -> Bool {
+        await self.requestDrain(milliseconds: 0)?.health == "healthy"
+    }
 
     /// Ends the drain and waits until the node is healthy, so that the next one can be drained.
     public func undrainAndAwaitHealthy() async {
@@ -45,7 +47,7 @@ import EventLoop
         }
     }
 
-    private func requestDrain(milliseconds span: UInt64) async -> GatewayAPI.Drain? {
+    private func requestDrain(milliseconds span: UInt64) async -> GatewayAPI.NodeDrainStatus? {
         let request = NodeAPI.DrainRequest { ($0.node, $0.ms) = (self.node, span) }
         return await self.cluster.http.call(
             GatewayAPI.drain,

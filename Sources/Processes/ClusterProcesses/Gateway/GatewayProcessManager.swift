@@ -120,7 +120,12 @@ public import Primitives
         self.condition = .dead
         guard !self.isStopping else { return }
         let pause = self.policy.recordExit(after: self.loop.now - self.startedAt)
-        let end = UnexpectedExit(cause: how, at: self.loop.now, backoff: pause, consecutiveCount: self.policy.consecutiveExits)
+        let end = UnexpectedExit(
+            cause: how,
+            at: self.loop.now,
+            backoff: pause,
+            consecutiveCount: self.policy.consecutiveExits
+        )
         self.lastExit = end
         guard self.hasServed else { return }
         self.onEvent(.ended(end))
@@ -198,7 +203,7 @@ public import Primitives
             (status.state, status.pid) = (self.condition.rawValue, self.pid)
             (status.port, status.restarts) = (self.port, self.restarts)
             status.lastEnd = self.lastExit.map { end in
-                ClusterStatus.Exit {
+                ClusterStatus.LastProcessExit {
                     ($0.how, $0.agoMs, $0.inARow) = (
                         end.cause, (now - end.at) / 1_000_000, end.consecutiveCount
                     )

@@ -10,7 +10,7 @@ import Topology
 @MainLoop public final class RoutingController {
     public enum UpdateError: Error {
         case noEndpoint
-        case control(RoutingControls.Rejection)
+        case control(RoutingControls.UpdateError)
         /// The controls are saved, and the gateway receives them when it responds again.
         case gatewaySilent
     }
@@ -31,7 +31,9 @@ import Topology
     init(of processes: ClusterProcessManager) {
         self.processes = processes
         self.store = processes.cluster.store.makeServiceStore()
-        self.controls = RoutingControls(off: self.store.load(Self.file)?.stringArrayMember("off") ?? [])
+        self.controls = RoutingControls(
+            off: self.store.load(Self.file)?.stringArrayMember("off") ?? []
+        )
     }
 
     /// The regions that have a routing control; empty without a global endpoint.
@@ -44,13 +46,17 @@ import Topology
         let withheld = self.withheld.keys.sorted()
         // With every region off, the router would choose among all, including withheld ones.
         let isLastResort =
-            self.eligibleRegions.count < self.regions.count && !self.eligibleRegions.contains(where: self.controls.isOn)
+            self.eligibleRegions.count < self.regions.count
+            && !self.eligibleRegions.contains(where: self.controls.isOn)
         let off = withheld + (isLastResort ? [] : self.controls.off)
         return .init { ($0.off, $0.checks) = (off, self.runsHealthChecks) }
     }
 
     /// Whether the gateway's routing controls may be out of date.
-    public var isBehind: Bool { self.runsHealthChecks && !self.regions.isEmpty && self.confirmedRouting != self.desiredRouting }
+    public var isBehind: Bool {
+        self.runsHealthChecks && !self.regions.isEmpty
+            && self.confirmedRouting != self.desiredRouting
+    }
 
     /// The regions that are off regardless of their control, with reasons; empty if all would be.
     ///
@@ -88,12 +94,12 @@ import Topology
 
     /// Sets the controls atomically, and returns the endpoint's new state.
     public func setControls(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
-        async throws(UpdateError) -> GatewayAPI.Routing
+        async throws(UpdateError) -> GatewayAPI.RoutingStatus
     {
         guard !self.regions.isEmpty else { throw .noEndpoint }
         let before = self.controls
         var controls = before
-        do throws(RoutingControls.Rejection) {
+        do throws(RoutingControls.UpdateError) {
             try controls.setStates(states, among: self.regions, overridesRule: overridesRule)
         } catch {
             throw .control(error)
@@ -114,11 +120,15 @@ import Topology
     }
 
     /// Returns the global endpoint's state; nil if there is none or the gateway does not respond.
-    public func fetchRouting(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI.Routing? {
-        self.regions.isEmpty ? nil : await self.callGateway(GatewayAPI.routing, request: NoParameters(), timeout: timeout)
+    public func fetchRouting(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI
+        .RoutingStatus?
+    {
+        self.regions.isEmpty
+            ? nil
+            : await self.callGateway(GatewayAPI.routing, request: NoParameters(), timeout: timeout)
     }
 
-    private func sendControlsToGateway() async -> GatewayAPI.Routing? {
+    private func sendControlsToGateway() async -> GatewayAPI.RoutingStatus? {
         await self.updateLock.lock()
         defer { self.updateLock.unlock() }
         let desired = self.desiredRouting
@@ -130,10 +140,10 @@ import Topology
 
     /// Calls the gateway, and adds to its response why regions are withheld.
     private func callGateway<Request>(
-        _ route: Route<Request, GatewayAPI.Routing>,
+        _ route: Route<Request, GatewayAPI.RoutingStatus>,
         request: Request,
         timeout: UInt64
-    ) async -> GatewayAPI.Routing? {
+    ) async -> GatewayAPI.RoutingStatus? {
         let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
         guard
             var routing = await http.call(route, request, port: port, timeoutMilliseconds: timeout)
@@ -147,14 +157,19 @@ import Topology
 
     // MARK: The control API
 
-    public func routingStatus() async throws(APIError) -> GatewayAPI.Routing {
+    public func routingStatus() async throws(APIError) -> GatewayAPI.RoutingStatus {
         if let routing = await self.fetchRouting() { return routing }
         throw self.regions.isEmpty ? .noGlobalEndpoint : Self.gatewaySilent
     }
 
-    public func setRegionRouting(_ request: RouteSwitch) async throws(APIError) -> GatewayAPI.Routing {
+    public func setRegionRouting(_ request: RegionRoutingToggle) async throws(APIError)
+        -> GatewayAPI.RoutingStatus
+    {
         do throws(UpdateError) {
-            return try await self.setControls([(request.region, request.on)], overridesRule: request.force)
+            return try await self.setControls(
+                [(request.region, request.on)],
+                overridesRule: request.force
+            )
         } catch {
             switch error {
             case .noEndpoint: throw .noGlobalEndpoint

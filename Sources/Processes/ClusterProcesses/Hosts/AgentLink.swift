@@ -32,7 +32,7 @@ public import Primitives
     public let node: Int
     public let host: String
     public let port: UInt16
-    var desiredState = AgentOrder.Wish.running
+    var desiredState = AgentDesiredState.DesiredProcessState.running
     public private(set) var contact = Reachability.notContacted
     public private(set) var lastResponseAt: UInt64?
     public private(set) var report: AgentReport?
@@ -60,11 +60,11 @@ public import Primitives
     /// The other supervisor that the agent is attached to, if any.
     var otherSupervisor: String? {
         guard case .rejecting(let reason) = self.contact else { return nil }
-        return Self.parseOtherSupervisor(in: reason)
+        return Self.parseRivalSupervisorName(in: reason)
     }
 
     /// The supervisor named in an agent's rejection, whose prefix is part of the wire protocol.
-    private static func parseOtherSupervisor(in reason: String) -> String? {
+    private static func parseRivalSupervisorName(in reason: String) -> String? {
         guard reason.hasPrefix(AgentReport.otherSupervisor) else { return nil }
         return String(reason.dropFirst(AgentReport.otherSupervisor.count))
     }
@@ -79,7 +79,9 @@ public import Primitives
         case .gone: "is not running"
         case .silent(let reason): reason
         case .rejecting(let reason):
-            Self.parseOtherSupervisor(in: reason).map { "is attached to another supervisor: \($0)" } ?? reason
+            Self.parseRivalSupervisorName(in: reason).map {
+                "is attached to another supervisor: \($0)"
+            } ?? reason
         }
     }
 
@@ -87,17 +89,20 @@ public import Primitives
     ///
     /// - Returns: the failure, as a phrase to follow "its agent"; nil on success.
     @discardableResult
-    public func sendCommand(_ action: AgentOrder.Deed? = nil) async -> String? {
+    public func sendCommand(_ action: AgentDesiredState.OneTimeAction? = nil) async -> String? {
         self.sequence += 1
-        var command = AgentOrder {
+        var command = AgentDesiredState {
             ($0.supervisor, $0.shape, $0.sequence) = (
                 self.controller.name, self.controller.topologyDigest, self.sequence
             )
             ($0.wish, $0.deed) = (self.desiredState, action)
         }
-        if self.report?.keysAtNs ?? .max < self.controller.keys.savedAt { command.keys = self.controller.keys }
+        if self.report?.keysAtNs ?? .max < self.controller.keys.savedAt {
+            command.keys = self.controller.keys
+        }
         let isSlow = action == .erase || action == .forget
-        let timeout = self.roundTrip == nil ? Self.firstTimeoutMilliseconds : Self.timeoutMilliseconds
+        let timeout =
+            self.roundTrip == nil ? Self.firstTimeoutMilliseconds : Self.timeoutMilliseconds
         var request = AgentAPI.order.makeRequest(
             command,
             port: self.port,
@@ -114,7 +119,14 @@ public import Primitives
         let (report, error) = (AgentReport(response: json), json?["error"]?.string)
         let contact = report == nil ? Self.classifyFailure(result, error: error) : .reachable
         // Ignore a response that a later one has overtaken.
-        if command.sequence > self.completedSequence { self.recordCommandResult(contact, response: response, report: report, of: command.sequence) }
+        if command.sequence > self.completedSequence {
+            self.recordCommandResult(
+                contact,
+                response: response,
+                report: report,
+                of: command.sequence
+            )
+        }
         return contact == .reachable ? error : Self.describeContactError(of: contact)
     }
 
@@ -137,7 +149,9 @@ public import Primitives
     ) {
         let (now, former) = (self.controller.loop.now, self.contact)
         let before = self.report
-        if case .silent = contact, former == .reachable, now - (self.lastResponseAt ?? 0) < Self.silenceMin {
+        if case .silent = contact, former == .reachable,
+            now - (self.lastResponseAt ?? 0) < Self.silenceMin
+        {
             return
         }
         (self.contact, self.completedSequence) = (contact, sequence)
@@ -148,7 +162,12 @@ public import Primitives
             let wall = LocalTimeFormat.now - (now - arrivedAt)
             let uncertainty = self.controller.loop.now - now
             self.clock.addReading(report.clockNs, own: arrivedAt, roundTrip: trip, now: now)
-            self.wallClock.addReading(report.wallNs, own: wall, roundTrip: trip + uncertainty, now: now)
+            self.wallClock.addReading(
+                report.wallNs,
+                own: wall,
+                roundTrip: trip + uncertainty,
+                now: now
+            )
             self.roundTrips = self.roundTrips.suffix(Self.roundTripsKept - 1) + [trip]
         }
         // The node may have missed or lost the current fault settings.

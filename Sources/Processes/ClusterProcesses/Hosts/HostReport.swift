@@ -8,7 +8,9 @@ extension RemoteHostController {
     public func hostStatuses(of nodes: [NodeProcess]) -> [HostStatus] {
         let now = self.loop.now
         return self.hosts.map { host in
-            let (links, clock) = (self.links.filter { $0.host == host }, self.wallClockOffset(on: host))
+            let (links, clock) = (
+                self.links.filter { $0.host == host }, self.wallClockOffset(on: host)
+            )
             let trip = links.filter { $0.contact == .reachable }.compactMap(\.roundTrip).min()
             let agents = links.map { link in
                 let silence = link.lastResponseAt.map { (now - $0) / 1_000_000 }
@@ -33,7 +35,9 @@ extension RemoteHostController {
     }
 
     /// Returns the clock offsets of regions and hosts for one timeline sample.
-    public func sampleClockOffsets(for timeline: ClusterTimeline, nodes: [NodeProcess]) -> TimelineSample.ClockOffsets {
+    public func sampleClockOffsets(for timeline: ClusterTimeline, nodes: [NodeProcess])
+        -> TimelineSample.ClockOffsets
+    {
         let clocks = timeline.regions.map { self.clockOffset(ofRegion: $0.name, nodes: nodes) }
         // The loop's clock can be years from theirs, and only their differences matter.
         let origin = ClockOffset(clocks.compactMap { $0 }.first?.nanoseconds ?? 0, error: 0)

@@ -23,7 +23,9 @@ import Topology
     /// Contacts the agents; call it before deleting local files, because `--fresh` may fail.
     public func contactAgents() async throws(ClusterError) {
         do throws(TLSError) {
-            let hosts = self.cluster.topology.hostsByPort(portOffset: self.cluster.options.portOffset)
+            let hosts = self.cluster.topology.hostsByPort(
+                portOffset: self.cluster.options.portOffset
+            )
             self.cluster.loop.hostDirectory = try HostsPreSharedKey.makeHostDirectory(of: hosts)
         } catch {
             throw ClusterError(error.message, hint: "")
@@ -49,7 +51,8 @@ import Topology
         }
         guard !others.isEmpty else { return }
         self.cluster.logLine(
-            warning + "the topology file of \(NameList.format(others.map(\.name), max: 4)) differs "
+            warning
+                + "the topology file of \(NameListFormatter.format(others.map(\.name), max: 4)) differs "
                 + "from this one; nodes use their own file, except for link and clock settings"
         )
     }
@@ -60,13 +63,14 @@ import Topology
         let all = Array(self.processes.nodes.indices)
         for node in self.processes.nodes { node.sendKill() }
         var errors = await self.hosts.sendCommand(to: all)
-        for action in [AgentOrder.Deed.erase, .forget] where errors.isEmpty {
+        for action in [AgentDesiredState.OneTimeAction.erase, .forget] where errors.isEmpty {
             errors = await self.hosts.sendCommand(to: all, action: action)
         }
         guard errors.isEmpty else {
             throw ClusterError(
-                "some data was not deleted: " + NameList.format(errors, max: 3),
-                hint: "When all agents respond, run again: \(self.cluster.options.start.commandLine())"
+                "some data was not deleted: " + NameListFormatter.format(errors, max: 3),
+                hint:
+                    "When all agents respond, run again: \(self.cluster.options.start.commandLine())"
             )
         }
         // An agent that misses this request starts its node on the next one.
@@ -83,7 +87,9 @@ import Topology
             let rejecting = self.hosts.links.filter(\.isRejecting)
             if rejecting.isEmpty, isDone(waited) { return }
             if !rejecting.isEmpty, waited > Self.absentTimeout {
-                let reasons = rejecting.map { self.hosts.failureMessage(node: $0.node, reason: $0.contactError ?? "") }
+                let reasons = rejecting.map {
+                    self.hosts.failureMessage(node: $0.node, reason: $0.contactError ?? "")
+                }
                 throw ClusterError(
                     Self.joinTruncatedLines(reasons),
                     hint: "All hosts must use the same key and topology, and only one \"atoll up "
@@ -99,7 +105,9 @@ import Topology
             }
             if !hasLogged, waited > .seconds(3), !self.notServingReasons.isEmpty {
                 hasLogged = true
-                self.cluster.logLine("  waiting: " + Self.joinTruncatedLines(self.notServingReasons, max: 1))
+                self.cluster.logLine(
+                    "  waiting: " + Self.joinTruncatedLines(self.notServingReasons, max: 1)
+                )
             }
             await loop.sleep(milliseconds: 50)
         }
@@ -129,5 +137,7 @@ import Topology
 
 extension ClusterProcessManager {
     /// Nil unless the nodes run on other hosts.
-    public var attacher: RemoteClusterAttacher? { self.hosts.map { RemoteClusterAttacher(processes: self, hosts: $0) } }
+    public var attacher: RemoteClusterAttacher? {
+        self.hosts.map { RemoteClusterAttacher(processes: self, hosts: $0) }
+    }
 }

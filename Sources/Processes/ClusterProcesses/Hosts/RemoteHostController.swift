@@ -27,9 +27,9 @@ import Topology
     /// Nodes whose fault settings may be out of date.
     private var staleNodes: Set<Int> = []
     /// The KMS keys, which each agent writes to a file for its node.
-    public var keys = SavedKeys()
+    public var keys = KMSKeyState()
     /// Receives the keys that another supervisor left with an agent.
-    public var onNewerKeys: (SavedKeys) -> Void = { _ in }
+    public var onNewerKeys: (KMSKeyState) -> Void = { _ in }
     private var isDetached = false
 
     public var loop: EventLoop { self.cluster.loop }
@@ -72,7 +72,11 @@ import Topology
     }
 
     /// Updates a node's state from its agent's latest report, and logs the changes.
-    public func applyAgentReport(of link: AgentLink, formerly former: AgentLink.Reachability, isBehind: Bool) {
+    public func applyAgentReport(
+        of link: AgentLink,
+        formerly former: AgentLink.Reachability,
+        isBehind: Bool
+    ) {
         guard !self.isDetached else { return }
         let node = self.processes.nodes[link.node]
         let (before, wasAwaited) = (node.remoteProcess?.id, node.isStartPending)
@@ -85,10 +89,15 @@ import Topology
         case .notContacted, .silent, .rejecting: break
         }
         guard self.cluster.phase == .ready else { return }
-        if let problem = link.contactError, let rival = link.otherSupervisor, self.shouldYield(toSupervisor: rival) {
+        if let problem = link.contactError, let rival = link.otherSupervisor,
+            self.shouldYield(toSupervisor: rival)
+        {
             // Its faults are undone, and it can no longer track the cluster behind its gateway.
             return self.cluster.runState.stopWithError(
-                ClusterError(self.failureMessage(node: link.node, reason: problem), hint: "This supervisor is exiting.")
+                ClusterError(
+                    self.failureMessage(node: link.node, reason: problem),
+                    hint: "This supervisor is exiting."
+                )
             )
         }
         let (style, agent) = (self.cluster.style, "the agent of \(node.name) on \(link.host)")
@@ -119,7 +128,9 @@ import Topology
         guard self.cluster.phase == .ready else { return }
         await self.fetchNewerKeys()
         await self.processes.refreshReadiness()
-        guard self.staleNodes.contains(where: { self.processes.nodes[$0].shouldRespond }) else { return }
+        guard self.staleNodes.contains(where: { self.processes.nodes[$0].shouldRespond }) else {
+            return
+        }
         let due = self.staleNodes.filter { self.processes.nodes[$0].shouldRespond }
         guard !self.isDetached else { return }
         self.staleNodes.subtract(due)
@@ -134,10 +145,14 @@ import Topology
     ///
     /// - Returns: one sentence for each failure.
     @discardableResult
-    public func sendCommand(to nodes: [Int], action: AgentOrder.Deed? = nil) async -> [String] {
+    public func sendCommand(to nodes: [Int], action: AgentDesiredState.OneTimeAction? = nil) async
+        -> [String]
+    {
         guard !nodes.isEmpty, !self.isDetached || action == .detach else { return [] }
         let errors = await MainLoop.concurrentMap(nodes) { node -> [String] in
-            await self.links[node].sendCommand(action).map { [self.failureMessage(node: node, reason: $0)] } ?? []
+            await self.links[node].sendCommand(action).map {
+                [self.failureMessage(node: node, reason: $0)]
+            } ?? []
         }
         return errors.flatMap { $0 ?? [] }
     }
@@ -150,7 +165,9 @@ import Topology
     /// Rejects a process fault that an unreachable agent could neither apply nor heal.
     public func requireReachableAgents(of nodes: [Int]) throws(FaultError) {
         try Self.throwIfAnyErrors(
-            nodes.compactMap { node in self.links[node].contactError.map { self.failureMessage(node: node, reason: $0) } }
+            nodes.compactMap { node in
+                self.links[node].contactError.map { self.failureMessage(node: node, reason: $0) }
+            }
         )
     }
 
@@ -185,7 +202,10 @@ import Topology
 
     private static func throwIfAnyErrors(_ errors: [String]) throws(FaultError) {
         guard !errors.isEmpty else { return }
-        throw FaultError(NameList.format(errors, max: 3), hint: "\"atoll status\" shows the hosts.")
+        throw FaultError(
+            NameListFormatter.format(errors, max: 3),
+            hint: "\"atoll status\" shows the hosts."
+        )
     }
 
     /// Leaves the nodes running, without faults.
@@ -193,7 +213,9 @@ import Topology
     /// - Returns: the failures; those agents heal their nodes after a timeout.
     func detachFromAgents() async -> [String] {
         self.isDetached = true
-        let known = self.links.filter { $0.lastResponseAt != nil && $0.contact != .gone && !$0.isRejecting }
+        let known = self.links.filter {
+            $0.lastResponseAt != nil && $0.contact != .gone && !$0.isRejecting
+        }
         return await self.sendCommand(to: known.map(\.node), action: .detach)
     }
 

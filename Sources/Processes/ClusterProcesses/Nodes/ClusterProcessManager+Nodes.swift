@@ -53,7 +53,9 @@ extension ClusterProcessManager {
             if chosen.formats.newest >= FormatVersions.backups {
                 arguments += ["--vault", self.cluster.directory.backupStore]
             }
-            if let time = self.cluster.options.timeScale, chosen.formats.newest >= FormatVersions.longTimeouts {
+            if let time = self.cluster.options.timeScale,
+                chosen.formats.newest >= FormatVersions.longTimeouts
+            {
                 arguments += ["--time", time.text]
             }
             if chosen.formats.newest >= FormatVersions.recordSections {
@@ -80,11 +82,16 @@ extension ClusterProcessManager {
         let reason =
             node.hasCorruptData
             ? self.exitDescription(of: node)
-            : "\(node.lastExit ?? "?")" + self.readLogTail(self.cluster.directory.nodeLogPath(node.name))
+            : "\(node.lastExit ?? "?")"
+                + self.readLogTail(self.cluster.directory.nodeLogPath(node.name))
         // The membership change restarts a node that is joining or leaving.
         let outcome =
-            self.cluster.memberState(of: node) == .member ? "\n  it stays down; \(node.recoveryHint)" : ""
-        self.cluster.logEvent(self.cluster.style.red("\(node.name) ended: ") + reason + outcome, .node)
+            self.cluster.memberState(of: node) == .member
+            ? "\n  it stays down; \(node.recoveryHint)" : ""
+        self.cluster.logEvent(
+            self.cluster.style.red("\(node.name) ended: ") + reason + outcome,
+            .node
+        )
         self.saveStateOrWarn()
     }
 

@@ -9,31 +9,46 @@ public import JSON
 
     /// Returns a replica's status as the region `other` reports it: empty if there is no replica,
     /// and nil if that region does not describe the table.
-    public func replicaStatus(of table: String, in region: String, reportedBy other: String) async -> String? {
+    public func replicaStatus(of table: String, in region: String, reportedBy other: String) async
+        -> String?
+    {
         guard let description = await self.describeTable(table, in: other) else { return nil }
-        let replica = description.arrayMember("Replicas").first { $0["RegionName"]?.string == region }
+        let replica = description.arrayMember("Replicas").first {
+            $0["RegionName"]?.string == region
+        }
         return replica?["ReplicaStatus"]?.string ?? ""
     }
 
     public func describeTable(_ table: String, in region: String) async -> JSONValue? {
-        await self.sendRequest("DescribeTable", body: ["TableName": .string(table)], in: region)?["Table"]
+        await self.sendRequest("DescribeTable", body: ["TableName": .string(table)], in: region)?[
+            "Table"
+        ]
     }
 
     /// Returns whether a table has deletion protection; nil if no node responds.
     public func hasDeletionProtection(_ table: String, in region: String) async -> Bool? {
-        let response = await self.sendRequest("DescribeTable", body: ["TableName": .string(table)], in: region)
+        let response = await self.sendRequest(
+            "DescribeTable",
+            body: ["TableName": .string(table)],
+            in: region
+        )
         if response?.errorName == "ResourceNotFoundException" { return false }
         return response?["Table"].map { $0["DeletionProtectionEnabled"] == true }
     }
 
     /// Creates or deletes a replica, and returns the error if a retry would not help.
-    public func updateReplica(of table: String, action: String, in region: String, via other: String) async
+    public func updateReplica(
+        of table: String,
+        action: String,
+        in region: String,
+        via other: String
+    ) async
         -> String?
     {
         var update: JSONValue = ["Delete": ["RegionName": .string(region)]]
         if action == "Create" {
             guard let description = await self.describeTable(table, in: other) else { return nil }
-            update = ReplicaCreation.makeCreateAction(in: region, of: description)
+            update = CreateReplicaActionBuilder.makeCreateAction(in: region, of: description)
         }
         let body: JSONValue = ["TableName": .string(table), "ReplicaUpdates": [update]]
         let response = await self.sendRequest("UpdateTable", body: body, in: other)
@@ -42,7 +57,9 @@ public import JSON
     }
 
     /// Returns the first response from a ready node that is not a server error.
-    public func sendRequest(_ operation: String, body: JSONValue, in region: String) async -> JSONValue? {
+    public func sendRequest(_ operation: String, body: JSONValue, in region: String) async
+        -> JSONValue?
+    {
         let ready = self.processes.members.filter {
             $0.region == region && $0.shouldRespond && $0.condition == .ready
         }

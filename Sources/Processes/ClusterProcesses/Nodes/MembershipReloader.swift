@@ -23,7 +23,9 @@ import HTTPClient
     }
 
     /// The nodes that would mistake a new node for the removed one whose ports it reuses.
-    public var nodesWithStalePorts: [NodeProcess] { self.staleNodes.filter { $0.revision < self.portsFreedAt } }
+    public var nodesWithStalePorts: [NodeProcess] {
+        self.staleNodes.filter { $0.revision < self.portsFreedAt }
+    }
 
     public var isGatewayBehind: Bool {
         self.gatewayRevision < self.cluster.revision || self.processes.routes.isBehind
@@ -32,7 +34,10 @@ import HTTPClient
     public func reloadNodes(_ nodes: [NodeProcess]) async {
         let revision = self.cluster.revision
         let targets = nodes.filter { $0.shouldRespond && $0.revision < revision }
-        for (node, hasRead) in zip(targets, await self.sendReload(NodeAPI.reload, to: targets.map(\.port)))
+        for (node, hasRead) in zip(
+            targets,
+            await self.sendReload(NodeAPI.reload, to: targets.map(\.port))
+        )
         where hasRead {
             node.revision = max(node.revision, revision)
         }
@@ -50,7 +55,8 @@ import HTTPClient
 
     /// Retries failed reloads in the background.
     public func retryFailedReloads() {
-        guard !self.isCatchingUp, self.isGatewayBehind || self.staleNodes.contains(where: \.shouldRespond)
+        guard !self.isCatchingUp,
+            self.isGatewayBehind || self.staleNodes.contains(where: \.shouldRespond)
         else { return }
         self.isCatchingUp = true
         MainLoop.startTask {
@@ -63,7 +69,8 @@ import HTTPClient
         }
     }
 
-    private func sendReload<Response>(_ reload: Route<NoParameters, Response>, to ports: [UInt16]) async
+    private func sendReload<Response>(_ reload: Route<NoParameters, Response>, to ports: [UInt16])
+        async
         -> [Bool]
     {
         guard !ports.isEmpty, (try? self.cluster.store.restoreConfigFiles()) != nil else {

@@ -26,8 +26,10 @@ public import Topology
     /// Whether the disk was erased and no process has run on it since.
     public private(set) var isErased = false
     /// Whether the disk was erased and the node has not yet been seen to be fully rebuilt.
-    public var needsRebuild = false { didSet { if self.needsRebuild { self.rebuildWatermark = RebuildWatermark() } } }
-    public var rebuildWatermark = RebuildWatermark()
+    public var needsRebuild = false {
+        didSet { if self.needsRebuild { self.rebuildWatermark = NodeRebuildHighWaterMark() } }
+    }
+    public var rebuildWatermark = NodeRebuildHighWaterMark()
     /// The state of the node's replicas at the latest poll; nil if it did not respond.
     public var rebuildProgress: RebuildProgress?
     public var polledAt: UInt64 = 0
@@ -49,7 +51,7 @@ public import Topology
     /// The connection to the node's agent; nil unless the node runs on another host.
     public var agent: AgentLink?
     /// The remote process, as its agent last reported it.
-    private(set) var remoteProcess: AgentReport.Process?
+    private(set) var remoteProcess: AgentReport.NodeProcessInfo?
     /// Whether the agent has been sent a start and has not reported a process since.
     var isStartPending = false
     /// A heal has released the node, and will start it when its old process has exited.
@@ -79,9 +81,13 @@ public import Topology
     /// The ID of a local process; nil for a remote one, whose ID is not valid on this machine.
     public var localPid: Int32? { self.child?.pid }
     /// Whether the process is running, not frozen and reachable, and should therefore respond.
-    public var shouldRespond: Bool { self.pid != nil && !self.isFrozen && self.agent?.contactError == nil }
+    public var shouldRespond: Bool {
+        self.pid != nil && !self.isFrozen && self.agent?.contactError == nil
+    }
     /// Whether the process runs and is not being stopped.
-    public var acceptsRequests: Bool { self.shouldRespond && self.condition != .stopping && !self.isDown }
+    public var acceptsRequests: Bool {
+        self.shouldRespond && self.condition != .stopping && !self.isDown
+    }
     /// Whether the process has also opened its port.
     public var isListening: Bool {
         self.acceptsRequests && (self.hasSettings || self.condition == .ready)
@@ -196,7 +202,9 @@ public import Topology
     }
 
     /// Waits for a local process that is already stopping to exit.
-    public func awaitPendingExit() async { if self.condition == .stopping { await self.waitForExit() } }
+    public func awaitPendingExit() async {
+        if self.condition == .stopping { await self.waitForExit() }
+    }
 
     /// Kills the process and returns once it is gone.
     public func kill() async {

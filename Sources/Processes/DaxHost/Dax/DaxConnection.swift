@@ -11,7 +11,7 @@ import EventLoop
 final class DaxConnection: CacheProtocolHandler {
     private let server: CacheServer
     private let tcp: TCPConnection
-    private var framer = DaxFramer()
+    private var framer = DaxMessageFramer()
     /// The received bytes that have not been processed.
     private var input: [UInt8] = []
     /// Whether a request is waiting for its response.
@@ -43,7 +43,7 @@ final class DaxConnection: CacheProtocolHandler {
     func handleEndOfInput() -> Bool { self.isBlocked }
 
     private var isBlocked: Bool {
-        self.isWaiting || self.tcp.pendingBytes > CacheHostLimits.backlogBytesMax
+        self.isWaiting || self.tcp.pendingBytes > DaxHostLimits.backlogBytesMax
     }
 
     private func processBufferedInput() {
@@ -66,7 +66,7 @@ final class DaxConnection: CacheProtocolHandler {
         var taken = 0
         while taken < bytes.count, self.tcp.isOpen {
             // Flush first: no drain event follows bytes that the kernel accepts at once.
-            if self.tcp.pendingBytes > CacheHostLimits.backlogBytesMax { self.tcp.flush() }
+            if self.tcp.pendingBytes > DaxHostLimits.backlogBytesMax { self.tcp.flush() }
             guard !self.isBlocked else { break }
             let rest = UnsafeRawBufferPointer(rebasing: bytes[taken...])
             do {
@@ -95,7 +95,8 @@ final class DaxConnection: CacheProtocolHandler {
         knowsAllLists: Bool = false
     ) {
         do throws(ServiceError) {
-            let request = try DaxRequest.decode(message, lists: self.server.attributeListFile.lists) { table in
+            let request = try DaxRequest.decode(message, lists: self.server.attributeListFile.lists)
+            { table in
                 found.map { $0[table] } ?? self.server.schemas.cachedSchema(of: table)
             }
             self.executeRequest(request)
@@ -139,7 +140,9 @@ final class DaxConnection: CacheProtocolHandler {
         switch request {
         case .call(let call):
             self.server.serveOperation(call.operation, schemas: call.schemas) { reply in
-                self.tcp.appendOutput { call.appendResponse(reply.outcome, self.server.attributeListFile.lists, to: &$0) }
+                self.tcp.appendOutput {
+                    call.appendResponse(reply.outcome, self.server.attributeListFile.lists, to: &$0)
+                }
                 self.finishRequest()
             }
         case .immediateResponse(let bytes): self.respond(with: bytes)
@@ -147,7 +150,8 @@ final class DaxConnection: CacheProtocolHandler {
             // Clients request the schema once a minute, which is how they notice a recreated table.
             self.fetchSchemas([table], isFresh: true) { found in
                 self.respond(
-                    with: found[table].map(DaxResponse.encodeKeySchema) ?? DaxResponse.encodeError(.internalServer)
+                    with: found[table].map(DaxResponse.encodeKeySchema)
+                        ?? DaxResponse.encodeError(.internalServer)
                 )
             }
         case .endpoints:
@@ -159,7 +163,9 @@ final class DaxConnection: CacheProtocolHandler {
                     isPrimary: isPrimary
                 )
             }
-            self.respond(with: DaxResponse.encodeEndpoints(nodes, term: Int(clamping: self.server.node.term)))
+            self.respond(
+                with: DaxResponse.encodeEndpoints(nodes, term: Int(clamping: self.server.node.term))
+            )
         }
     }
 

@@ -64,17 +64,20 @@ extension ClusterProbes {
         FaultEffectProbe("clocks") {
             let listening = nodes.filter { self.processes.nodes[$0].isListening }
             let unmeasured = nodes.filter { !listening.contains($0) }.map {
-                Measurement.unreachableTarget("clock of \(self.processes.nodes[$0].name)")
+                FaultMeasurement.skippedAsUnreachable("clock of \(self.processes.nodes[$0].name)")
             }
             return await self.verifyClocks(listening, former: change.former) + unmeasured
-                + self.measureFutureTimestamps(within: Self.maxClockLead(of: nodes, before: change))
+                + self.measureFutureTimestamps(
+                    within: Self.maxClockSkewAhead(of: nodes, before: change)
+                )
         }
     }
 
     /// How far the fastest clock was ahead when the fault ended; zero at its start.
-    private static func maxClockLead(of nodes: [Int], before change: FaultPlanChange) -> Int64 {
+    private static func maxClockSkewAhead(of nodes: [Int], before change: FaultPlanChange) -> Int64
+    {
         guard let activeFor = change.activeFor else { return 0 }
-        let leads = nodes.map { change.former.clock(of: $0) }.map {
+        let leads = nodes.map { change.former.effectiveClockSettings(of: $0) }.map {
             $0.offsetNanoseconds + Int64($0.driftPPM) * Int64(activeFor / 1_000_000)
         }
         return leads.max() ?? 0
@@ -83,8 +86,8 @@ extension ClusterProbes {
     /// Reports the future timestamps that remain after a fast clock is healed, if there are any.
     ///
     /// Items with them win over newer writes until real time catches up, which takes at most
-    /// `maxClockLead`. Hybrid logical clocks that saw such a timestamp continue from it.
-    private func measureFutureTimestamps(within lead: Int64) async -> [Measurement] {
+    /// `lead`. Hybrid logical clocks that saw such a timestamp continue from it.
+    private func measureFutureTimestamps(within lead: Int64) async -> [FaultMeasurement] {
         guard lead > 0 else { return [] }
         let nodes = self.processes.members.map(\.index)
         let reports = await self.fetchNodeStatuses(of: nodes).map { $0?.greatestStampNs }
@@ -93,16 +96,18 @@ extension ClusterProbes {
         guard greatest > now + Self.reportedLeadMin else { return [] }
         let isHybrid = self.cluster.topology.timestamps == .hybrid
         let isStillAhead = self.processes.members.map(\.index).contains { node in
-            let clock = self.processes.plan.clock(of: node)
+            let clock = self.processes.plan.effectiveClockSettings(of: node)
             return clock.offsetNanoseconds > 0 || clock.driftPPM > 0
         }
         // A node that did not respond may hold a later timestamp.
-        let end = (reports.contains(nil) ? "at least until " : "until ") + LocalTimeFormat.localTime(greatest)
+        let end =
+            (reports.contains(nil) ? "at least until " : "until ")
+            + LocalTimeFormat.localTime(greatest)
         let how = isHybrid ? "run ahead " : "win over newer writes "
         let left = DisplayFormat.duration(greatest - now)
         let what = isHybrid ? "hybrid clocks that saw its timestamps" : "items with its timestamps"
         return [
-            Measurement(
+            FaultMeasurement(
                 what,
                 before: "",
                 after: how
@@ -155,23 +160,26 @@ extension ClusterProbes {
     }
 
     /// Compares the clocks of nodes with the plan, and with the `former` one if it is known.
-    public func verifyClocks(_ nodes: [Int], former: FaultPlan?) async -> [Measurement] {
+    public func verifyClocks(_ nodes: [Int], former: FaultPlan?) async -> [FaultMeasurement] {
         let measurements = await self.measureClocks(of: nodes, former: former)
         guard !measurements.allSatisfy(\.ok) else { return measurements }
         // A process that was delayed between two readings appears to drift, but not twice.
         return await self.measureClocks(of: nodes, former: former)
     }
 
-    private func measureClocks(of nodes: [Int], former: FaultPlan?) async -> [Measurement] {
+    private func measureClocks(of nodes: [Int], former: FaultPlan?) async -> [FaultMeasurement] {
         func describeClock(_ clock: ClockSettings) -> String {
             let drift = Int64(clock.driftPPM)
             return ClockReading(error: clock.offsetNanoseconds, driftPPM: drift, settings: clock)
                 .text
         }
         return zip(nodes, await self.readClocks(of: nodes)).map { node, reading in
-            let (before, expected) = (former?.clock(of: node), self.processes.plan.clock(of: node))
+            let (before, expected) = (
+                former?.effectiveClockSettings(of: node),
+                self.processes.plan.effectiveClockSettings(of: node)
+            )
             let isSame = before.flatMap { reading?.measurementMatches($0) } ?? false
-            return Measurement(
+            return FaultMeasurement(
                 "\(self.processes.nodes[node].name) relative to "
                     + "\(self.processes.nodes[node].node.host ?? "the machine")",
                 before: before.map(describeClock) ?? "not measured",

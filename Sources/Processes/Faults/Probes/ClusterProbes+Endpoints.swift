@@ -11,10 +11,10 @@ import Topology
 
 /// The result of a client request to an endpoint, with the effect that it should show.
 public struct EndpointProbeResult: Equatable, Sendable {
-    public var effect: EndpointEffect
+    public var effect: EndpointFaultEffect
     public var result: HTTPResult
 
-    public init(_ result: HTTPResult, under effect: EndpointEffect) {
+    public init(_ result: HTTPResult, under effect: EndpointFaultEffect) {
         self.result = result
         self.effect = effect
     }
@@ -22,13 +22,13 @@ public struct EndpointProbeResult: Equatable, Sendable {
     public var isAsExpected: Bool { self.matches(self.effect) }
 
     /// Whether an expected result differs from what the `former` effect would have caused.
-    public func showsChange(from former: EndpointEffect) -> Bool {
+    public func showsChange(from former: EndpointFaultEffect) -> Bool {
         guard self.matches(former) else { return true }
         guard !self.effect.rejects, !self.effect.isSilent else { return false }
         return self.effect.error != former.error || self.effect.latency > former.latency
     }
 
-    private func matches(_ effect: EndpointEffect) -> Bool {
+    private func matches(_ effect: EndpointFaultEffect) -> Bool {
         if effect.rejects { return self.result == .failure(.refused) }
         if effect.isSilent { return self.result == .failure(.timedOut) }
         guard case .success(let response) = self.result, response.elapsed >= effect.latency else {
@@ -53,7 +53,7 @@ public struct EndpointProbeResult: Equatable, Sendable {
     }
 }
 
-extension EndpointEffect {
+extension EndpointFaultEffect {
     /// The result that a client should get.
     fileprivate var expectation: String {
         if self.rejects { return HTTPFailure.refused.description }
@@ -68,7 +68,8 @@ extension ClusterProbes {
     func checkEndpoint(_ region: Int) async -> EndpointProbeResult {
         let effect = self.processes.plan.endpointEffect(of: region)
         let timeout =
-            ClusterProcessManager.probeTimeout(expectingTimeout: effect.isSilent) + effect.latency / 1_000_000
+            ClusterProcessManager.probeTimeout(expectingTimeout: effect.isSilent) + effect.latency
+            / 1_000_000
         let port = self.cluster.ports.regions[region]
         let request = HTTPClient.Request("GET", "/", port: port, timeoutMilliseconds: timeout)
         return EndpointProbeResult(await self.cluster.http.send(request), under: effect)
@@ -82,13 +83,14 @@ extension ClusterProbes {
             let others = self.processes.plan.faults(ofEndpoint: region).filter {
                 $0 != change.fault
             }
-            let measurement = Measurement(
+            let measurement = FaultMeasurement(
                 request,
                 before: former.expectation,
                 after: after.text,
                 expected: after.effect.expectation,
                 ok: after.isAsExpected,
-                unproved: after.showsChange(from: former) ? nil : Measurement.explainNoChange(overlappingFaults: others)
+                unproved: after.showsChange(from: former)
+                    ? nil : FaultMeasurement.explainNoChange(overlappingFaults: others)
             )
             return [measurement]
         }
@@ -103,14 +105,17 @@ extension ClusterProbes {
         }
         return FaultEffectProbe(subject) {
             let after = await self.resolveDNSName(name)
-            let (before, expected) = (expectedDNSResult(change.former), expectedDNSResult(self.processes.plan))
-            let measurement = Measurement(
+            let (before, expected) = (
+                expectedDNSResult(change.former), expectedDNSResult(self.processes.plan)
+            )
+            let measurement = FaultMeasurement(
                 subject,
                 before: before,
                 after: after,
                 expected: expected,
                 ok: after == expected,
-                unproved: after == before ? Measurement.explainNoChange(overlappingFaults: []) : nil
+                unproved: after == before
+                    ? FaultMeasurement.explainNoChange(overlappingFaults: []) : nil
             )
             return [measurement]
         }
@@ -132,7 +137,9 @@ extension ClusterProbes {
                 done: { _ in continuation.resume() }
             )
         }
-        return DNSQuery.recordCount(in: Array(reply.dropFirst(2))).map(Self.formatDNSResult(records:))
+        return DNSQuery.recordCount(in: Array(reply.dropFirst(2))).map(
+            Self.formatDNSResult(records:)
+        )
             ?? "no answer"
     }
 

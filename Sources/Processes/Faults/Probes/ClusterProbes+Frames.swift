@@ -11,7 +11,9 @@ public typealias ProbedLink = (link: DirectedLink, expectation: ExpectedLinkBeha
 
 extension FaultPlan {
     /// What a probe should measure on a link; with `former`, also a change of loss or bandwidth.
-    public func linkExpectation(for link: DirectedLink, former: LinkSettings? = nil) -> ExpectedLinkBehavior {
+    public func linkExpectation(for link: DirectedLink, former: LinkSettings? = nil)
+        -> ExpectedLinkBehavior
+    {
         ExpectedLinkBehavior(
             forward: self.links.settings(of: link),
             backward: self.links.settings(of: DirectedLink(from: link.target, to: link.source)),
@@ -27,17 +29,22 @@ extension ClusterProbes {
     /// A first probe can miss, because nodes reconnect after a heal and a busy machine delays
     /// replies. Only the links that missed are probed again: under load, all links rarely pass in
     /// the same round. With `former`, loss and bandwidth are measured too.
-    public func verifyLinks(_ links: [DirectedLink], former: FaultPlan? = nil) async -> [Measurement] {
+    public func verifyLinks(_ links: [DirectedLink], former: FaultPlan? = nil) async
+        -> [FaultMeasurement]
+    {
         let before = links.map { former?.linkExpectation(for: $0) }
         let deadline = self.cluster.loop.now + 3_000_000_000
-        var measurements = links.map { _ in Measurement?.none }
+        var measurements = links.map { _ in FaultMeasurement?.none }
         var pending = Array(links.indices)
         while true {
             let isLast = self.cluster.loop.now > deadline
             let probed = pending.map { index in
                 (
                     links[index],
-                    self.processes.plan.linkExpectation(for: links[index], former: before[index]?.forward)
+                    self.processes.plan.linkExpectation(
+                        for: links[index],
+                        former: before[index]?.forward
+                    )
                 )
             }
             let probes = await self.probeLinks(probed)
@@ -49,7 +56,7 @@ extension ClusterProbes {
                     before[index].map { former in
                         probe.map { expectation.probeShowsChange($0, from: former) } ?? false
                     } ?? true
-                measurements[index] = Measurement(
+                measurements[index] = FaultMeasurement(
                     "\(source) → \(self.processes.nodes[link.target].name)",
                     before: before[index]?.text ?? "not measured",
                     after: probe?.text ?? "\(source) does not respond",
@@ -71,13 +78,18 @@ extension ClusterProbes {
     /// The result is nil for a link whose source did not respond.
     public func probeLinks(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbeResult?] {
         let requests = links.map { link, expectation in
-            let timeout = expectation.timeoutMilliseconds + self.roundTripBound(of: link) / 1_000_000
-            let request = NodeAPI.ProbeRequest {
+            let timeout =
+                expectation.timeoutMilliseconds + self.roundTripBound(of: link) / 1_000_000
+            let request = NodeAPI.LatencyProbeRequest {
                 $0.to = self.processes.nodes[link.target].name
                 ($0.count, $0.timeoutMs) = (count, Int(timeout))
             }
             let port = self.processes.nodes[link.source].port
-            return NodeAPI.probe.makeRequest(request, port: port, timeoutMilliseconds: timeout + 2_000)
+            return NodeAPI.probe.makeRequest(
+                request,
+                port: port,
+                timeoutMilliseconds: timeout + 2_000
+            )
         }
         let responses = await self.cluster.http.sendAll(requests).map(NodeAPI.probe.decodeResponse)
         var probes = responses.map { $0.map(LinkProbeResult.init) }
@@ -100,15 +112,17 @@ extension ClusterProbes {
         }
     }
 
-    private func measureThroughput(of links: [ProbedLink], into probes: inout [LinkProbeResult?]) async {
+    private func measureThroughput(of links: [ProbedLink], into probes: inout [LinkProbeResult?])
+        async
+    {
         let count = ExpectedLinkBehavior.bandwidthFrames + 1
-        let bursts = links.indices.map { index -> FrameBurst? in
+        let bursts = links.indices.map { index -> ProbeFrameBurst? in
             let bytes = links[index].expectation.bandwidthFrameBytes
-            guard bytes > 0, Self.hasReplies(probes[index]) else { return nil }
-            return FrameBurst(frames: count, bytes: bytes, spanMilliseconds: 0)
+            guard bytes > 0, Self.didAnyProbeReturn(probes[index]) else { return nil }
+            return ProbeFrameBurst(frames: count, bytes: bytes, spanMilliseconds: 0)
         }
-        for (index, reported) in await self.sendBursts(bursts, over: links).enumerated() where bursts[index] != nil
-        {
+        for (index, reported) in await self.sendBursts(bursts, over: links).enumerated()
+        where bursts[index] != nil {
             let arrived = reported?.arrived ?? 0
             let rate = reported?.bytesPerSecond
             probes[index]?.throughput =
@@ -117,13 +131,13 @@ extension ClusterProbes {
     }
 
     private func measureLoss(of links: [ProbedLink], into probes: inout [LinkProbeResult?]) async {
-        let bursts = links.indices.map { index -> FrameBurst? in
+        let bursts = links.indices.map { index -> ProbeFrameBurst? in
             let frames = links[index].expectation.lossFrames
-            guard frames > 0, Self.hasReplies(probes[index]) else { return nil }
-            return FrameBurst(frames: frames, bytes: 0, spanMilliseconds: 700)
+            guard frames > 0, Self.didAnyProbeReturn(probes[index]) else { return nil }
+            return ProbeFrameBurst(frames: frames, bytes: 0, spanMilliseconds: 700)
         }
-        for (index, reported) in await self.sendBursts(bursts, over: links).enumerated() where bursts[index] != nil
-        {
+        for (index, reported) in await self.sendBursts(bursts, over: links).enumerated()
+        where bursts[index] != nil {
             probes[index]?.losses = PacketLossReading(
                 lost: reported?.lost ?? 0,
                 total: reported?.among ?? 0
@@ -132,19 +146,21 @@ extension ClusterProbes {
     }
 
     /// Whether any probe returned in time; if none did, a burst would not arrive either.
-    private static func hasReplies(_ probe: LinkProbeResult?) -> Bool {
+    private static func didAnyProbeReturn(_ probe: LinkProbeResult?) -> Bool {
         probe?.roundTrips.isEmpty == false
     }
 
     /// Sends bursts, waits until they arrive or time out, and returns the receivers' reports.
-    private func sendBursts(_ bursts: [FrameBurst?], over links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
+    private func sendBursts(_ bursts: [ProbeFrameBurst?], over links: [ProbedLink]) async
+        -> [NodeAPI.ProbeDeliveryStats?]
+    {
         guard bursts.contains(where: { $0 != nil }) else { return links.map { _ in nil } }
         var runs: [UInt64?] = links.map { _ in nil }
         let loaded = links.indices.filter { bursts[$0] != nil }
         let requests = loaded.map { index -> HTTPClient.Request in
-            let burst = bursts[index] ?? FrameBurst(frames: 0, bytes: 0, spanMilliseconds: 0)
+            let burst = bursts[index] ?? ProbeFrameBurst(frames: 0, bytes: 0, spanMilliseconds: 0)
             let (link, span) = (links[index].link, burst.spanMilliseconds)
-            let request = NodeAPI.LoadRequest {
+            let request = NodeAPI.LinkLoadTestRequest {
                 $0.to = self.processes.nodes[link.target].name
                 ($0.frames, $0.bytes, $0.spanMs) = (burst.frames, burst.bytes, Int(span))
             }
@@ -169,18 +185,20 @@ extension ClusterProbes {
     }
 
     /// Fetches each target's arrivals for a run; nil if there is no run or no response.
-    private func fetchFrameArrivals(on links: [ProbedLink], runs: [UInt64?]) async -> [NodeAPI.Arrivals?] {
+    private func fetchFrameArrivals(on links: [ProbedLink], runs: [UInt64?]) async -> [NodeAPI
+        .ProbeDeliveryStats?]
+    {
         let polled = links.indices.filter { runs[$0] != nil }
         let requests = polled.map { index -> HTTPClient.Request in
             let (link, expectation) = links[index]
-            let request = NodeAPI.ArrivalsRequest {
+            let request = NodeAPI.ProbeDeliveryRequest {
                 ($0.from, $0.run) = (self.processes.nodes[link.source].name, runs[index] ?? 0)
                 $0.latencyUs = expectation.forward.latency / 1_000
             }
             let port = self.processes.nodes[link.target].port
             return NodeAPI.arrivals.makeRequest(request, port: port, timeoutMilliseconds: 1_000)
         }
-        var reported: [NodeAPI.Arrivals?] = links.map { _ in nil }
+        var reported: [NodeAPI.ProbeDeliveryStats?] = links.map { _ in nil }
         for (index, result) in zip(polled, await self.cluster.http.sendAll(requests)) {
             reported[index] = NodeAPI.arrivals.decodeResponse(result)
         }
@@ -189,7 +207,7 @@ extension ClusterProbes {
 }
 
 /// A batch of frames to send over a link, spread over a time span or all at once.
-private struct FrameBurst {
+private struct ProbeFrameBurst {
     var frames: Int
     /// The padding in each frame.
     var bytes: Int

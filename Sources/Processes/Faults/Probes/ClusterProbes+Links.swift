@@ -7,9 +7,10 @@ extension ClusterProbes {
     func makeLinkProbe(for links: [DirectedLink], change: FaultPlanChange) -> FaultEffectProbe {
         FaultEffectProbe("links") {
             let unmeasured = self.unreachableLinkEnds(of: links).map {
-                Measurement.unreachableTarget("links of \($0)")
+                FaultMeasurement.skippedAsUnreachable("links of \($0)")
             }
-            return await self.verifyLinks(self.sampleLinks(from: links), former: change.former) + unmeasured
+            return await self.verifyLinks(self.sampleLinks(from: links), former: change.former)
+                + unmeasured
         }
     }
 
@@ -53,9 +54,11 @@ extension ClusterProbes {
         }
         return silent.map { $0.sorted() }.sorted { $0[0] < $1[0] }.map { nodes in
             let region = self.processes.nodes[nodes[0]].region
-            let isEntireRegion = nodes.count == self.processes.members.filter { $0.region == region }.count
+            let isEntireRegion =
+                nodes.count == self.processes.members.filter { $0.region == region }.count
             return isEntireRegion
-                ? region : NameList.format(nodes.map { self.processes.nodes[$0].name }, max: 3)
+                ? region
+                : NameListFormatter.format(nodes.map { self.processes.nodes[$0].name }, max: 3)
         }
     }
 }

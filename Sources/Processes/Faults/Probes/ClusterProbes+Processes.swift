@@ -11,16 +11,25 @@ extension ClusterProbes {
         let before = nodes.map { self.processes.nodes[$0] }.map {
             (effect: $0.effect, text: $0.stateText)
         }
-        return FaultEffectProbe(NameList.format(nodes.map { self.processes.nodes[$0].name }, max: 3)) {
+        return FaultEffectProbe(
+            NameListFormatter.format(nodes.map { self.processes.nodes[$0].name }, max: 3)
+        ) {
             let after = await self.processes.probeLiveness(of: nodes)
             return nodes.indices.compactMap { index in
-                self.compareProcessState(of: nodes[index], before: before[index], after: after[index], faultID: change.fault)
+                self.compareProcessState(
+                    of: nodes[index],
+                    before: before[index],
+                    after: after[index],
+                    faultID: change.fault
+                )
             }
         }
     }
 
     /// Verifies that each node is a new process, and after a wipe a new incarnation.
-    func makeRestartProbe(for nodes: [Int], wipes: Bool, change: FaultPlanChange) -> FaultEffectProbe {
+    func makeRestartProbe(for nodes: [Int], wipes: Bool, change: FaultPlanChange)
+        -> FaultEffectProbe
+    {
         let before = nodes.map {
             (pid: self.processes.nodes[$0].pid, text: self.processes.nodes[$0].stateText)
         }
@@ -34,7 +43,7 @@ extension ClusterProbes {
                 let isNew = new.pid != before[index].pid.map(Int.init)
                 // A node without a majority in its region runs, but cannot serve.
                 let readiness = process.condition == .ready ? "ready" : "not ready, up"
-                return Measurement(
+                return FaultMeasurement(
                     process.name,
                     before: before[index].text + (former == 0 ? "" : ", incarnation \(former)"),
                     after: "\(new.text), \(wipes ? "up and empty" : readiness) in \(elapsed)",
@@ -46,9 +55,12 @@ extension ClusterProbes {
         }
     }
 
-    private static func parseProcessIdentity(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)
-    {
-        guard let status = NodeAPI.status.decodeResponse(result) else { return (nil, nil, "not running") }
+    private static func parseProcessIdentity(_ result: HTTPResult) -> (
+        pid: Int?, incarnation: Int?, text: String
+    ) {
+        guard let status = NodeAPI.status.decodeResponse(result) else {
+            return (nil, nil, "not running")
+        }
         let (pid, incarnation) = (Int(status.pid), Int(status.incarnation))
         // A wiped node has no incarnation until a majority of the catalog admits it.
         let suffix = incarnation == 0 ? ", not rejoined yet" : ", incarnation \(incarnation)"
@@ -57,43 +69,48 @@ extension ClusterProbes {
 
     private func compareProcessState(
         of node: Int,
-        before: (effect: ProcessEffect?, text: String),
+        before: (effect: ProcessFaultEffect?, text: String),
         after: HTTPResult,
         faultID id: Int
-    ) -> Measurement? {
-        let (process, effect) = (self.processes.nodes[node], self.processes.plan.processEffect(of: node))
+    ) -> FaultMeasurement? {
+        let (process, effect) = (
+            self.processes.nodes[node], self.processes.plan.processEffect(of: node)
+        )
         // A process that crashed says nothing about the fault.
         guard process.pid != nil || effect == .killed else { return nil }
         let others =
-            effect.map { self.processes.plan.processFaults(on: node, effect: $0) }?.filter { $0 != id } ?? []
+            effect.map { self.processes.plan.processFaults(on: node, effect: $0) }?.filter {
+                $0 != id
+            } ?? []
         let names = others.map { "f\($0)" }.joined(separator: ", ")
         // A process that was frozen before it opened its port refuses connections.
         let isFrozenEarly = effect == .stopped && process.condition == .starting
-        return Measurement(
+        return FaultMeasurement(
             process.name,
             before: before.text,
             after: Self.describeHTTPResult(after) + (names.isEmpty ? "" : " (by \(names))"),
             expected: Self.describeExpectedResult(for: effect),
             ok: Self.responseMatches(after, effect: effect)
                 || isFrozenEarly && after == .failure(.refused),
-            unproved: before.effect == effect ? self.explainUnchangedProcess(node: node, others: others, fault: id) : nil
+            unproved: before.effect == effect
+                ? self.explainUnchangedProcess(node: node, others: others, fault: id) : nil
         )
     }
 
     /// Explains why the start or end of a fault did not change a process.
     private func explainUnchangedProcess(node: Int, others: [Int], fault id: Int) -> String {
         guard self.processes.plan.processEffect(of: node) == .killed else {
-            return Measurement.explainNoChange(overlappingFaults: others)
+            return FaultMeasurement.explainNoChange(overlappingFaults: others)
         }
         if self.processes.plan.processFaults(on: node, effect: .stopped).contains(id) {
             return "the node is down and will be frozen when it starts"
         }
         // The healed fault may be a freeze of a node that another fault has killed.
         return self.processes.plan.contains(fault: id)
-            ? Measurement.explainNoChange(overlappingFaults: others) : "the node stays down"
+            ? FaultMeasurement.explainNoChange(overlappingFaults: others) : "the node stays down"
     }
 
-    private static func responseMatches(_ result: HTTPResult, effect: ProcessEffect?) -> Bool {
+    private static func responseMatches(_ result: HTTPResult, effect: ProcessFaultEffect?) -> Bool {
         switch effect {
         case .killed: result == .failure(.refused)
         case .stopped: result == .failure(.timedOut)
@@ -101,7 +118,7 @@ extension ClusterProbes {
         }
     }
 
-    private static func describeExpectedResult(for effect: ProcessEffect?) -> String {
+    private static func describeExpectedResult(for effect: ProcessFaultEffect?) -> String {
         switch effect {
         case .killed: HTTPFailure.refused.description
         case .stopped: HTTPFailure.timedOut.description
@@ -121,16 +138,19 @@ extension ClusterProbes {
 
 extension NodeProcess {
     /// The state of the process, in the terms of the fault plan.
-    fileprivate var effect: ProcessEffect? {
+    fileprivate var effect: ProcessFaultEffect? {
         self.isDown || self.condition == .stopping ? .killed : self.isFrozen ? .stopped : nil
     }
 
     var stateText: String {
-        ProcessEffect.describeProcess(pid: self.effect == .killed ? nil : self.pid, isFrozen: self.isFrozen)
+        ProcessFaultEffect.describeProcess(
+            pid: self.effect == .killed ? nil : self.pid,
+            isFrozen: self.isFrozen
+        )
     }
 }
 
-extension ProcessEffect {
+extension ProcessFaultEffect {
     /// Describes a process before a fault changes it.
     static func describeProcess(pid: Int32?, isFrozen isStopped: Bool) -> String {
         pid.map { "process \($0) \(isStopped ? "frozen" : "running")" } ?? "not running"

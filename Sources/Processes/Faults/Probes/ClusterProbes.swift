@@ -14,7 +14,9 @@ import Topology
     /// Returns the probes that verify the start or end of a fault, one for each of its effects.
     ///
     /// It is called after the plan has changed, and before any process has been signaled.
-    func makeProbes(for fault: Fault, change: FaultPlanChange, settings: FaultSettingsSender) -> [FaultEffectProbe] {
+    func makeProbes(for fault: Fault, change: FaultPlanChange, settings: FaultSettingsSender)
+        -> [FaultEffectProbe]
+    {
         var probes: [FaultEffectProbe] = []
         if let (region, effect) = fault.endpoint {
             if effect.hasEmptyRecord {
@@ -34,7 +36,9 @@ import Topology
             node.region == fault.daxRegion || fault.daxNodes.contains { $0.name == node.name }
         }
         probes += dax.makeProbes(expectsRestart: !fault.hasDuration)
-        if !fault.links.isEmpty { probes.append(self.makeLinkProbe(for: Array(fault.links.keys), change: change)) }
+        if !fault.links.isEmpty {
+            probes.append(self.makeLinkProbe(for: Array(fault.links.keys), change: change))
+        }
         if !fault.clocks.isEmpty {
             probes.append(self.makeClockProbe(for: fault.clocks.keys.sorted(), change: change))
         }
@@ -42,7 +46,8 @@ import Topology
             .makeProbes(for: fault)
         if let region = fault.denied {
             probes.append(
-                ReplicationDenialProbe(region: region, tables: fault.tables, probes: self).makeProbe(for: change)
+                ReplicationDenialProbe(region: region, tables: fault.tables, probes: self)
+                    .makeProbe(for: change)
             )
         }
         return probes

@@ -31,7 +31,11 @@ import HTTPClient
     private let before: [(pid: Int32?, isStopped: Bool)]
     private let primaries: [String]
 
-    init(_ change: FaultPlanChange, in processes: ClusterProcessManager, where isTarget: (DaxClusterLayout.Node) -> Bool) {
+    init(
+        _ change: FaultPlanChange,
+        in processes: ClusterProcessManager,
+        where isTarget: (DaxClusterLayout.Node) -> Bool
+    ) {
         self.processes = processes
         self.change = change
         self.nodes = processes.dax.nodes.filter { isTarget($0.node) }
@@ -43,7 +47,7 @@ import HTTPClient
     /// Returns no probe if there are no nodes; with `expectsRestart`, each must be a new process.
     func makeProbes(expectsRestart: Bool = false) -> [FaultEffectProbe] {
         guard !self.nodes.isEmpty else { return [] }
-        let names = NameList.format(self.nodes.map(\.name), max: 3)
+        let names = NameListFormatter.format(self.nodes.map(\.name), max: 3)
         return [FaultEffectProbe(names) { await self.measureNodes(expectsRestart: expectsRestart) }]
     }
 
@@ -54,7 +58,9 @@ import HTTPClient
             self.nodes.map {
                 DaxNodeAPI.status.makeRequest(
                     port: $0.port,
-                    timeoutMilliseconds: ClusterProcessManager.probeTimeout(expectingTimeout: $0.isFrozen)
+                    timeoutMilliseconds: ClusterProcessManager.probeTimeout(
+                        expectingTimeout: $0.isFrozen
+                    )
                 ).onNewConnection
             }
         )
@@ -62,7 +68,7 @@ import HTTPClient
     }
 
     /// Compares the nodes with the plan, and reports the primary once all nodes agree on one.
-    private func measureNodes(expectsRestart: Bool) async -> [Measurement] {
+    private func measureNodes(expectsRestart: Bool) async -> [FaultMeasurement] {
         await self.processes.dax.waitForExits()
         var problem: String?
         do throws(ClusterError) {
@@ -74,7 +80,7 @@ import HTTPClient
         let primaries = zip(self.clusters, self.primaries).map { cluster, before in
             let now = cluster.primary?.name ?? "none"
             let isNew = now != before && cluster.primary != nil
-            return Measurement(
+            return FaultMeasurement(
                 "primary of \(cluster.plan.label)",
                 before: before,
                 after: problem ?? now + (isNew ? " within \(elapsed)" : ""),
@@ -87,24 +93,31 @@ import HTTPClient
         let present = self.nodes.indices.filter { index in
             self.processes.dax.nodes.contains { $0 === self.nodes[index] }
         }
-        return present.map { self.measureNode(at: $0, result: after[$0], expectsRestart: expectsRestart) } + primaries
+        return present.map {
+            self.measureNode(at: $0, result: after[$0], expectsRestart: expectsRestart)
+        } + primaries
     }
 
-    private func measureNode(at index: Int, result after: NodePollResult, expectsRestart: Bool) -> Measurement {
+    private func measureNode(at index: Int, result after: NodePollResult, expectsRestart: Bool)
+        -> FaultMeasurement
+    {
         let (node, before) = (self.nodes[index], self.before[index])
         let holds = self.processes.plan.dax.entries(on: node.node)
         // A dead node is not started while a fault would freeze it.
         let failure: HTTPFailure? = holds.isEmpty ? nil : node.pid == nil ? .refused : .timedOut
         let former: HTTPFailure? = before.pid == nil ? .refused : before.isStopped ? .timedOut : nil
-        let responds = ClusterProcessManager.didRespond(after.result) && !(expectsRestart && after.pid == before.pid)
+        let responds =
+            ClusterProcessManager.didRespond(after.result)
+            && !(expectsRestart && after.pid == before.pid)
         let others = holds.map(\.fault).filter { $0 != self.change.fault }
-        return Measurement(
+        return FaultMeasurement(
             node.name,
-            before: ProcessEffect.describeProcess(pid: before.pid, isFrozen: before.isStopped),
+            before: ProcessFaultEffect.describeProcess(pid: before.pid, isFrozen: before.isStopped),
             after: after.text,
             expected: failure?.description ?? (expectsRestart ? "a new process" : "responds"),
             ok: failure.map { after.result == .failure($0) } ?? responds,
-            unproved: former == failure && !expectsRestart ? Measurement.explainNoChange(overlappingFaults: others) : nil
+            unproved: former == failure && !expectsRestart
+                ? FaultMeasurement.explainNoChange(overlappingFaults: others) : nil
         )
     }
 }

@@ -29,12 +29,15 @@ public struct ExpectedLinkBehavior: Equatable, Sendable {
     }
 
     /// Whether an accepted probe differs from what the link would have shown as `former`.
-    public func probeShowsChange(_ probe: LinkProbeResult, from former: ExpectedLinkBehavior) -> Bool {
+    public func probeShowsChange(_ probe: LinkProbeResult, from former: ExpectedLinkBehavior)
+        -> Bool
+    {
         // The link is now too slow for any reply to arrive in time.
         if probe.roundTrips.isEmpty, !self.isCut { return !former.isCut && !former.mayTimeOut }
         let formerLoss = former.forward.lossPerMillion
         if self.forward.lossPerMillion != formerLoss {
-            guard let losses = probe.losses, losses.total > 0, !losses.matches(perMillion: formerLoss)
+            guard let losses = probe.losses, losses.total > 0,
+                !losses.matches(perMillion: formerLoss)
             else { return false }
         }
         if let throughput = probe.throughput {
@@ -45,7 +48,10 @@ public struct ExpectedLinkBehavior: Equatable, Sendable {
             // Without a limit, a burst would have arrived all at once.
             let isOld =
                 former.forward.bandwidth.map { throughput.matches($0, mayBeSlower: false) }
-                ?? ThroughputReading.atOnce.matches(self.forward.bandwidth ?? .max, mayBeSlower: false)
+                ?? ThroughputReading.atOnce.matches(
+                    self.forward.bandwidth ?? .max,
+                    mayBeSlower: false
+                )
             let isNew =
                 self.forward.bandwidth.map { throughput.matches($0, mayBeSlower: true) } ?? true
             guard isNew, !isOld else { return false }
@@ -58,7 +64,9 @@ public struct ExpectedLinkBehavior: Equatable, Sendable {
         return self.roundTripsShowChange(probe, from: former)
     }
 
-    private func roundTripsShowChange(_ probe: LinkProbeResult, from former: ExpectedLinkBehavior) -> Bool {
+    private func roundTripsShowChange(_ probe: LinkProbeResult, from former: ExpectedLinkBehavior)
+        -> Bool
+    {
         let fastest = probe.roundTrips.min().map { Nanoseconds.microseconds($0) }
         guard former.matchesRoundTrips(of: probe, measured: fastest) else { return true }
         guard let median = probe.roundTripMedian else { return false }
@@ -110,7 +118,8 @@ public struct ExpectedLinkBehavior: Equatable, Sendable {
         // A real network has its own limit, and TCP needs several round trips to reach it.
         let mayBeSlower = limit < Self.idleBytesPerSecond || probe.realLatency != nil
         // Frames that queued behind a lost one arrive all at once.
-        return self.forward.lossPerMillion > 0 || throughput.matches(limit, mayBeSlower: mayBeSlower)
+        return self.forward.lossPerMillion > 0
+            || throughput.matches(limit, mayBeSlower: mayBeSlower)
     }
 
     private var isUnbounded: Bool {
@@ -176,7 +185,8 @@ public struct ExpectedLinkBehavior: Equatable, Sendable {
             chance *= Double(link.lossPerMillion) / 1_000_000
             losses += 1
         }
-        return link.latency + link.jitter + losses * EmulatedLink.retransmissionDelay(latency: link.latency)
+        return link.latency + link.jitter + losses
+            * EmulatedLink.retransmissionDelay(latency: link.latency)
     }
 
     /// How long a probe waits for its reply.

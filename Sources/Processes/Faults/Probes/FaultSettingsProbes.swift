@@ -21,12 +21,22 @@ import UserText
         var probes: [FaultEffectProbe] = []
         if !fault.paused.isEmpty {
             let sources = Set(fault.paused.map(\.source))
-            probes.append(self.makePauseProbe("replication", in: sources, describe: Self.describeReplicationPauses))
+            probes.append(
+                self.makePauseProbe(
+                    "replication",
+                    in: sources,
+                    describe: Self.describeReplicationPauses
+                )
+            )
         }
         if fault.localPause != nil {
-            probes.append(self.makePauseProbe("pauses", in: fault.regions, describe: Self.describeLocalPauses))
+            probes.append(
+                self.makePauseProbe("pauses", in: fault.regions, describe: Self.describeLocalPauses)
+            )
         }
-        if let rule = fault.rule { probes.append(self.makeRequestRuleProbe(rule, in: fault.regions)) }
+        if let rule = fault.rule {
+            probes.append(self.makeRequestRuleProbe(rule, in: fault.regions))
+        }
         if fault.disk != nil { probes.append(self.makeDiskProbe(for: fault.diskNodes)) }
         return probes
     }
@@ -35,8 +45,8 @@ import UserText
     private func measureNodes(
         _ subject: String,
         in regions: Set<Int>,
-        using measure: (NodeProcess) -> Measurement
-    ) async -> [Measurement] {
+        using measure: (NodeProcess) -> FaultMeasurement
+    ) async -> [FaultMeasurement] {
         let nodes = self.cluster.listeningNodes(in: regions).map { self.processes.nodes[$0] }
         var measurements = nodes.map(measure)
         if !measurements.allSatisfy(\.ok) {
@@ -45,19 +55,27 @@ import UserText
         }
         let silent = regions.subtracting(nodes.map { Int($0.node.region.rank) }).sorted()
         return measurements
-            + silent.map { .unreachableTarget("\(subject) of \(self.topology.regions[$0].name)") }
+            + silent.map {
+                .skippedAsUnreachable("\(subject) of \(self.topology.regions[$0].name)")
+            }
     }
 
-    private static func makeMeasurement(_ what: String, before: String, after: String?, expected: String)
-        -> Measurement
+    private static func makeMeasurement(
+        _ what: String,
+        before: String,
+        after: String?,
+        expected: String
+    )
+        -> FaultMeasurement
     {
-        Measurement(
+        FaultMeasurement(
             what,
             before: before,
             after: after ?? "no answer",
             expected: expected,
             ok: after == expected,
-            unproved: before == expected ? Measurement.explainNoChange(overlappingFaults: []) : nil
+            unproved: before == expected
+                ? FaultMeasurement.explainNoChange(overlappingFaults: []) : nil
         )
     }
 
@@ -66,7 +84,7 @@ import UserText
     private func makePauseProbe(
         _ subject: String,
         in regions: Set<Int>,
-        describe text: @escaping @MainLoop (NodeAPI.ReplicationRequest) -> String
+        describe text: @escaping @MainLoop (NodeAPI.PauseReplicationRequest) -> String
     ) -> FaultEffectProbe {
         FaultEffectProbe(subject) {
             await self.measureNodes(subject, in: regions) { node in
@@ -75,43 +93,55 @@ import UserText
                 return Self.makeMeasurement(
                     node.name,
                     before: text(self.change.former.pauseSettings(of: region, in: self.topology)),
-                    after: (try? confirmed?.decoded(as: NodeAPI.ReplicationRequest.self)).map(text),
+                    after: (try? confirmed?.decoded(as: NodeAPI.PauseReplicationRequest.self)).map(
+                        text
+                    ),
                     expected: text(self.processes.plan.pauseSettings(of: region, in: self.topology))
                 )
             }
         }
     }
 
-    private static func describeReplicationPauses(_ request: NodeAPI.ReplicationRequest) -> String {
+    private static func describeReplicationPauses(_ request: NodeAPI.PauseReplicationRequest)
+        -> String
+    {
         var pauses = request.paused ?? []
         pauses += (request.tables ?? []).map { "\($0.to) of \($0.table)" }
         pauses += (request.keys ?? []).map { pause in
             pause.to + (pause.table.map { " of \($0)" } ?? "") + " with \(pause.key)"
         }
-        return pauses.isEmpty ? "replicating to all regions" : "paused to \(self.formatSortedList(pauses))"
+        return pauses.isEmpty
+            ? "replicating to all regions" : "paused to \(self.formatSortedList(pauses))"
     }
 
-    private static func describeLocalPauses(_ request: NodeAPI.ReplicationRequest) -> String {
+    private static func describeLocalPauses(_ request: NodeAPI.PauseReplicationRequest) -> String {
         var pauses = (request.streams ?? []).map { "stream of \($0)" }
         pauses += (request.indexes ?? []).map { "\($0.index ?? "indexes") of \($0.table)" }
-        return pauses.isEmpty ? "no index or stream paused" : "paused \(self.formatSortedList(pauses))"
+        return pauses.isEmpty
+            ? "no index or stream paused" : "paused \(self.formatSortedList(pauses))"
     }
 
     private static func formatSortedList(_ texts: [String]) -> String {
-        Set(texts).sorted().map { Escape.terminal($0, max: 400) }.joined(separator: ", ")
+        Set(texts).sorted().map { TextEscaper.escapeForTerminal($0, max: 400) }.joined(
+            separator: ", "
+        )
     }
 
     // MARK: Rules
 
-    private func makeRequestRuleProbe(_ rule: RequestRule, in regions: Set<Int>) -> FaultEffectProbe {
+    private func makeRequestRuleProbe(_ rule: RequestFaultSpec, in regions: Set<Int>)
+        -> FaultEffectProbe
+    {
         FaultEffectProbe("rule") {
             guard rule.isForTriggers else { return [self.verifyRuleInstalled(on: nil)] }
-            return await self.measureNodes("triggers", in: regions) { self.verifyRuleInstalled(on: $0) }
+            return await self.measureNodes("triggers", in: regions) {
+                self.verifyRuleInstalled(on: $0)
+            }
         }
     }
 
     /// Checks whether a node, or the gateway if `node` is nil, has the fault's rule.
-    private func verifyRuleInstalled(on node: NodeProcess?) -> Measurement {
+    private func verifyRuleInstalled(on node: NodeProcess?) -> FaultMeasurement {
         let (name, fault) = (self.settings.currentProcess(of: node).name, self.change.fault)
         func describeRuleState(_ isSet: Bool) -> String { isSet ? "rule set" : "no rule" }
         return Self.makeMeasurement(
@@ -133,23 +163,26 @@ import UserText
         }
     }
 
-    private func measureDiskWrite(on node: NodeProcess) -> Measurement {
+    private func measureDiskWrite(on node: NodeProcess) -> FaultMeasurement {
         let what = "write on \(node.name)"
         guard node.isListening, let state = self.settings.diskStates[node.index] else {
-            return .unreachableTarget(what)
+            return .skippedAsUnreachable(what)
         }
         let (before, disk) = (
-            self.change.former.diskEffect(of: node.index), self.processes.plan.diskEffect(of: node.index)
+            self.change.former.diskEffect(of: node.index),
+            self.processes.plan.diskEffect(of: node.index)
         )
         let took = state.writeUs * 1_000
-        return Measurement(
+        return FaultMeasurement(
             what,
             before: before.text,
-            after: state.error.map { Escape.terminal($0) } ?? "done in \(DisplayFormat.duration(took))",
+            after: state.error.map { TextEscaper.escapeForTerminal($0) }
+                ?? "done in \(DisplayFormat.duration(took))",
             expected: disk.text,
             ok: disk.rejectsWrites
                 ? state.error != nil : state.error == nil && took >= disk.latency,
-            unproved: before.text == disk.text ? Measurement.explainNoChange(overlappingFaults: []) : nil
+            unproved: before.text == disk.text
+                ? FaultMeasurement.explainNoChange(overlappingFaults: []) : nil
         )
     }
 }

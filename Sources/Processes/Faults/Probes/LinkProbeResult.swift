@@ -26,7 +26,7 @@ public struct LinkProbeResult: Equatable, Sendable {
         self.arrived = arrived
     }
 
-    init(_ response: NodeAPI.Probe) {
+    init(_ response: NodeAPI.LatencyProbeResult) {
         self.init(roundTrips: response.roundTripsUs, lost: response.lost, arrived: nil)
         self.realLatency = response.distanceUs.map { .microseconds(min($0, 1 << 32)) }
     }

@@ -21,7 +21,9 @@ import Topology
 
     func makeProbe(for change: FaultPlanChange) -> FaultEffectProbe {
         let subject = "replicas in \(self.cluster.topology.regions[self.region].name)"
-        return FaultEffectProbe(subject) { [await self.verifyPermissions(subject: subject, former: change.former)] }
+        return FaultEffectProbe(subject) {
+            [await self.verifyPermissions(subject: subject, former: change.former)]
+        }
     }
 
     private enum Permission: String {
@@ -36,7 +38,9 @@ import Topology
 
     /// Returns the permissions that the region's catalog leader reports; nil without a leader.
     private func fetchPermissions() async -> ReplicaPermissions? {
-        let statuses = await self.probes.fetchNodeStatuses(of: self.probes.listeningNodes(in: [self.region]))
+        let statuses = await self.probes.fetchNodeStatuses(
+            of: self.probes.listeningNodes(in: [self.region])
+        )
         guard
             let leader = statuses.compactMap({ $0 }).first(where: { $0.catalog.leader == $0.node })
         else { return nil }
@@ -54,7 +58,7 @@ import Topology
     }
 
     /// Waits until the catalog matches the plan.
-    private func verifyPermissions(subject: String, former: FaultPlan) async -> Measurement {
+    private func verifyPermissions(subject: String, former: FaultPlan) async -> FaultMeasurement {
         let deadline = self.cluster.loop.now + Self.timeout
         while let after = await self.fetchPermissions() {
             let expected = self.expectedPermissions(of: after, under: self.processes.plan)
@@ -63,19 +67,22 @@ import Topology
                 continue
             }
             let before = self.expectedPermissions(of: after, under: former)
-            return Measurement(
+            return FaultMeasurement(
                 subject,
                 before: Self.describePermissions(before),
                 after: Self.describePermissions(after),
                 expected: Self.describePermissions(expected),
                 ok: after == expected,
-                unproved: before == after ? Measurement.explainNoChange(overlappingFaults: []) : nil
+                unproved: before == after
+                    ? FaultMeasurement.explainNoChange(overlappingFaults: []) : nil
             )
         }
-        return .unreachableTarget(subject)
+        return .skippedAsUnreachable(subject)
     }
 
-    private func expectedPermissions(of replicas: ReplicaPermissions, under plan: FaultPlan) -> ReplicaPermissions {
+    private func expectedPermissions(of replicas: ReplicaPermissions, under plan: FaultPlan)
+        -> ReplicaPermissions
+    {
         let denied = plan.deniedTables(in: self.region)
         var permissions = replicas
         for name in replicas.keys where replicas[name] != .lost {
@@ -88,7 +95,8 @@ import Topology
         guard !replicas.isEmpty else { return "no global table replicas" }
         let parts = [Permission.denied, .lost].compactMap { permission -> String? in
             let names = replicas.filter { $1 == permission }.keys.sorted()
-            return names.isEmpty ? nil : "\(permission.rawValue): \(NameList.format(names, max: 4))"
+            return names.isEmpty
+                ? nil : "\(permission.rawValue): \(NameListFormatter.format(names, max: 4))"
         }
         return parts.isEmpty ? Permission.authorized.rawValue : parts.joined(separator: "; ")
     }

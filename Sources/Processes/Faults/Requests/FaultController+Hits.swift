@@ -14,7 +14,7 @@ extension FaultController {
         _ = await MainLoop.concurrentMap(Array(names)) { name in
             let node = self.processes.nodes.last { $0.name == name }
             let source = self.settings.currentProcess(of: node)
-            var hits: RuleHits?
+            var hits: FaultRuleStatusList?
             if node?.shouldRespond != false {
                 hits = await self.cluster.http.call(
                     node == nil ? GatewayAPI.requestHits : NodeAPI.deliveryHits,
@@ -25,16 +25,26 @@ extension FaultController {
             let current = self.settings.currentProcess(of: node)
             for active in self.scheduler.faults {
                 let rules = current == source ? hits?.rules : nil
-                active.hitCounter.recordPolledCounts(from: current, rules: rules?.filter { active.matchesName($0.id) })
+                active.hitCounter.recordPolledCounts(
+                    from: current,
+                    rules: rules?.filter { active.matchesName($0.id) }
+                )
             }
         }
     }
 
     /// Records the result of sending rules to a process; `hits` is nil if it did not confirm them.
-    func recordRuleHits(_ hits: RuleHits?, after rules: [RequestRule], from source: RuleEnforcingProcess) {
+    func recordRuleHits(
+        _ hits: FaultRuleStatusList?,
+        after rules: [RequestFaultSpec],
+        from source: FaultRuleProcessID
+    ) {
         for active in self.scheduler.faults where active.fault.rule != nil {
             guard let hits else {
-                active.hitCounter.markRulesUnconfirmed(source, ids: rules.map(\.id).filter(active.matchesName))
+                active.hitCounter.markRulesUnconfirmed(
+                    source,
+                    ids: rules.map(\.id).filter(active.matchesName)
+                )
                 continue
             }
             active.hitCounter.recordConfirmedRules(
@@ -48,7 +58,9 @@ extension FaultController {
     /// Reports an active fault, or one that selected requests and has ended recently.
     public func faultStatus(of id: String) async throws(APIError) -> FaultStatus {
         guard
-            let active = (self.scheduler.faults + self.endedRules).first(where: { $0.matchesName(id) })
+            let active = (self.scheduler.faults + self.endedRules).first(where: {
+                $0.matchesName(id)
+            })
         else { throw self.notActiveError(id) }
         if active.end == nil, active.fault.rule != nil { await self.refreshRuleHitCounts() }
         var status = active.status(now: self.cluster.loop.now)

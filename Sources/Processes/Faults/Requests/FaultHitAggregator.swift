@@ -1,7 +1,7 @@
 public import ControlAPI
 
 /// A process that applies rules and counts their hits.
-public struct RuleEnforcingProcess: Hashable, Sendable {
+public struct FaultRuleProcessID: Hashable, Sendable {
     /// `the gateway`, or the name of a node.
     public var name: String
     /// Changes with each start of the process, which resets its counters.
@@ -18,14 +18,14 @@ public struct RuleEnforcingProcess: Hashable, Sendable {
 /// keeps the hits that it has seen, and gives the reason in place of the counters.
 public struct FaultHitAggregator: Sendable {
     private struct Entry {
-        var source: RuleEnforcingProcess
-        var status: RuleStatus
+        var source: FaultRuleProcessID
+        var status: FaultRuleStatus
         var isCurrent = true
     }
 
     /// The rules that processes still have, as far as the supervisor knows.
     private var installedRules: [Entry] = []
-    private var removedRuleTotals = RuleStatus()
+    private var removedRuleTotals = FaultRuleStatus()
     /// Why some counters are permanently missing.
     private var lossReason: String?
 
@@ -36,10 +36,15 @@ public struct FaultHitAggregator: Sendable {
     public var sourceNames: Set<String> { Set(self.installedRules.map(\.source.name)) }
 
     /// Records the response to a change of rules, which lists those that remain and were removed.
-    public mutating func recordConfirmedRules(from source: RuleEnforcingProcess, rules: [RuleStatus], removed: [RuleStatus]) {
+    public mutating func recordConfirmedRules(
+        from source: FaultRuleProcessID,
+        rules: [FaultRuleStatus],
+        removed: [FaultRuleStatus]
+    ) {
         self.handleRestartIfAny(of: source)
         let reported = Set((rules + removed).map(\.id))
-        for entry in self.installedRules where entry.source == source && !reported.contains(entry.status.id) {
+        for entry in self.installedRules
+        where entry.source == source && !reported.contains(entry.status.id) {
             self.lossReason = "the final counters of \(source.name) were not received"
             self.removedRuleTotals.mergeCounts(entry.status, keeping: Self.hitsMax)
         }
@@ -49,11 +54,13 @@ public struct FaultHitAggregator: Sendable {
     }
 
     /// Records that a change with these rules got no response, and may have been applied.
-    public mutating func markRulesUnconfirmed(_ source: RuleEnforcingProcess, ids: [String]) {
+    public mutating func markRulesUnconfirmed(_ source: FaultRuleProcessID, ids: [String]) {
         self.handleRestartIfAny(of: source)
         for id in ids
         where !self.installedRules.contains(where: { $0.source == source && $0.status.id == id }) {
-            self.installedRules.append(Entry(source: source, status: RuleStatus { $0.id = id }))
+            self.installedRules.append(
+                Entry(source: source, status: FaultRuleStatus { $0.id = id })
+            )
         }
         self.recordPolledCounts(from: source, rules: nil)
     }
@@ -61,7 +68,10 @@ public struct FaultHitAggregator: Sendable {
     /// Records a poll of a process; `rules` is nil if it did not respond.
     ///
     /// A poll can overtake a change, so it neither adds nor removes a rule.
-    public mutating func recordPolledCounts(from source: RuleEnforcingProcess, rules: [RuleStatus]?) {
+    public mutating func recordPolledCounts(
+        from source: FaultRuleProcessID,
+        rules: [FaultRuleStatus]?
+    ) {
         self.handleRestartIfAny(of: source)
         for index in self.installedRules.indices where self.installedRules[index].source == source {
             let known = self.installedRules[index].status
@@ -73,32 +83,38 @@ public struct FaultHitAggregator: Sendable {
         }
     }
 
-    private mutating func handleRestartIfAny(of source: RuleEnforcingProcess) {
+    private mutating func handleRestartIfAny(of source: FaultRuleProcessID) {
         for index in self.installedRules.indices
-        where self.installedRules[index].source.name == source.name && self.installedRules[index].source != source {
+        where self.installedRules[index].source.name == source.name
+            && self.installedRules[index].source != source
+        {
             let status = self.installedRules[index].status
             self.lossReason = "\(source.name) exited and lost its counters"
             self.removedRuleTotals.mergeCounts(status, keeping: Self.hitsMax)
-            self.installedRules[index] = Entry(source: source, status: RuleStatus { $0.id = status.id })
+            self.installedRules[index] = Entry(
+                source: source,
+                status: FaultRuleStatus { $0.id = status.id }
+            )
         }
     }
 
     /// The sum so far; after the fault's end, no process may still have its rule.
-    public func totalHits(hasEnded: Bool) -> RequestHits {
+    public func totalHits(hasEnded: Bool) -> RequestFaultHits {
         var sum = self.removedRuleTotals
         for entry in self.installedRules { sum.mergeCounts(entry.status, keeping: Self.hitsMax) }
         let silent = self.installedRules.first { hasEnded || !$0.isCurrent }
-        return RequestHits {
+        return RequestFaultHits {
             ($0.hits, $0.skipReason) = (sum.hits, sum.skipReason)
-            $0.unknown = self.lossReason ?? silent.map { "\($0.source.name) did not report its counters" }
+            $0.unknown =
+                self.lossReason ?? silent.map { "\($0.source.name) did not report its counters" }
             guard $0.unknown == nil else { return }
             ($0.matched, $0.hitCount, $0.skipped) = (sum.matched, sum.hitCount, sum.skipped)
         }
     }
 }
 
-extension RuleStatus {
-    fileprivate mutating func mergeCounts(_ other: RuleStatus, keeping hitsMax: Int) {
+extension FaultRuleStatus {
+    fileprivate mutating func mergeCounts(_ other: FaultRuleStatus, keeping hitsMax: Int) {
         self.matched += other.matched
         self.hitCount += other.hitCount
         self.skipped += other.skipped

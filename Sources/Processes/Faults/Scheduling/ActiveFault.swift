@@ -66,18 +66,18 @@ public import FaultModel
     /// Occurrences that were skipped because the supervisor did not run in time.
     var skipped = 0
     /// The measurements that verify the start, or nil until its probes have finished.
-    public var startMeasurements: [Measurement]?
+    public var startMeasurements: [FaultMeasurement]?
     /// The probes of the heal, until they have run.
     var healProbes: [FaultEffectProbe] = []
-    public var healMeasurements: [Measurement] = []
+    public var healMeasurements: [FaultMeasurement] = []
     /// Why the latest attempt to heal the fault failed.
     public var problem: String?
     /// Whether any attempt to heal the fault has failed.
     var hasFailedHeal = false
     /// Set when the heal begins.
-    public var ending: FaultStatus.End?
+    public var ending: FaultStatus.EndReason?
     /// Set when the heal is confirmed, and the fault is no longer listed.
-    public var end: FaultStatus.End?
+    public var end: FaultStatus.EndReason?
     /// Opens when ``end`` is set.
     let unlisted = Latch()
     /// Opens when the heal has finished or an attempt has failed; a failed attempt replaces it.
@@ -125,10 +125,15 @@ public import FaultModel
             ($0.title, $0.wipes) = (self.fault.title, self.fault.wipes)
             $0.ageMs = Self.elapsedMilliseconds(from: self.first.startedAt, to: now)
             $0.remainingMs = end.map { Self.elapsedMilliseconds(from: now, to: $0) }
-            ($0.measuring, $0.healing) = (self.startMeasurements == nil, self.ending != nil && self.end == nil)
+            ($0.measuring, $0.healing) = (
+                self.startMeasurements == nil, self.ending != nil && self.end == nil
+            )
             ($0.measurements, $0.problem) = (self.startMeasurements ?? [], self.problem)
             $0.active = latest.endedAt == nil
-            $0.activeMs = Self.elapsedMilliseconds(from: latest.startedAt, to: latest.endedAt ?? now)
+            $0.activeMs = Self.elapsedMilliseconds(
+                from: latest.startedAt,
+                to: latest.endedAt ?? now
+            )
             $0.startDelayMs = latest.appliedAt.map {
                 Self.elapsedMilliseconds(from: latest.plannedStart, to: $0)
             }

@@ -27,14 +27,14 @@ public enum FaultEvent {
     var targets: FaultTargetResolver { get }
 
     /// Finds the node that the target `leader` stands for now.
-    func findLeaderNode(for leader: FaultSpec.Leader) async throws(FaultError) -> Int
+    func findLeaderNode(for leader: FaultSpec.LeaderTarget) async throws(FaultError) -> Int
 
     /// Checks the preconditions that need a request to a node.
     func prepareInjection(of fault: Fault) async throws(FaultError) -> PreFaultState
     /// Checks the preconditions that must hold at the instant of the start.
     func checkPreconditions(of fault: Fault) throws(FaultError)
     /// Collects the counters of processes that the fault is about to make unreachable.
-    func collectCounters(before fault: Fault) async
+    func collectProcessMetrics(before fault: Fault) async
     /// Returns the probes for a change of the plan, before any process has seen that change.
     func makeProbes(for fault: Fault, change: FaultPlanChange) -> [FaultEffectProbe]
 

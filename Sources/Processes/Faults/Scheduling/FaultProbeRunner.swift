@@ -7,9 +7,9 @@ import Primitives
 public struct FaultEffectProbe: Sendable {
     /// Names the probe in the output if the fault ends before the probe does.
     public let subject: String
-    public let run: @MainLoop () async -> [Measurement]
+    public let run: @MainLoop () async -> [FaultMeasurement]
 
-    public init(_ subject: String, run: @escaping @MainLoop () async -> [Measurement]) {
+    public init(_ subject: String, run: @escaping @MainLoop () async -> [FaultMeasurement]) {
         self.subject = subject
         self.run = run
     }
@@ -32,7 +32,7 @@ public struct FaultPlanChange: Sendable {
 /// The information collected from the nodes before a fault starts.
 public struct PreFaultState: Sendable {
     /// The data that a forced wipe destroys, for the fault's report.
-    public var losses: [Measurement] = []
+    public var losses: [FaultMeasurement] = []
     /// The incarnation of each node that is about to lose its disk.
     var incarnations: [Int: Int] = [:]
     /// The node that the target `leader` stood for.
@@ -65,8 +65,9 @@ public struct PreFaultState: Sendable {
     }
 
     /// Runs the probes of a fault concurrently, until they finish or `limit` opens.
-    public func runProbes(_ probes: [FaultEffectProbe], of fault: Int, until limit: Latch? = nil) async
-        -> [Measurement]
+    public func runProbes(_ probes: [FaultEffectProbe], of fault: Int, until limit: Latch? = nil)
+        async
+        -> [FaultMeasurement]
     {
         self.markFaultBusy(fault)
         defer { self.unmarkFaultBusy(fault) }
@@ -78,9 +79,9 @@ public struct PreFaultState: Sendable {
 
     /// Runs one probe; `fault` is nil if it verifies something other than a fault.
     public func runProbe(_ probe: FaultEffectProbe, of fault: Int?, until limit: Latch? = nil) async
-        -> [Measurement]
+        -> [FaultMeasurement]
     {
-        var measurements: [Measurement] = []
+        var measurements: [FaultMeasurement] = []
         for _ in 0..<Self.attemptsMax where limit?.isOpen != true {
             let before = (self.revision, self.host.processIDs)
             measurements = await probe.run()

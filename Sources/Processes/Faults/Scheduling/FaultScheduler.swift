@@ -61,14 +61,14 @@ public import Topology
 
     /// Starts a fault now or at the request's `atNs`, and returns when its probes have finished.
     ///
-    /// It rolls back a fault that does not take effect. Nothing happens if `isRequested` returns false
+    /// It rolls back a fault that does not take effect. Nothing happens if `isWanted` returns false
     /// at the start.
     public func inject(
         _ request: FaultRequest,
         isWanted: @escaping @MainLoop () -> Bool
     ) async throws(FaultError) -> ActiveFault {
         var request = request
-        request.spec = request.spec.seeded(with: .random(in: 1..<1_000_000_000))
+        request.spec = request.spec.withDefaultSeed(.random(in: 1..<1_000_000_000))
         let (active, probes) = try await self.startFirstOccurrence(of: request, isWanted: isWanted)
         let first = active.first
         if first.failure == nil, !active.fault.hasDuration { await first.recovered.wait() }
@@ -78,7 +78,8 @@ public import Topology
             }
             let limit = active.fault.hasDuration ? first.lifted : nil
             let measurements = await self.prober.runProbes(probes, of: active.id, until: limit)
-            active.startMeasurements = try measurements.requireAllPassed() + active.preparation.losses
+            active.startMeasurements =
+                try measurements.requireAllPassed() + active.preparation.losses
         } catch {
             active.startMeasurements = error.measurements
             throw await self.rollBack(active, after: error)
@@ -96,7 +97,8 @@ public import Topology
         isWanted: @escaping @MainLoop () -> Bool
     ) async throws(FaultError) -> (ActiveFault, [FaultEffectProbe]) {
         var leader: Int?
-        if let wanted = request.spec.leader, request.spec.targets.contains(FaultSpec.Leader.target)
+        if let wanted = request.spec.leader,
+            request.spec.targets.contains(FaultSpec.LeaderTarget.target)
         {
             leader = try await self.host.findLeaderNode(for: wanted)
         }
@@ -109,32 +111,41 @@ public import Topology
         var preparation = try await self.host.prepareInjection(of: fault)
         preparation.leader = leader
         if let planned {
-            self.collectCounters(before: fault, at: planned)
+            self.collectProcessMetrics(before: fault, at: planned)
         } else {
-            await self.host.collectCounters(before: fault)
+            await self.host.collectProcessMetrics(before: fault)
         }
         // A fault that starts late keeps its length.
         let origin = max(planned ?? 0, self.loop.now)
-        let result: Result<(ActiveFault, [FaultEffectProbe]), FaultError> = await withCheckedContinuation {
-            continuation in
-            self.timers.schedule(at: origin) { [preparation] in
-                do throws(FaultError) {
-                    guard isWanted() else { throw FaultError("the request was cancelled") }
-                    let times = (planned ?? origin, origin)
-                    let active = try self.registerFault(request, schedule: schedule, preparation: preparation, times: times)
-                    continuation.resume(returning: .success((active, self.startOccurrence(of: active))))
-                } catch {
-                    continuation.resume(returning: .failure(error))
+        let result: Result<(ActiveFault, [FaultEffectProbe]), FaultError> =
+            await withCheckedContinuation {
+                continuation in
+                self.timers.schedule(at: origin) { [preparation] in
+                    do throws(FaultError) {
+                        guard isWanted() else { throw FaultError("the request was cancelled") }
+                        let times = (planned ?? origin, origin)
+                        let active = try self.registerFault(
+                            request,
+                            schedule: schedule,
+                            preparation: preparation,
+                            times: times
+                        )
+                        continuation.resume(
+                            returning: .success((active, self.startOccurrence(of: active)))
+                        )
+                    } catch {
+                        continuation.resume(returning: .failure(error))
+                    }
                 }
             }
-        }
         let (active, probes) = try result.get()
         await active.first.applied.wait()
         return (active, probes)
     }
 
     /// Resolves a request against the cluster's current members.
-    private func resolveTargets(of request: FaultRequest, leader: Int?) throws(FaultError) -> Fault {
+    private func resolveTargets(of request: FaultRequest, leader: Int?) throws(FaultError) -> Fault
+    {
         var targets = self.host.targets
         targets.leader = leader
         if let leader, targets.topology.nodes[leader].isGone {
@@ -154,9 +165,11 @@ public import Topology
     }
 
     @discardableResult
-    private func collectCounters(before fault: Fault, at start: UInt64) -> OrderedTimerQueue.TimerID {
+    private func collectProcessMetrics(before fault: Fault, at start: UInt64)
+        -> OrderedTimerQueue.TimerID
+    {
         self.timers.schedule(at: start - min(start, Self.collectionLead)) {
-            MainLoop.startTask { await self.host.collectCounters(before: fault) }
+            MainLoop.startTask { await self.host.collectProcessMetrics(before: fault) }
         }
     }
 
@@ -226,15 +239,20 @@ public import Topology
             active.timerIDs = [self.timers.schedule(at: end) { self.expireOccurrence(of: active) }]
         }
         self.prober.markFaultBusy(active.id)
-        MainLoop.startTask { [scope] in await self.confirmStart(of: active, occurrence: occurrence, scope: scope) }
+        MainLoop.startTask { [scope] in
+            await self.confirmFaultStarted(of: active, occurrence: occurrence, scope: scope)
+        }
         // A restart releases nodes from other faults.
         if !fault.hasDuration {
-            self.endFaults(self.faultsWithoutTargets.filter { !$0.schedule.repeats }, as: .restarted)
+            self.endFaults(
+                self.faultsWithoutTargets.filter { !$0.schedule.repeats },
+                as: .restarted
+            )
         }
         return probes
     }
 
-    private func confirmStart(
+    private func confirmFaultStarted(
         of active: ActiveFault,
         occurrence: FaultOccurrence,
         scope: FaultScope
@@ -272,14 +290,16 @@ public import Topology
         self.removeFromPlan([active])
         let due = active.origin + active.schedule.startOffset(ofOccurrence: next)
         active.timerIDs = [
-            self.collectCounters(before: active.fault, at: due),
+            self.collectProcessMetrics(before: active.fault, at: due),
             self.timers.schedule(at: due) { self.startNextOccurrence(of: active) },
         ]
         guard let wanted = active.request.spec.leader else { return }
         // A lookup that fails or is late leaves the earlier leader as the target.
         let lookup = self.timers.schedule(at: due - min(due, Self.collectionLead)) {
             MainLoop.startTask {
-                if let node = try? await self.host.findLeaderNode(for: wanted) { active.leader.next = node }
+                if let node = try? await self.host.findLeaderNode(for: wanted) {
+                    active.leader.next = node
+                }
             }
         }
         active.timerIDs.append(lookup)
@@ -296,7 +316,9 @@ public import Topology
             return self.endFaults([active], as: .byItself)
         }
         active.leader.current = active.leader.next
-        guard let fault = try? self.resolveTargets(of: active.request, leader: active.leader.current) else {
+        guard
+            let fault = try? self.resolveTargets(of: active.request, leader: active.leader.current)
+        else {
             return self.endFaults([active], as: .removed)
         }
         let due = active.origin + active.schedule.startOffset(ofOccurrence: number)
@@ -332,7 +354,8 @@ public import Topology
     /// It returns when each heal is verified, or an attempt has failed and is being retried.
     ///
     /// - Returns: the listed faults among them, the latest first.
-    public func healFaults(_ faults: [ActiveFault]? = nil, as end: FaultStatus.End = .healed) async
+    public func healFaults(_ faults: [ActiveFault]? = nil, as end: FaultStatus.EndReason = .healed)
+        async
         -> [ActiveFault]
     {
         guard !self.host.isStopping else { return [] }
@@ -345,7 +368,7 @@ public import Topology
     }
 
     /// Ends faults permanently, unless they are already ending.
-    private func endFaults(_ faults: [ActiveFault], as end: FaultStatus.End) {
+    private func endFaults(_ faults: [ActiveFault], as end: FaultStatus.EndReason) {
         let faults = faults.filter { $0.ending == nil }
         for active in faults {
             active.ending = end
@@ -358,10 +381,12 @@ public import Topology
     /// Takes the latest occurrences of these faults out of the plan.
     private func removeFromPlan(_ faults: [ActiveFault]) {
         let former = self.plan
-        for active in faults { self.plan.removeKeepingEndpoint(fault: active.id) }
+        for active in faults { self.plan.removeExceptEndpointOutage(fault: active.id) }
         for active in faults {
             active.occurrence.liftedAt = self.loop.now
-            guard active.fault.hasDuration, [.healed, .byItself].contains(active.ending) else { continue }
+            guard active.fault.hasDuration, [.healed, .byItself].contains(active.ending) else {
+                continue
+            }
             let change = self.makePlanChange(of: active, from: former)
             active.healProbes = self.host.makeProbes(for: active.fault, change: change)
         }
@@ -371,11 +396,13 @@ public import Topology
             occurrence.lifted.open()
             self.host.updateTimeline(occurrence, of: active)
             self.prober.markFaultBusy(active.id)
-            MainLoop.startTask { await self.confirmEnd(of: active, occurrence: occurrence, scope: scope) }
+            MainLoop.startTask {
+                await self.confirmFaultEnded(of: active, occurrence: occurrence, scope: scope)
+            }
         }
     }
 
-    private func confirmEnd(
+    private func confirmFaultEnded(
         of active: ActiveFault,
         occurrence: FaultOccurrence,
         scope: FaultScope
@@ -395,7 +422,11 @@ public import Topology
         }
         if scope.hasProcesses, active.occurrence === occurrence {
             self.plan.remove(fault: active.id)
-            await self.sendHealUntilConfirmed(to: FaultScope(endpoints: scope.endpoints), of: active, occurrence: occurrence)
+            await self.sendHealUntilConfirmed(
+                to: FaultScope(endpoints: scope.endpoints),
+                of: active,
+                occurrence: occurrence
+            )
         }
         occurrence.endedAt = occurrence.endedAt ?? self.loop.now
         await occurrence.startRecorded.wait()
@@ -452,7 +483,10 @@ public import Topology
             self.host.updateTimeline(occurrence, of: active)
         }
         if let problem = active.problem, !self.host.isStopping {
-            await self.host.recordEvent(.failed("\(active.name) has ended, but \(problem)"), of: active)
+            await self.host.recordEvent(
+                .failed("\(active.name) has ended, but \(problem)"),
+                of: active
+            )
         } else if !active.hasFailedHeal {
             self.recent.removeAll { $0 === active }
         }
@@ -470,17 +504,24 @@ public import Topology
     /// A node that joins an isolated region is isolated too. A fault without any target ends.
     public func updateTopology(_ topology: Topology) {
         let former = self.plan
-        self.plan = former.rebased(on: topology)
+        self.plan = former.withTopology(topology)
         for active in self.running
         where active.occurrence.liftedAt == nil && former.contains(fault: active.id) {
-            guard let fault = try? self.resolveTargets(of: active.request, leader: active.leader.current)
+            guard
+                let fault = try? self.resolveTargets(
+                    of: active.request,
+                    leader: active.leader.current
+                )
             else {
                 continue
             }
             active.fault = fault
             fault.addEffects(active.id, as: active.occurrence.name, into: &self.plan)
         }
-        self.endFaults(self.faultsWithoutTargets.filter { former.contains(fault: $0.id) }, as: .removed)
+        self.endFaults(
+            self.faultsWithoutTargets.filter { former.contains(fault: $0.id) },
+            as: .removed
+        )
     }
 
     /// Releases a DAX node that has left the cluster from all faults.

@@ -18,7 +18,7 @@ extension ClientConnection {
         }
         guard emulation.settings.emulator == .moto else { return false }
         if let source = self.operation,
-            let body = AccountTranslation.fromMoto.translateBody(source.bytes[source.body])
+            let body = ARNAccountRewriter.fromMoto.translateBody(source.bytes[source.body])
         {
             _ = self.replaceBody(with: body)
         }
@@ -32,7 +32,12 @@ extension ClientConnection {
             guard self.isWaiting else { return }
             guard failure == nil, self.gateway.port(of: region) != nil else {
                 let cause = failure ?? "it did not start"
-                return self.fail(with: .rejected(status: 400, message: "Cannot add the region \(region): \(cause)"))
+                return self.fail(
+                    with: .rejected(
+                        status: 400,
+                        message: "Cannot add the region \(region): \(cause)"
+                    )
+                )
             }
             self.routeRequest()
         }
@@ -40,7 +45,11 @@ extension ClientConnection {
     }
 
     /// Resends a rejected request or rewrites its response; returns false if neither applies.
-    func interceptResponse(for emulation: EmulatorCompatibility, status: Int, body: ArraySlice<UInt8>) -> Bool {
+    func interceptResponse(
+        for emulation: EmulatorCompatibility,
+        status: Int,
+        body: ArraySlice<UInt8>
+    ) -> Bool {
         let error = status == 400 ? try? JSONValue(parsing: Array(body)) : nil
         if error?.errorName == "ValidationException" {
             return self.tolerateValidationError(error?.errorMessage ?? "", for: emulation)
@@ -49,19 +58,25 @@ extension ClientConnection {
         guard status == 200 else { return false }
         var rewritten: JSONValue?
         if emulation.settings.emulator == .moto {
-            rewritten = AccountTranslation.toMoto.translateBody(body)
+            rewritten = ARNAccountRewriter.toMoto.translateBody(body)
         } else if emulation.indexDelays != nil, self.operationName.hasSuffix("Table"),
             let response = try? JSONValue(parsing: Array(body))
         {
             let (request, now) = (self.json, self.gateway.loop.now)
-            rewritten = emulation.indexDelays?.applyTransientStatuses(to: response, request: request, now: now)
+            rewritten = emulation.indexDelays?.applyTransientStatuses(
+                to: response,
+                request: request,
+                now: now
+            )
         }
         guard let rewritten else { return false }
         self.respond(status: 200, contentType: .amazonJSON, body: rewritten.serialized())
         return true
     }
 
-    private func tolerateValidationError(_ message: String, for emulation: EmulatorCompatibility) -> Bool {
+    private func tolerateValidationError(_ message: String, for emulation: EmulatorCompatibility)
+        -> Bool
+    {
         let (operation, request) = (self.operationName, self.json)
         guard self.repairs.count < Self.repairsMax, !self.isFromDashboard,
             let (rule, remedy) = EmulatorLeniencyRule.findMatch(
@@ -73,7 +88,7 @@ extension ClientConnection {
         else { return false }
         let table = RequestSummary(operation: operation, body: request).tables.min() ?? ""
         self.repairs.append(
-            ToleratedRequests.Entry {
+            ToleratedInvalidRequests.Entry {
                 ($0.rule, $0.operation) = (rule.name, operation)
                 $0.table = String(table.unicodeScalars.prefix(Self.textLengthMax))
                 $0.reason = String(message.unicodeScalars.prefix(Self.textLengthMax))
@@ -99,11 +114,15 @@ extension ClientConnection {
             )
         }
         // Launchers poll this page to learn that the server is ready.
-        if self.method != .post, self.path.count <= "/moto-api/".count { return respondWithStatus(200, "ok") }
-        guard self.method == .post, self.path == Emulator.resetPath else {
-            return respondWithStatus(404, "Atoll serves only POST \(Emulator.resetPath)")
+        if self.method != .post, self.path.count <= "/moto-api/".count {
+            return respondWithStatus(200, "ok")
         }
-        guard !self.isFromBrowser else { return respondWithStatus(403, "a web page cannot reset the cluster") }
+        guard self.method == .post, self.path == ThirdPartyEmulator.resetPath else {
+            return respondWithStatus(404, "Atoll serves only POST \(ThirdPartyEmulator.resetPath)")
+        }
+        guard !self.isFromBrowser else {
+            return respondWithStatus(403, "a web page cannot reset the cluster")
+        }
         ClusterReset(regionPorts: self.gateway.regions.map(\.port), on: self.gateway.loop) {
             respondWithStatus($0 == nil ? 200 : 500, $0.map { "the reset failed: \($0)" } ?? "ok")
         }.start()
@@ -112,7 +131,8 @@ extension ClientConnection {
     /// The region of the signature, and those in which the request creates replicas.
     private var namedRegions: [String] {
         let scope = self.portRegion == nil ? self.request?.credentialRegion : nil
-        let updates = self.operationName == "UpdateTable" ? self.json.arrayMember("ReplicaUpdates") : []
+        let updates =
+            self.operationName == "UpdateTable" ? self.json.arrayMember("ReplicaUpdates") : []
         return [String(decoding: self.bytes[scope ?? 0..<0], as: UTF8.self)]
             + updates.compactMap { $0["Create"]?["RegionName"]?.string }
     }

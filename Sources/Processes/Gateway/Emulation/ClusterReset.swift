@@ -24,7 +24,9 @@ final class ClusterReset {
             if let name = page.arrayMember("TableNames").first { return self.delete(table: name) }
             self.callDynamoDB("ListBackups", body: [:]) { page in
                 if let arn = page.arrayMember("BackupSummaries").first?["BackupArn"] {
-                    return self.callDynamoDB("DeleteBackup", body: ["BackupArn": arn]) { _ in self.start() }
+                    return self.callDynamoDB("DeleteBackup", body: ["BackupArn": arn]) { _ in
+                        self.start()
+                    }
                 }
                 self.ports.removeFirst()
                 self.start()
@@ -46,7 +48,11 @@ final class ClusterReset {
         }
     }
 
-    private func callDynamoDB(_ operation: String, body: JSONValue, then: @escaping (JSONValue) -> Void) {
+    private func callDynamoDB(
+        _ operation: String,
+        body: JSONValue,
+        then: @escaping (JSONValue) -> Void
+    ) {
         guard self.loop.now < self.deadline else { return self.done("it timed out") }
         let bytes = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
             .serialize(body: body.serialized())

@@ -5,15 +5,15 @@ import JSON
 
 /// The settings of a gateway that behaves like another emulator.
 public struct EmulationSettings: Sendable {
-    let emulator: Emulator
+    let emulator: ThirdPartyEmulator
     /// Whether descriptions report changes of global indexes as in progress for a while.
     public var delaysIndexes = false
     /// Returns the cluster's topology file with one more region; nil if the regions are fixed.
     public var topologyAdding: (@Sendable (_ region: String) -> (path: String, text: String)?)?
-    /// Receives the `ToleratedRequests` as JSON when the gateway stops, if there are any.
+    /// Receives the `ToleratedInvalidRequests` as JSON when the gateway stops, if there are any.
     public var saveTolerated: @Sendable ([UInt8]) -> Void = { _ in }
 
-    public init(like emulator: Emulator) { self.emulator = emulator }
+    public init(like emulator: ThirdPartyEmulator) { self.emulator = emulator }
 }
 
 /// The state of `--like` that all connections share.
@@ -23,7 +23,7 @@ final class EmulatorCompatibility {
     let settings: EmulationSettings
     let regionLauncher: RegionLauncher?
     var indexDelays: IndexStatusDelayer?
-    private(set) var tolerated = ToleratedRequests()
+    private(set) var tolerated = ToleratedInvalidRequests()
 
     init(_ settings: EmulationSettings, supervisorPort: UInt16?, on loop: EventLoop) {
         self.settings = settings
@@ -33,7 +33,7 @@ final class EmulatorCompatibility {
         }
     }
 
-    func recordToleratedRequest(_ entry: ToleratedRequests.Entry) {
+    func recordToleratedRequest(_ entry: ToleratedInvalidRequests.Entry) {
         let known = self.tolerated.requests.firstIndex {
             ($0.operation, $0.table, $0.reason) == (entry.operation, entry.table, entry.reason)
         }

@@ -40,22 +40,34 @@ final class RegionLauncher {
             guard let file = self.topology(region) else {
                 return self.finishLaunch(failure: "the cluster's topology file cannot be read")
             }
-            let spec = ChangeSpec {
+            let spec = TopologyChangeSpec {
                 ($0.kind, $0.path, $0.text, $0.replicas) = ("file", file.path, file.text, false)
             }
-            self.callSupervisor(method: "POST", request: SupervisorAPI.startChange.encodeRequest(spec)) { _ in
-                self.awaitMembershipChange { self.finishLaunch(failure: $0?.state == "failed" ? $0?.failures.first : nil) }
+            self.callSupervisor(
+                method: "POST",
+                request: SupervisorAPI.startChange.encodeRequest(spec)
+            ) { _ in
+                self.awaitMembershipChange {
+                    self.finishLaunch(failure: $0?.state == "failed" ? $0?.failures.first : nil)
+                }
             }
         }
     }
 
     /// Waits until no membership change is in progress, and passes on the latest one.
-    private func awaitMembershipChange(then resume: @escaping (ChangeStatus?) -> Void) {
-        self.callSupervisor(method: "GET", request: SupervisorAPI.change.encodeRequest(ChangeQuery())) { json in
-            let status: ChangeStatus? = try? json.decoded()
+    private func awaitMembershipChange(then resume: @escaping (TopologyChangeStatus?) -> Void) {
+        self.callSupervisor(
+            method: "GET",
+            request: SupervisorAPI.change.encodeRequest(TopologyChangeQuery())
+        ) { json in
+            let status: TopologyChangeStatus? = try? json.decoded()
             guard status?.isInProgress == true else { return resume(status) }
-            guard self.loop.now < self.deadline else { return self.finishLaunch(failure: "it timed out") }
-            self.loop.startTimer(afterNanoseconds: Self.pollInterval) { self.awaitMembershipChange(then: resume) }
+            guard self.loop.now < self.deadline else {
+                return self.finishLaunch(failure: "it timed out")
+            }
+            self.loop.startTimer(afterNanoseconds: Self.pollInterval) {
+                self.awaitMembershipChange(then: resume)
+            }
         }
     }
 
@@ -66,12 +78,15 @@ final class RegionLauncher {
     ) {
         let bytes = HTTPRequestBuilder.controlRequest(method, request.target, host: "127.0.0.1")
             .serialize(body: request.body?.serialized() ?? [])
-        self.loop.sendHTTPRequest(bytes, port: self.supervisorPort, timeout: Self.timeout) { result in
+        self.loop.sendHTTPRequest(bytes, port: self.supervisorPort, timeout: Self.timeout) {
+            result in
             let response = try? result.get()
             if response?.status == 200 { return resume(response?.json ?? .null) }
             // `atoll local` accepts requests before its supervisor does.
             guard response == nil || response?.status == 503, self.loop.now < self.deadline else {
-                return self.finishLaunch(failure: response?.json?["error"]?.string ?? "no supervisor responds")
+                return self.finishLaunch(
+                    failure: response?.json?["error"]?.string ?? "no supervisor responds"
+                )
             }
             self.loop.startTimer(afterNanoseconds: Self.pollInterval) {
                 self.callSupervisor(method: method, request: request, then: resume)

@@ -34,7 +34,12 @@ final class LogEntrySpans {
 
     init(_ tools: NodeTracingContext) { self.tools = tools }
 
-    func beginEntrySpans(ticket: UInt64, position: LogPosition, for parents: [TraceContext], at now: UInt64) {
+    func beginEntrySpans(
+        ticket: UInt64,
+        position: LogPosition,
+        for parents: [TraceContext],
+        at now: UInt64
+    ) {
         var entry = Entry(position: position, spans: [])
         for parent in parents where self.tools.canOpenSpan(openCount: self.count) {
             var span = self.tools.tracer.startSpan("log", kind: .internal, under: parent, at: now)
@@ -50,7 +55,9 @@ final class LogEntrySpans {
 
     /// Ends an entry's spans, and returns its position and first parent if it was traced.
     @discardableResult
-    func endEntrySpans(_ ticket: UInt64, isApplied: Bool, at now: UInt64) -> (LogPosition, TraceContext)? {
+    func endEntrySpans(_ ticket: UInt64, isApplied: Bool, at now: UInt64) -> (
+        LogPosition, TraceContext
+    )? {
         guard let entry = self.entries.removeValue(forKey: ticket) else { return nil }
         let partition = entry.position.partition
         self.tickets[partition]?.removeAll { $0.ticket == ticket }
@@ -78,7 +85,12 @@ final class LogEntrySpans {
             }
             self.entries[ticket]?.followers.append(follower)
             for (log, _) in entry.spans where self.tools.canOpenSpan(openCount: self.count) {
-                var span = self.tools.tracer.startSpan("append", kind: .internal, under: log.context, at: now)
+                var span = self.tools.tracer.startSpan(
+                    "append",
+                    kind: .internal,
+                    under: log.context,
+                    at: now
+                )
                 span.setAttribute("atoll.peer", self.tools.nodeName(of: follower))
                 self.appends[partition, default: []].append(
                     FollowerAppend(index: index, follower: follower, span: span)
@@ -88,9 +100,16 @@ final class LogEntrySpans {
         }
     }
 
-    func endAppendSpans(through index: UInt64, in partition: PartitionID, by node: NodeID, at now: UInt64)
-    {
-        for span in self.removeAppendSpans(of: partition, where: { $0.follower == node && $0.index <= index }) {
+    func endAppendSpans(
+        through index: UInt64,
+        in partition: PartitionID,
+        by node: NodeID,
+        at now: UInt64
+    ) {
+        for span in self.removeAppendSpans(
+            of: partition,
+            where: { $0.follower == node && $0.index <= index }
+        ) {
             self.tools.tracer.endSpan(span, at: now)
         }
     }
@@ -106,7 +125,10 @@ final class LogEntrySpans {
         }
     }
 
-    private func removeAppendSpans(of partition: PartitionID, where isOver: (FollowerAppend) -> Bool) -> [Span] {
+    private func removeAppendSpans(
+        of partition: PartitionID,
+        where isOver: (FollowerAppend) -> Bool
+    ) -> [Span] {
         let spans = self.appends.removeElements(from: partition, where: isOver).map(\.span)
         self.count -= spans.count
         return spans

@@ -37,11 +37,17 @@ final class NodeTracer {
         ]
         self.loop = loop
         self.tracer = Tracer(settings, resource: resource.map { .init($0, .text($1)) }, on: loop)
-        let tools = NodeTracingContext(tracer: self.tracer, loop: loop, topology: topology, send: mark)
+        let tools = NodeTracingContext(
+            tracer: self.tracer,
+            loop: loop,
+            topology: topology,
+            send: mark
+        )
         self.requests = RequestSpans(tools)
         self.entries = LogEntrySpans(tools)
         self.changes = ReplicationSpans(tools)
-        loop.startTimer(afterNanoseconds: Self.sweepInterval, everyNanoseconds: Self.sweepInterval) {
+        loop.startTimer(afterNanoseconds: Self.sweepInterval, everyNanoseconds: Self.sweepInterval)
+        {
             [unowned self] in self.abandonStaleSpans(isClosing: false)
         }
     }
@@ -49,7 +55,7 @@ final class NodeTracer {
     var status: NodeAPI.TraceStatus { self.tracer.status }
 
     /// Traces an event before the core receives it.
-    func traceEvent(_ event: Event, at now: UInt64) {
+    func traceEvent(_ event: NodeEvent, at now: UInt64) {
         if case .operation(let operation, let origin) = event {
             return self.requests.recordSubmission(operation, from: origin, at: now)
         }
@@ -58,9 +64,14 @@ final class NodeTracer {
         case .trace(let mark):
             let parent = TraceContext(trace: mark.trace, span: mark.parent)
             switch mark.subject {
-            case .call(let call): self.requests.beginSpan(for: .peer(sender, call: call), parent: parent, at: now)
+            case .call(let call):
+                self.requests.beginSpan(for: .peer(sender, call: call), parent: parent, at: now)
             case .change(let source, let partition, let ordinal, let key):
-                let change = ReplicationSpans.TracedChange(partition: partition, ordinal: ordinal, key: key)
+                let change = ReplicationSpans.TracedChange(
+                    partition: partition,
+                    ordinal: ordinal,
+                    key: key
+                )
                 self.changes.beginInboundSpan(of: change, from: source, parent: parent, at: now)
             }
         case .raft(let partition, _, _, .appendResponse(let response)):
@@ -73,8 +84,8 @@ final class NodeTracer {
 
     /// Traces a committed turn's effects before they are performed, so that trace contexts reach
     /// peers first.
-    func traceEffects(_ effects: [Effect], _ node: inout Node, at now: UInt64) {
-        for record in node.takeWaitRecords() { self.traceLogEntryWait(record, node: node) }
+    func traceEffects(_ effects: [NodeSideEffect], _ node: inout Node, at now: UInt64) {
+        for record in node.takeCommitWaitEvents() { self.traceLogEntryWait(record, node: node) }
         for effect in effects {
             switch effect {
             case .send(.raft(let partition, _, _, .append(let append)), let follower):
@@ -83,7 +94,8 @@ final class NodeTracer {
                 }
                 let indexes = first.index.value...last.index.value
                 self.entries.beginAppendSpans(indexes, of: partition, to: follower, at: now)
-            case .send(.replicate(let batch), let peer): self.changes.recordBatchSent(batch, to: peer, at: now)
+            case .send(.replicate(let batch), let peer):
+                self.changes.recordBatchSent(batch, to: peer, at: now)
             case .send(.replicated(let response), let source):
                 self.changes.endInboundSpans(confirmedBy: response, from: source, at: now)
             default: self.requests.traceEffect(effect, node, at: now)
@@ -97,27 +109,46 @@ final class NodeTracer {
             let parents =
                 switch party {
                 case .request(let origin): self.requests.traceContext(of: origin).map { [$0] } ?? []
-                case .changes(let source, let response): self.changes.takeTraceContexts(for: response, from: source)
+                case .changes(let source, let response):
+                    self.changes.takeTraceContexts(for: response, from: source)
                 }
             let position = LogEntrySpans.LogPosition(partition: partition, index: index)
-            self.entries.beginEntrySpans(ticket: ticket, position: position, for: parents, at: at.nanoseconds)
+            self.entries.beginEntrySpans(
+                ticket: ticket,
+                position: position,
+                for: parents,
+                at: at.nanoseconds
+            )
         case .ended(let ticket, let isApplied, let at):
             let ended = self.entries.endEntrySpans(ticket, isApplied: isApplied, at: at.nanoseconds)
             guard let (position, parent) = ended, isApplied,
-                let owed = node.inspector.unreplicatedChange(in: position.partition, at: position.index)
+                let owed = node.inspector.unreplicatedChange(
+                    in: position.partition,
+                    at: position.index
+                )
             else { return }
-            self.changes.beginOutboundSpans(of: owed, in: position.partition, parent: parent, at: at.nanoseconds)
+            self.changes.beginOutboundSpans(
+                of: owed,
+                in: position.partition,
+                parent: parent,
+                at: at.nanoseconds
+            )
         }
     }
 
     /// Ends the spans that have timed out, or all spans if the node is closing.
     private func abandonStaleSpans(isClosing isLast: Bool) {
         let now = self.loop.now
-        func cutoffTime(_ timeout: Nanoseconds) -> UInt64 { isLast ? .max : now - min(now, timeout) }
+        func cutoffTime(_ timeout: Nanoseconds) -> UInt64 {
+            isLast ? .max : now - min(now, timeout)
+        }
         self.requests.abandonSpans(startedBefore: cutoffTime(NodeTracingContext.timeout), at: now)
         self.entries.abandonSpans(startedBefore: cutoffTime(NodeTracingContext.timeout), at: now)
         self.changes.abandonInboundSpans(before: cutoffTime(NodeTracingContext.timeout), at: now)
-        self.changes.abandonOutboundSpans(before: cutoffTime(NodeTracingContext.shipmentTimeout), at: now)
+        self.changes.abandonOutboundSpans(
+            before: cutoffTime(NodeTracingContext.shipmentTimeout),
+            at: now
+        )
     }
 
     func close() {
@@ -142,15 +173,22 @@ struct NodeTracingContext {
 
     /// Returns whether another span may be opened, and counts it as dropped if not.
     func canOpenSpan(openCount count: Int) -> Bool {
-        if count >= Self.openMax { self.tracer.countDropped() }
+        if count >= Self.openMax { self.tracer.recordDroppedSpan() }
         return count < Self.openMax
     }
 
     func nodeName(of node: NodeID) -> String { self.topology().node(node).name }
     func regionName(of region: RegionID) -> String { self.topology().region(region).name }
 
-    func propagateContext(_ subject: PeerTraceContext.Subject, of span: Span, to node: NodeID) {
-        self.send(PeerTraceContext(trace: span.context.trace, parent: span.context.span, subject), node)
+    func propagateContext(
+        _ subject: PeerTraceContext.TracedOperation,
+        of span: Span,
+        to node: NodeID
+    ) {
+        self.send(
+            PeerTraceContext(trace: span.context.trace, parent: span.context.span, subject),
+            node
+        )
     }
 
     /// Ends a span with an unknown outcome.

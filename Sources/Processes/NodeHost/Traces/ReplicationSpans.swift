@@ -47,10 +47,19 @@ final class ReplicationSpans {
 
     // MARK: Outbound
 
-    func beginOutboundSpans(of unreplicated: UnreplicatedChange, in partition: PartitionID, parent: TraceContext, at now: UInt64)
-    {
-        let change = TracedChange(partition: partition, ordinal: unreplicated.ordinal, key: unreplicated.key)
-        for region in unreplicated.regions where self.tools.canOpenSpan(openCount: self.outboundCount) {
+    func beginOutboundSpans(
+        of unreplicated: UnreplicatedChange,
+        in partition: PartitionID,
+        parent: TraceContext,
+        at now: UInt64
+    ) {
+        let change = TracedChange(
+            partition: partition,
+            ordinal: unreplicated.ordinal,
+            key: unreplicated.key
+        )
+        for region in unreplicated.regions
+        where self.tools.canOpenSpan(openCount: self.outboundCount) {
             let name = self.tools.regionName(of: region)
             var span = self.tools.tracer.startSpan(
                 "replicate to " + name,
@@ -79,7 +88,10 @@ final class ReplicationSpans {
         }
         let partition = PartitionID(batch.epoch)
         guard message.isRelayed else {
-            let stream = StreamKey(partition: partition, end: self.tools.topology().node(node).region)
+            let stream = StreamKey(
+                partition: partition,
+                end: self.tools.topology().node(node).region
+            )
             guard var list = self.outbound.removeValue(forKey: stream) else { return }
             for index in list.indices where isInBatch(list[index]) {
                 list[index].span.addEvent("shipped", at: now)
@@ -109,8 +121,10 @@ final class ReplicationSpans {
 
     func endOutboundSpans(confirmedBy response: ReplicationResponse, at now: UInt64) {
         let stream = StreamKey(partition: response.epoch, end: response.destination)
-        for open in self.outbound.removeElements(from: stream, where: { $0.change.isConfirmed(by: response) })
-        {
+        for open in self.outbound.removeElements(
+            from: stream,
+            where: { $0.change.isConfirmed(by: response) }
+        ) {
             self.outboundCount -= 1
             self.tools.tracer.endSpan(open.span, at: now)
         }
@@ -118,7 +132,8 @@ final class ReplicationSpans {
 
     func abandonOutboundSpans(before time: UInt64, at now: UInt64) {
         for stream in Array(self.outbound.keys) {
-            for open in self.outbound.removeElements(from: stream, where: { $0.span.start < time }) {
+            for open in self.outbound.removeElements(from: stream, where: { $0.span.start < time })
+            {
                 self.outboundCount -= 1
                 self.tools.abandonSpan(open.span, at: now)
             }
@@ -127,14 +142,24 @@ final class ReplicationSpans {
 
     // MARK: Inbound
 
-    func beginInboundSpan(of change: TracedChange, from source: NodeID, parent: TraceContext, at now: UInt64) {
+    func beginInboundSpan(
+        of change: TracedChange,
+        from source: NodeID,
+        parent: TraceContext,
+        at now: UInt64
+    ) {
         let stream = StreamKey(partition: change.partition, end: source)
         // Batches are resent when their acknowledgments are late.
         guard self.inbound[stream]?.contains(where: { $0.change == change }) != true,
             self.tools.canOpenSpan(openCount: self.inboundCount)
         else { return }
         let name = self.tools.regionName(of: self.tools.topology().node(source).region)
-        var span = self.tools.tracer.startSpan("apply from " + name, kind: .server, under: parent, at: now)
+        var span = self.tools.tracer.startSpan(
+            "apply from " + name,
+            kind: .server,
+            under: parent,
+            at: now
+        )
         span.setAttribute("atoll.source", name)
         self.inbound[stream, default: []].append(OpenSpan(change: change, span: span))
         self.inboundCount += 1
@@ -144,7 +169,8 @@ final class ReplicationSpans {
     /// them as proposed.
     ///
     /// Changes that already wait for an earlier entry are excluded.
-    func takeTraceContexts(for response: ReplicationResponse, from source: NodeID) -> [TraceContext] {
+    func takeTraceContexts(for response: ReplicationResponse, from source: NodeID) -> [TraceContext]
+    {
         let stream = StreamKey(partition: response.epoch, end: source)
         guard var list = self.inbound.removeValue(forKey: stream) else { return [] }
         var contexts: [TraceContext] = []
@@ -157,9 +183,16 @@ final class ReplicationSpans {
         return contexts
     }
 
-    func endInboundSpans(confirmedBy response: ReplicationResponse, from source: NodeID, at now: UInt64) {
+    func endInboundSpans(
+        confirmedBy response: ReplicationResponse,
+        from source: NodeID,
+        at now: UInt64
+    ) {
         let stream = StreamKey(partition: response.epoch, end: source)
-        for open in self.inbound.removeElements(from: stream, where: { $0.change.isConfirmed(by: response) }) {
+        for open in self.inbound.removeElements(
+            from: stream,
+            where: { $0.change.isConfirmed(by: response) }
+        ) {
             self.inboundCount -= 1
             self.tools.tracer.endSpan(open.span, at: now)
         }

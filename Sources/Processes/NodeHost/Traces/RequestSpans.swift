@@ -21,16 +21,24 @@ final class RequestSpans {
 
     init(_ tools: NodeTracingContext) { self.tools = tools }
 
-    func traceContext(of origin: OperationOrigin) -> TraceContext? { self.open[origin]?.span.context }
+    func traceContext(of origin: OperationOrigin) -> TraceContext? {
+        self.open[origin]?.span.context
+    }
 
     // MARK: Clients
 
     /// Starts the span of a fully received request, before it waits for admission.
     func beginClientRequest(_ request: HTTPRequest, bytes: [UInt8], as id: RequestID) {
         guard let header = TraceHeader.parseTraceparent(among: bytes[request.headers]),
-            header.isSampled == true, let name = Span.operationName(fromTarget: bytes[request.operation])
+            header.isSampled == true,
+            let name = Span.operationName(fromTarget: bytes[request.operation])
         else { return }
-        self.beginSpan(for: .client(id), parent: header.parent, named: name, at: self.tools.loop.now)
+        self.beginSpan(
+            for: .client(id),
+            parent: header.parent,
+            named: name,
+            at: self.tools.loop.now
+        )
         self.open[.client(id)]?.span.setAttribute("db.operation.name", name)
     }
 
@@ -69,7 +77,11 @@ final class RequestSpans {
         self.open[origin]?.span = span
     }
 
-    private func endSpan(for origin: OperationOrigin, at now: UInt64, _ describe: (inout Span) -> Void) {
+    private func endSpan(
+        for origin: OperationOrigin,
+        at now: UInt64,
+        _ describe: (inout Span) -> Void
+    ) {
         guard var request = self.open.removeValue(forKey: origin) else { return }
         for (call, span) in request.calls {
             self.callers[call] = nil
@@ -87,16 +99,35 @@ final class RequestSpans {
 
     // MARK: Other nodes
 
-    func traceEffect(_ effect: Effect, _ node: borrowing Node, at now: UInt64) {
+    func traceEffect(_ effect: NodeSideEffect, _ node: borrowing Node, at now: UInt64) {
         guard !self.open.isEmpty else { return }
         switch effect {
         case .forward(let id, _, let peer, let call):
-            self.beginPeerCallSpan(to: peer, named: "hand over", call: call, for: .client(id), at: now)
+            self.beginPeerCallSpan(
+                to: peer,
+                named: "hand over",
+                call: call,
+                for: .client(id),
+                at: now
+            )
         case .send(.statementRequest(let call, _), let peer):
-            self.beginPeerCallSpan(to: peer, named: "hand over", call: call, for: node.requester(ofCall: call), at: now)
+            self.beginPeerCallSpan(
+                to: peer,
+                named: "hand over",
+                call: call,
+                for: node.requester(ofCall: call),
+                at: now
+            )
         case .send(.work(let call, let partition, let work), let peer):
             let origin = node.requester(ofCall: call)
-            self.beginPeerCallSpan(to: peer, named: "ask to " + work.verb, call: call, for: origin, in: partition, at: now)
+            self.beginPeerCallSpan(
+                to: peer,
+                named: "ask to " + work.verb,
+                call: call,
+                for: origin,
+                in: partition,
+                at: now
+            )
         case .respond(.peer(let peer, let call), let response):
             self.endSpan(for: .peer(peer, call: call), at: now) { $0.recordOutcome(response) }
         case .send(.operationResponse(let call, let response), let peer):
@@ -112,8 +143,10 @@ final class RequestSpans {
         switch message {
         case .work(let call, _, let work):
             self.open[.peer(sender, call: call)]?.span.name = work.verb
-        case .operationResponse(let call, let response): self.endPeerCallSpan(call, at: now) { $0.recordOutcome(response) }
-        case .workDone(let call, let result): self.endPeerCallSpan(call, at: now) { $0.recordOutcome(result) }
+        case .operationResponse(let call, let response):
+            self.endPeerCallSpan(call, at: now) { $0.recordOutcome(response) }
+        case .workDone(let call, let result):
+            self.endPeerCallSpan(call, at: now) { $0.recordOutcome(result) }
         default: break
         }
     }

@@ -10,7 +10,8 @@ extension Span {
         switch response {
         case .success: break
         case .failure(let error): self.recordOutcome(error)
-        case .relayed(let status, _, let body): self.recordResponse(status: Int(status), body: body[...])
+        case .relayed(let status, _, let body):
+            self.recordResponse(status: Int(status), body: body[...])
         case .notLeader: self.set(outcome: Self.notLeader)
         }
     }
@@ -19,12 +20,13 @@ extension Span {
         switch response {
         case .success: break
         case .failure(let error): self.recordOutcome(error)
-        case .http(let status, _, let body): self.recordResponse(status: Int(status), body: body[...])
+        case .http(let status, _, let body):
+            self.recordResponse(status: Int(status), body: body[...])
         case .notLeader: self.set(outcome: Self.notLeader)
         }
     }
 
-    mutating func recordOutcome(_ result: PartitionWorkResult) {
+    mutating func recordOutcome(_ result: PartitionRequestResult) {
         if case .notLeader = result { self.set(outcome: Self.notLeader) }
         if case .unknown = result { self.set(outcome: "unknown") }
         if case .throttled = result { self.failure = "throttled" }
@@ -37,7 +39,7 @@ extension Span {
     }
 }
 
-extension PartitionWork {
+extension PartitionRequest {
     /// The verb that names this work in a span.
     var verb: String {
         switch self {

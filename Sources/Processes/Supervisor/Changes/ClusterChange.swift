@@ -44,13 +44,13 @@ import Topology
     private var failures: [String] = []
     /// Joining nodes that a later request removed.
     var cancelledJoins: [String] = []
-    private var verification: [Measurement] = []
+    private var verification: [FaultMeasurement] = []
     /// Whether nodes or regions joined or left.
     private var movesData = false
     private let beganAt: UInt64
     private var endedAt: UInt64?
     /// The final state of the nodes in the rebalanced regions.
-    private var lastNodes: [ChangeStatus.Node]?
+    private var lastNodes: [TopologyChangeStatus.Node]?
 
     private static let intervalMilliseconds: UInt64 = 100
     private static let blockerGracePeriod: Nanoseconds = .seconds(3)
@@ -73,7 +73,9 @@ import Topology
         self.rebalances += added.filter { new in
             !self.rebalances.contains { $0.region == new.region }
         }
-        for index in self.rebalances.indices { self.rebalances[index].setTargetMembership(self.cluster.membershipRecord) }
+        for index in self.rebalances.indices {
+            self.rebalances[index].setTargetMembership(self.cluster.membershipRecord)
+        }
         self.movesData = self.movesData || self.cluster.membershipRecord.isChanging
         if let title { self.title += "; " + title }
     }
@@ -82,7 +84,11 @@ import Topology
         let joiningNodes = JoiningNodeManager(of: self.faults)
         let stallDetector = ChangeStallDetector(of: self.cluster)
         let nodes = NodeChangeReconciler(of: self.editor, joiningNodes, stallDetector)
-        let regions = RegionChangeReconciler(editor: self.editor, joiningNodes: joiningNodes, stallDetector: stallDetector)
+        let regions = RegionChangeReconciler(
+            editor: self.editor,
+            joiningNodes: joiningNodes,
+            stallDetector: stallDetector
+        )
         while !self.cluster.isStopping {
             let round = await self.reconcile(nodes: nodes, regions: regions)
             for failure in round.failures where !self.failures.contains(failure) {
@@ -91,7 +97,9 @@ import Topology
             }
             self.logPersistentBlockers(round.blockers)
             self.lastPass = round
-            if round.isComplete, !self.cluster.membershipRecord.isChanging { return await self.verifyResult() }
+            if round.isComplete, !self.cluster.membershipRecord.isChanging {
+                return await self.verifyResult()
+            }
             await self.cluster.loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
     }
@@ -108,16 +116,25 @@ import Topology
         self.blockers = lasting
     }
 
-    private func reconcile(nodes: NodeChangeReconciler, regions: RegionChangeReconciler) async -> ChangeReconcileResult {
+    private func reconcile(nodes: NodeChangeReconciler, regions: RegionChangeReconciler) async
+        -> ChangeReconcileResult
+    {
         var round = ChangeReconcileResult()
         await self.processes.refreshReadiness()
-        self.rebalances.removeAll { self.cluster.membershipRecord.rank(ofRegion: $0.region) == nil }
+        self.rebalances.removeAll {
+            self.cluster.membershipRecord.regionIndex(named: $0.region) == nil
+        }
         do throws(ClusterError) {
             for index in self.rebalances.indices {
                 let version = self.cluster.membershipRecord.version
                 let report = await RingReport(of: self.rebalances[index].region, in: self.processes)
                 self.rebalances[index].update(with: report)
-                try await nodes.reconcileRegion(self.rebalances[index], report: report, version: version, into: &round)
+                try await nodes.reconcileRegion(
+                    self.rebalances[index],
+                    report: report,
+                    version: version,
+                    into: &round
+                )
             }
             try await regions.reconcile(into: &round)
         } catch {
@@ -147,8 +164,8 @@ import Topology
 
     // MARK: Status
 
-    var status: ChangeStatus {
-        ChangeStatus {
+    var status: TopologyChangeStatus {
+        TopologyChangeStatus {
             ($0.id, $0.title, $0.state) = (self.id, self.title, self.state.rawValue)
             $0.elapsedMs = ((self.endedAt ?? self.cluster.loop.now) - self.beganAt) / 1_000_000
             ($0.progress, $0.waitsFor) = (self.lastPass.progress, self.blockers)
@@ -160,19 +177,23 @@ import Topology
         }
     }
 
-    private var nodes: [ChangeStatus.Node] {
+    private var nodes: [TopologyChangeStatus.Node] {
         self.rebalances.flatMap { rebalance in
             self.processes.nodes.filter { node in
                 let wasThere =
-                    node.index < self.formerTopology.nodes.count && !self.formerTopology.nodes[node.index].isGone
+                    node.index < self.formerTopology.nodes.count
+                    && !self.formerTopology.nodes[node.index].isGone
                 return node.region == rebalance.region && (wasThere || !node.isGone)
             }.map { node in
-                ChangeStatus.Node {
+                TopologyChangeStatus.Node {
                     $0.name = self.cluster.membershipRecord.nodes[node.index].name
                     $0.standing = self.cluster.memberState(of: node).rawValue
                     $0.before = rebalance.initialReplicaCount(of: node.index)
-                    $0.replicas = node.isGone ? nil : rebalance.latestReport.member(withID: node.index)?.replicas
-                    $0.leads = node.isGone ? nil : rebalance.latestReport.leaderCount(of: node.index)
+                    $0.replicas =
+                        node.isGone
+                        ? nil : rebalance.latestReport.member(withID: node.index)?.replicas
+                    $0.leads =
+                        node.isGone ? nil : rebalance.latestReport.leaderCount(of: node.index)
                 }
             }
         }

@@ -27,10 +27,10 @@ import Topology
     init(of editor: MembershipEditor) { self.editor = editor }
 
     /// The status of the latest change; nil if there has been none since startup.
-    var latest: ChangeStatus? { self.change?.status }
+    var latest: TopologyChangeStatus? { self.change?.status }
 
     /// Returns the change with an ID, or else the latest.
-    func status(of id: String?) throws(APIError) -> ChangeStatus? {
+    func status(of id: String?) throws(APIError) -> TopologyChangeStatus? {
         guard let id else { return self.latest }
         if let change = self.changes.first(where: { "\($0.id)" == id }) { return change.status }
         throw APIError(404, "unknown change \(id): the cluster may have restarted since it began")
@@ -40,10 +40,14 @@ import Topology
     var activeTitle: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
 
     /// Blocks or unblocks changes between two steps of an upgrade.
-    func blockChangesForUpgrade(_ isHeld: Bool) { self.heldUntil = isHeld ? self.cluster.loop.now + Self.holdDuration : 0 }
+    func blockChangesForUpgrade(_ isHeld: Bool) {
+        self.heldUntil = isHeld ? self.cluster.loop.now + Self.holdDuration : 0
+    }
 
     /// Returns a request's plan, and starts it unless it is a dry run or is rejected.
-    func submitChange(_ spec: ChangeSpec, isDryRun: Bool) async throws(APIError) -> ChangePlan {
+    func submitChange(_ spec: TopologyChangeSpec, isDryRun: Bool) async throws(APIError)
+        -> TopologyChangePreview
+    {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
             throw APIError(
                 409,
@@ -51,7 +55,7 @@ import Topology
                 hint: "Try again when it is ready: atoll status"
             )
         }
-        var plan: ChangePlan
+        var plan: TopologyChangePreview
         do throws(ClusterError) {
             let request = try ClusterChangeRequest(spec, self.cluster.options)
             await self.cluster.changeLock.lock()
@@ -60,8 +64,12 @@ import Topology
             plan = preview.report
             if !isDryRun {
                 // Report a running change first: the rejections may not apply once it has finished.
-                if !preview.plan.differences.isEmpty { try self.checkNoConcurrentChange(for: request) }
-                if preview.plan.rejections.isEmpty { try await self.beginChange(request, preview: preview) }
+                if !preview.plan.differences.isEmpty {
+                    try self.checkNoConcurrentChange(for: request)
+                }
+                if preview.plan.rejections.isEmpty {
+                    try await self.beginChange(request, preview: preview)
+                }
             }
             if self.activeTitle != nil, plan.refusals.isEmpty { plan.change = self.latest }
         } catch {
@@ -80,7 +88,8 @@ import Topology
             )
         }
         guard let change = self.change, !change.isOver, !change.isBlocked else { return }
-        if case .remove(let name, false) = request, let id = self.cluster.membershipRecord.id(ofNode: name),
+        if case .remove(let name, false) = request,
+            let id = self.cluster.membershipRecord.id(ofNode: name),
             self.cluster.membershipRecord.nodes[id].state == .joining
         {
             return
@@ -91,7 +100,9 @@ import Topology
         )
     }
 
-    private func beginChange(_ request: ClusterChangeRequest, preview: ClusterChangeDryRun) async throws(ClusterError) {
+    private func beginChange(_ request: ClusterChangeRequest, preview: ClusterChangeDryRun)
+        async throws(ClusterError)
+    {
         guard !preview.plan.differences.isEmpty else {
             // The file's text or path may differ even though the plan is empty.
             guard request.file != nil else { return }
@@ -103,12 +114,13 @@ import Topology
             isResumed: false,
             of: self.editor
         )
-        let cancelledJoins = zip(self.cluster.membershipRecord.nodes, preview.plan.membership.nodes).filter {
-            $0.state == .joining && !$1.stays
-        }.map(\.0.name)
+        let cancelledJoins = zip(self.cluster.membershipRecord.nodes, preview.plan.membership.nodes)
+            .filter {
+                $0.state == .joining && !$1.stays
+            }.map(\.0.name)
         try await self.editor.commit(preview.plan.membership, file: request.file)
         let parts = preview.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
-        self.cluster.logEvent("\(request.title): " + NameList.format(parts, max: 4), .node)
+        self.cluster.logEvent("\(request.title): " + NameListFormatter.format(parts, max: 4), .node)
         if let change = self.change, change.state == .inProgress {
             change.cancelledJoins += cancelledJoins
             return change.trackRebalances(preview.rebalances, title: request.title)
@@ -137,7 +149,10 @@ import Topology
         if self.cluster.membershipRecord.isChanging { await self.resumeRecordedChange() }
         if self.cluster.regionNames.contains(where: {
             self.cluster.declaredTopology.region(named: $0) != nil
-                && self.cluster.membershipRecord.hasEditedNodes(region: $0, in: self.cluster.declaredTopology)
+                && self.cluster.membershipRecord.hasNodeListChanged(
+                    region: $0,
+                    in: self.cluster.declaredTopology
+                )
         }) {
             await self.applyTopologyFileEdits(request)
         }
@@ -146,9 +161,14 @@ import Topology
                 "  the change continues in the background; to follow it: atoll cluster wait"
             )
         }
-        for mismatch in self.cluster.membershipRecord.mismatches(with: self.cluster.declaredTopology) {
+        for mismatch in self.cluster.membershipRecord.mismatches(
+            with: self.cluster.declaredTopology
+        ) {
             guard let region = mismatch.region,
-                !self.cluster.membershipRecord.hasEditedNodes(region: region, in: self.cluster.declaredTopology)
+                !self.cluster.membershipRecord.hasNodeListChanged(
+                    region: region,
+                    in: self.cluster.declaredTopology
+                )
             else { continue }
             self.cluster.logLine(
                 "  \(mismatch.key): keeping \(mismatch.stored) from the last run, although the file "
@@ -173,7 +193,10 @@ import Topology
             .map { "\($0.name) joins" }
         let title = steps.joined(separator: ", ")
         self.cluster.logEvent("in progress: " + title, .node)
-        self.runChange(ClusterChange(1, title, isResumed: !moving.isEmpty, of: self.editor), rebalances: rebalances)
+        self.runChange(
+            ClusterChange(1, title, isResumed: !moving.isEmpty, of: self.editor),
+            rebalances: rebalances
+        )
     }
 
     private func applyTopologyFileEdits(_ request: ClusterChangeRequest) async {
@@ -181,7 +204,11 @@ import Topology
         do throws(ClusterError) {
             guard preview.plan.rejections.isEmpty else {
                 let path = self.cluster.declaredTopology.path
-                throw ClusterError("the nodes were not changed", preview.plan.rejections, file: path)
+                throw ClusterError(
+                    "the nodes were not changed",
+                    preview.plan.rejections,
+                    file: path
+                )
             }
             try await self.beginChange(request, preview: preview)
         } catch {

@@ -7,7 +7,7 @@ import Topology
 
 /// A dry run of a plan against the live cluster, which finds the replica moves and the blockers.
 @MainLoop struct ClusterChangeDryRun {
-    private(set) var plan: TopologyPlan
+    private(set) var plan: TopologyChangePlan
     /// The expected moves in each region whose nodes change.
     private(set) var rebalances: [RegionRebalanceProgress] = []
     private let telemetry: Telemetry
@@ -29,7 +29,7 @@ import Topology
     }
 
     private mutating func addRejection(_ reason: String, remedy: String) {
-        self.plan.rejections.append(TopologyPlan.Rejection(reason, hint: remedy))
+        self.plan.rejections.append(TopologyChangePlan.Rejection(reason, hint: remedy))
     }
 
     private mutating func checkBinaries() {
@@ -42,7 +42,7 @@ import Topology
         guard let feature = missing.first?.feature else { return }
         let older = missing.filter { $0.feature == feature }.map(\.node)
         self.addRejection(
-            "the binary on \(NameList.format(older, max: 4)) does not support \(feature)",
+            "the binary on \(NameListFormatter.format(older, max: 4)) does not support \(feature)",
             remedy: "Upgrade all nodes first: atoll cluster upgrade"
         )
     }
@@ -50,7 +50,9 @@ import Topology
     private mutating func checkRebalanceQuorum() async {
         let (now, next) = (self.cluster.membershipRecord, self.plan.membership)
         for region in self.cluster.regionNames
-        where next.rank(ofRegion: region) != nil && now.nodes(of: region) != next.nodes(of: region) {
+        where next.regionIndex(named: region) != nil
+            && now.nodes(of: region) != next.nodes(of: region)
+        {
             let report = await RingReport(of: region, in: self.processes, withGroups: true)
             var rebalance = RegionRebalanceProgress(region, report, now)
             rebalance.setTargetMembership(next)
@@ -61,7 +63,7 @@ import Topology
             guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
             self.addRejection(
                 "cannot rebalance \(region): its catalog has no leader without "
-                    + NameList.format(silent, max: 4),
+                    + NameListFormatter.format(silent, max: 4),
                 remedy: "Bring them back first: atoll heal --all"
             )
         }
@@ -81,9 +83,13 @@ import Topology
         let topology = self.file.applying(self.plan.membership)
         do throws(ClusterError) {
             let own = Set(self.cluster.ports.allPorts(for: self.cluster.topology).map(\.port))
-            let ports = try ClusterPorts.makeValidated(topology, offset: self.cluster.options.portOffset)
+            let ports = try ClusterPorts.makeValidated(
+                topology,
+                offset: self.cluster.options.portOffset
+            )
             let new = ports.allPorts(for: topology).filter { !own.contains($0.port) }
-            if let taken = await PortCheck(on: self.cluster.loop).findConflicts(new).first {
+            if let taken = await PortConflictChecker(on: self.cluster.loop).findConflicts(new).first
+            {
                 self.addRejection(
                     taken.text,
                     remedy: "Stop that process; or start the cluster with another --port-offset."
@@ -135,8 +141,8 @@ import Topology
         }
     }
 
-    var report: ChangePlan {
-        ChangePlan { plan in
+    var report: TopologyChangePreview {
+        TopologyChangePreview { plan in
             plan.differences = self.plan.differences.map { row in
                 .init {
                     ($0.what, $0.now, $0.wished, $0.steps) = (
@@ -146,7 +152,9 @@ import Topology
             }
             plan.moves = self.rebalances.map(\.moves)
             plan.refusals = self.plan.rejections.map { row in
-                .init { ($0.reason, $0.wayOut) = (row.reason, row.formatHint(file: self.file.path)) }
+                .init {
+                    ($0.reason, $0.wayOut) = (row.reason, row.formatHint(file: self.file.path))
+                }
             }
         }
     }

@@ -4,14 +4,14 @@ import ControlAPI
 import Telemetry
 import Topology
 
-/// A validated ``ChangeSpec``.
+/// A validated ``TopologyChangeSpec``.
 enum ClusterChangeRequest {
     case add(count: Int, region: String, zone: String?)
     case remove(node: String, isReplaced: Bool)
-    case file(Topology, text: [UInt8], TopologyPlan.NodeScope, givesReplicas: Bool)
+    case file(Topology, text: [UInt8], TopologyChangePlan.NodeReconcileScope, givesReplicas: Bool)
 
     /// Validates a spec; the options of `atoll up` override the settings of a topology file.
-    init(_ spec: ChangeSpec, _ options: SupervisorOptions) throws(ClusterError) {
+    init(_ spec: TopologyChangeSpec, _ options: SupervisorOptions) throws(ClusterError) {
         func text(_ value: String?, _ name: String) throws(ClusterError) -> String {
             guard let text = value else {
                 throw ClusterError(
@@ -42,7 +42,9 @@ enum ClusterChangeRequest {
                 throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
             }
             if let delay = options.replication { desired = desired.withReplicationDelay(delay) }
-            desired = desired.withTimeScale(options.timeScale).enablingImmediateMode(if: options.isImmediate)
+            desired = desired.withTimeScale(options.timeScale).enablingImmediateMode(
+                if: options.isImmediate
+            )
             self = .file(desired, text: bytes, .all, givesReplicas: spec.replicas ?? true)
         case let kind:
             throw ClusterError(
@@ -54,7 +56,8 @@ enum ClusterChangeRequest {
 
     var title: String {
         switch self {
-        case .add(let count, let region, _): "add \(DisplayFormat.pluralize(count, "node")) to \(region)"
+        case .add(let count, let region, _):
+            "add \(DisplayFormat.pluralize(count, "node")) to \(region)"
         case .remove(let node, let isReplaced): (isReplaced ? "replace " : "remove ") + node
         case .file(let desired, _, _, _): "apply " + (desired.path.split(separator: "/").last ?? "")
         }
@@ -64,10 +67,10 @@ enum ClusterChangeRequest {
         if case .file(let desired, let text, _, _) = self { (desired, text) } else { nil }
     }
 
-    @MainLoop func makeTopologyPlan(for telemetry: Telemetry) -> TopologyPlan {
+    @MainLoop func makeTopologyPlan(for telemetry: Telemetry) -> TopologyChangePlan {
         switch self {
         case .add(let count, let region, let zone):
-            TopologyPlan(
+            TopologyChangePlan(
                 adding: count,
                 to: region,
                 zone: zone,
@@ -75,14 +78,14 @@ enum ClusterChangeRequest {
                 telemetry.cluster.membershipRecord
             )
         case .remove(let node, let isReplaced):
-            TopologyPlan(
+            TopologyChangePlan(
                 removing: node,
                 isReplaced: isReplaced,
                 telemetry.cluster.topology,
                 telemetry.cluster.membershipRecord
             )
         case .file(let desired, _, let scope, let givesReplicas):
-            TopologyPlan(
+            TopologyChangePlan(
                 desired,
                 telemetry.cluster.membershipRecord,
                 running: telemetry.cluster.declaredTopology,

@@ -18,7 +18,7 @@ import Topology
     private static let timeout: Nanoseconds = .seconds(20)
 
     /// Checks that a rebalanced region's replicas and leaders are where the hash ring places them.
-    func verifyBalance(_ rebalance: RegionRebalanceProgress) -> [Measurement] {
+    func verifyBalance(_ rebalance: RegionRebalanceProgress) -> [FaultMeasurement] {
         let report = rebalance.latestReport
         let nodes = self.processes.members.filter { $0.region == rebalance.region }
         func formatCountRange(_ counts: [Int]) -> String {
@@ -27,20 +27,24 @@ import Topology
         }
         let silent = nodes.filter { report.responses[$0.index] == nil }.map(\.name)
         return [
-            Measurement(
+            FaultMeasurement(
                 "replicas in \(rebalance.region)",
                 before: "",
-                after: formatCountRange(nodes.compactMap { report.member(withID: $0.index)?.replicas })
+                after: formatCountRange(
+                    nodes.compactMap { report.member(withID: $0.index)?.replicas }
+                )
                     + (report.isBalanced ? ", balanced" : ", still rebalancing"),
                 expected: "balanced according to the hash ring",
                 ok: report.isBalanced
             ),
-            Measurement(
+            FaultMeasurement(
                 "leaders in \(rebalance.region)",
                 before: "",
                 after: formatCountRange(nodes.compactMap { report.leaderCount(of: $0.index) })
-                    + (report.misplacedLeaders == 0 ? "" : ", \(report.misplacedLeaders) not on the preferred node")
-                    + (silent.isEmpty ? "" : "; no response from " + NameList.format(silent, max: 3)),
+                    + (report.misplacedLeaders == 0
+                        ? "" : ", \(report.misplacedLeaders) not on the preferred node")
+                    + (silent.isEmpty
+                        ? "" : "; no response from " + NameListFormatter.format(silent, max: 3)),
                 expected: "each on its preferred node",
                 ok: report.misplacedLeaders == 0 && silent.isEmpty
             ),
@@ -48,8 +52,11 @@ import Topology
     }
 
     /// Checks that every replica is in sync and that all regions have the same data.
-    func verifyData() async -> [Measurement] {
-        let left = await self.telemetry.replicas.findUnhealthyReplicas(includingLagging: true, resetCommands: self.cluster.regionResetCommandLine)
+    func verifyData() async -> [FaultMeasurement] {
+        let left = await self.telemetry.replicas.findUnhealthyReplicas(
+            includingLagging: true,
+            resetCommands: self.cluster.regionResetCommandLine
+        )
         let absent = self.processes.members.filter { !$0.shouldRespond }.map {
             "\($0.name) does not respond"
         }
@@ -61,14 +68,14 @@ import Topology
             self.cluster.regionNames.count == 1
             ? "every partition responds" : "all regions have the same data"
         return [
-            Measurement(
+            FaultMeasurement(
                 "replicas",
                 before: "",
-                after: lacks.isEmpty ? "all in sync" : NameList.format(lacks, max: 3),
+                after: lacks.isEmpty ? "all in sync" : NameListFormatter.format(lacks, max: 3),
                 expected: "all in sync",
                 ok: lacks.isEmpty
             ),
-            Measurement(
+            FaultMeasurement(
                 "atoll diff",
                 before: "",
                 after: "\(tables): " + (report.equal ? same : report.result.rawValue),
@@ -79,7 +86,7 @@ import Topology
     }
 
     /// Probes a sample of the links and reads the clocks that differ from those of `former`.
-    func verifyLinksAndClocks(since former: Topology) async -> [Measurement] {
+    func verifyLinksAndClocks(since former: Topology) async -> [FaultMeasurement] {
         await self.cluster.changeLock.lock()
         defer { self.cluster.changeLock.unlock() }
         let now = self.cluster.topology
@@ -108,8 +115,13 @@ import Topology
         }
         var measurements = links.isEmpty ? [] : await prober.runProbe(linkProbe, of: nil)
         if !silent.isEmpty {
-            let names = NameList.format(silent.sorted().map { self.processes.nodes[$0].name }, max: 3)
-            measurements.append(Self.failedMeasurement("links and clocks", reason: "no response from \(names)"))
+            let names = NameListFormatter.format(
+                silent.sorted().map { self.processes.nodes[$0].name },
+                max: 3
+            )
+            measurements.append(
+                Self.failedMeasurement("links and clocks", reason: "no response from \(names)")
+            )
         }
         guard !set.isEmpty else { return measurements }
         let clockProbe = FaultEffectProbe("clocks") { [set] in
@@ -118,8 +130,8 @@ import Topology
         return measurements + (await prober.runProbe(clockProbe, of: nil))
     }
 
-    private static func failedMeasurement(_ what: String, reason: String) -> Measurement {
-        Measurement(
+    private static func failedMeasurement(_ what: String, reason: String) -> FaultMeasurement {
+        FaultMeasurement(
             what,
             before: "",
             after: reason,

@@ -25,7 +25,7 @@ import Primitives
     /// Keeps a joining node running.
     ///
     /// - Returns: the reason to abandon the node, or nil to keep waiting.
-    func keepRunning(_ node: NodeProcess, isReachable: Bool) async -> String? {
+    func superviseJoiningNode(_ node: NodeProcess, isReachable: Bool) async -> String? {
         let now = self.cluster.loop.now
         self.silentSince[node.index] = isReachable ? nil : self.silentSince[node.index] ?? now
         if let since = self.silentSince[node.index], now - since > Self.timeout {

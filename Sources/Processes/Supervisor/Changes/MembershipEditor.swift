@@ -22,16 +22,21 @@ import Topology
         async throws(ClusterError)
     {
         precondition(
-            membership.descends(from: self.cluster.membershipRecord),
+            membership.isSameOrLaterVersion(of: self.cluster.membershipRecord),
             "node and region numbers are permanent"
         )
         let topology = (file?.topology ?? self.cluster.declaredTopology).applying(membership)
-        let ports = try ClusterPorts.makeValidated(topology, offset: self.cluster.options.portOffset)
+        let ports = try ClusterPorts.makeValidated(
+            topology,
+            offset: self.cluster.options.portOffset
+        )
         try self.cluster.store.restoreConfigFiles()
         do throws(FileError) {
             // A removed node of the same name may have left its data.
             for node in topology.nodes.dropFirst(self.processes.nodes.count) {
-                try self.cluster.directory.removeAtomically(self.cluster.directory.nodeDirectory(node.name))
+                try self.cluster.directory.removeAtomically(
+                    self.cluster.directory.nodeDirectory(node.name)
+                )
             }
             // This write commits the change, even if the supervisor dies next.
             try self.cluster.store.writeIfChanged(
@@ -69,7 +74,7 @@ import Topology
         retire(&membership)
         guard membership != self.cluster.membershipRecord, !self.cluster.isStopping else { return }
         let folders = nodes.map { self.cluster.directory.nodeDirectory($0.name) }
-        await self.telemetry.usage.collect()
+        await self.telemetry.usage.collectUsageNow()
         // No partition needs these nodes, so a clean shutdown is unnecessary.
         for node in nodes { await node.kill() }
         try await self.commit(membership)

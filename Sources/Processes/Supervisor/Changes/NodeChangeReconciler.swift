@@ -31,7 +31,11 @@ import Topology
     /// How long a node may be unreachable before the change stops waiting for leaders to return.
     private static let unreachableTimeout: Nanoseconds = .seconds(3)
 
-    init(of editor: MembershipEditor, _ joiningNodes: JoiningNodeManager, _ stallDetector: ChangeStallDetector) {
+    init(
+        of editor: MembershipEditor,
+        _ joiningNodes: JoiningNodeManager,
+        _ stallDetector: ChangeStallDetector
+    ) {
         self.editor = editor
         self.joiningNodes = joiningNodes
         self.stallDetector = stallDetector
@@ -48,14 +52,19 @@ import Topology
         let nodes = self.processes.members.filter { $0.region == region }
         let joining = nodes.filter { self.cluster.memberState(of: $0) == .joining }
         let leaving = nodes.filter { self.cluster.memberState(of: $0) == .leaving }
-        let isCurrent = report.hasAdopted(membershipVersion: version) && version == self.cluster.membershipRecord.version
+        let isCurrent =
+            report.hasAdopted(membershipVersion: version)
+            && version == self.cluster.membershipRecord.version
         var settled: [String] = []
         for node in joining {
             let phase = report.member(withID: node.index)?.phase
             // No node can join without a catalog leader, so that wait does not count against it.
             let isReachable =
                 report.responses[node.index] != nil && (phase != "joining" || !report.hasLeader)
-            if let reason = await self.joiningNodes.keepRunning(node, isReachable: isReachable) {
+            if let reason = await self.joiningNodes.superviseJoiningNode(
+                node,
+                isReachable: isReachable
+            ) {
                 try await self.editor.updateMembership { $0.abortJoin(node.name) }
                 round.failures.append("\(node.name) failed to join: \(reason)")
                 round.progress.append("\(region): rolling back")
@@ -103,7 +112,9 @@ import Topology
                 forMilliseconds: 10_000
             )
         }
-        try await self.editor.removeNodes([node]) { if $0.version == version { $0.setState(of: name, to: .gone) } }
+        try await self.editor.removeNodes([node]) {
+            if $0.version == version { $0.setState(of: name, to: .gone) }
+        }
         if node.isGone { self.cluster.logEvent("\(name) has left the cluster", .node) }
     }
 
@@ -111,14 +122,21 @@ import Topology
         -> Bool
     {
         let now = self.cluster.loop.now
-        self.balancedSince[region] = report.misplacedLeaders == 0 ? nil : self.balancedSince[region] ?? now
+        self.balancedSince[region] =
+            report.misplacedLeaders == 0 ? nil : self.balancedSince[region] ?? now
         self.cutSince[region] = report.isConnected ? nil : self.cutSince[region] ?? now
-        guard let since = self.balancedSince[region], nodes.allSatisfy(\.shouldRespond) else { return false }
+        guard let since = self.balancedSince[region], nodes.allSatisfy(\.shouldRespond) else {
+            return false
+        }
         let isCut = now - (self.cutSince[region] ?? now) > Self.unreachableTimeout
         return !isCut && now - since < Self.leaderTimeout
     }
 
-    private func reportProgress(of rebalance: RegionRebalanceProgress, report: RingReport, into round: inout ChangeReconcileResult) {
+    private func reportProgress(
+        of rebalance: RegionRebalanceProgress,
+        report: RingReport,
+        into round: inout ChangeReconcileResult
+    ) {
         let region = rebalance.region
         let all = max(rebalance.moved + report.movesLeft, rebalance.expected.moves)
         round.progress.append(
@@ -133,7 +151,7 @@ import Topology
         if !report.hasLeader, !absent.isEmpty {
             round.blockers.append(
                 "a catalog leader in \(region); bring back "
-                    + NameList.format(absent.map(\.name), max: 4) + ": atoll heal --all"
+                    + NameListFormatter.format(absent.map(\.name), max: 4) + ": atoll heal --all"
             )
         }
         for node in absent
@@ -157,8 +175,11 @@ import Topology
     }
 
     private static func stallMessage(region: String, silent: [String]) -> String {
-        var text = "\(region), where nothing has moved for \(DisplayFormat.duration(ChangeStallDetector.timeout))"
-        if !silent.isEmpty { text += "; no response from \(NameList.format(silent, max: 4))" }
+        var text =
+            "\(region), where nothing has moved for \(DisplayFormat.duration(ChangeStallDetector.timeout))"
+        if !silent.isEmpty {
+            text += "; no response from \(NameListFormatter.format(silent, max: 4))"
+        }
         text += ". A partition cannot move without a majority of its replicas (see: atoll status); "
         return text + "bring its nodes back: atoll heal --all; or delete its table"
     }

@@ -32,8 +32,15 @@ import Topology
     }
 
     /// Reports a stall; progress counts whole tables, so a large table also looks stalled.
-    private func reportIfStalled(_ region: String, activity done: String, remaining left: Int, into round: inout ChangeReconcileResult) {
-        guard self.stallDetector.isStalled("\(region) \(done)", counters: [UInt64(left)]) else { return }
+    private func reportIfStalled(
+        _ region: String,
+        activity done: String,
+        remaining left: Int,
+        into round: inout ChangeReconcileResult
+    ) {
+        guard self.stallDetector.isStalled("\(region) \(done)", counters: [UInt64(left)]) else {
+            return
+        }
         let span = DisplayFormat.duration(ChangeStallDetector.timeout)
         round.blockers.append(
             "\(region), where no table has been \(done) for \(span). Large tables take longer; if "
@@ -44,7 +51,9 @@ import Topology
 
     // MARK: Joining
 
-    private func startRegion(_ region: String, into round: inout ChangeReconcileResult) async throws(ClusterError) {
+    private func startRegion(_ region: String, into round: inout ChangeReconcileResult)
+        async throws(ClusterError)
+    {
         let nodes = self.processes.members.filter { $0.region == region }
         let ready = nodes.count { $0.condition == .ready }
         round.progress.append("\(region): \(ready) of \(nodes.count) nodes are ready")
@@ -52,7 +61,11 @@ import Topology
             return try await self.editor.updateMembership { $0.markRegionBootstrapped(region) }
         }
         for node in nodes {
-            guard let reason = await self.joiningNodes.keepRunning(node, isReachable: node.condition == .ready)
+            guard
+                let reason = await self.joiningNodes.superviseJoiningNode(
+                    node,
+                    isReachable: node.condition == .ready
+                )
             else { continue }
             round.failures.append("\(region) failed to join because of \(node.name): \(reason)")
             // A user may have created tables there in the meantime.
@@ -64,12 +77,17 @@ import Topology
         }
     }
 
-    private func backfillRegion(_ region: ClusterMembership.Region, into round: inout ChangeReconcileResult)
+    private func backfillRegion(
+        _ region: ClusterMembership.Region,
+        into round: inout ChangeReconcileResult
+    )
         async throws(ClusterError)
     {
         guard !region.awaitedTables.isEmpty else { return }
         let (name, count) = (region.name, region.awaitedTables.count)
-        round.progress.append("\(name): \(DisplayFormat.pluralize(count, "table")) left to backfill")
+        round.progress.append(
+            "\(name): \(DisplayFormat.pluralize(count, "table")) left to backfill"
+        )
         self.reportIfStalled(name, activity: "backfilled", remaining: count, into: &round)
         await self.telemetry.replication.poll()
         let summary = self.telemetry.replication.summary
@@ -94,9 +112,17 @@ import Topology
                     finished.append(table)
                 }
             case "":
-                guard let rejection = await self.client.updateReplica(of: table, action: "Create", in: name, via: donor)
+                guard
+                    let rejection = await self.client.updateReplica(
+                        of: table,
+                        action: "Create",
+                        in: name,
+                        via: donor
+                    )
                 else { break }
-                round.failures.append("cannot create a replica of \(table) in \(name): \(rejection)")
+                round.failures.append(
+                    "cannot create a replica of \(table) in \(name): \(rejection)"
+                )
                 finished.append(table)
             default: break
             }
@@ -109,7 +135,9 @@ import Topology
 
     // MARK: Leaving
 
-    private func drainRegion(_ region: String, into round: inout ChangeReconcileResult) async throws(ClusterError) {
+    private func drainRegion(_ region: String, into round: inout ChangeReconcileResult)
+        async throws(ClusterError)
+    {
         let tables = await self.tables(involving: region)
         round.progress.append(
             "\(region): \(DisplayFormat.pluralize(tables.count, "replica")) left to drain"
@@ -124,8 +152,15 @@ import Topology
             guard let own = await self.client.describeTable(table, in: region),
                 own["TableStatus"] != "DELETING"
             else { continue }
-            let links = self.telemetry.replication.summary.regionState(of: region)?.tables[table]?.regions ?? [:]
-            guard let survivor = self.findRegionWithReplica(of: table, besides: region, among: Array(links.keys))
+            let links =
+                self.telemetry.replication.summary.regionState(of: region)?.tables[table]?.regions
+                ?? [:]
+            guard
+                let survivor = self.findRegionWithReplica(
+                    of: table,
+                    besides: region,
+                    among: Array(links.keys)
+                )
             else {
                 round.blockers.append(
                     "a replica of \(table) in a remaining, reachable region; create one, delete "
@@ -133,12 +168,19 @@ import Topology
                 )
                 continue
             }
-            guard await self.client.replicaStatus(of: table, in: region, reportedBy: survivor) == "ACTIVE",
+            guard
+                await self.client.replicaStatus(of: table, in: region, reportedBy: survivor)
+                    == "ACTIVE",
                 // The user may have restored the region in the file during these requests.
                 self.cluster.membershipRecord.regions.contains(where: {
                     $0.name == region && $0.state == .leaving
                 }),
-                let rejection = await self.client.updateReplica(of: table, action: "Delete", in: region, via: survivor)
+                let rejection = await self.client.updateReplica(
+                    of: table,
+                    action: "Delete",
+                    in: region,
+                    via: survivor
+                )
             else { continue }
             round.blockers.append("\(table) in \(region): \(rejection) Fix that, \(back)")
         }
@@ -149,18 +191,20 @@ import Topology
         await self.telemetry.replication.poll()
         let tables = self.telemetry.replication.summary.regionStates.flatMap { regionState in
             regionState.tables.filter {
-                regionState.name == region || $1.regions[region] != nil || $1.voters.contains(region)
+                regionState.name == region || $1.regions[region] != nil
+                    || $1.voters.contains(region)
             }.keys
         }
         return Set(tables).sorted()
     }
 
     private func removeRegion(_ region: String) async throws(ClusterError) {
-        guard let rank = self.cluster.membershipRecord.rank(ofRegion: region) else { return }
+        guard let rank = self.cluster.membershipRecord.regionIndex(named: region) else { return }
         // No client may create a table between the last check and the removal.
         await self.processes.closeEndpoint(of: region)
         if await self.tables(involving: region).isEmpty {
-            try await self.editor.removeNodes(self.processes.members.filter { $0.region == region }) {
+            try await self.editor.removeNodes(self.processes.members.filter { $0.region == region })
+            {
                 membership in
                 if membership.regions[rank].state == .leaving { membership.retireRegion(region) }
             }
@@ -172,12 +216,16 @@ import Topology
     }
 
     /// Returns a remaining, reachable region that has a complete replica of a table.
-    private func findRegionWithReplica(of table: String, besides region: String, among: [String]? = nil) -> String?
-    {
+    private func findRegionWithReplica(
+        of table: String,
+        besides region: String,
+        among: [String]? = nil
+    ) -> String? {
         self.cluster.membershipRecord.regions.first { other in
             guard other.state == .established, other.name != region,
                 among?.contains(other.name) ?? true,
-                let regionState = self.telemetry.replication.summary.regionState(of: other.name), regionState.isResponding,
+                let regionState = self.telemetry.replication.summary.regionState(of: other.name),
+                regionState.isResponding,
                 let known = regionState.tables[table]
             else { return false }
             return known.regions[other.name] != true

@@ -58,10 +58,12 @@ struct RegionRebalanceProgress {
         return self.received.reduce(0) { $0 + $1.value - min($1.value, before[$1.key] ?? 0) }
     }
 
-    func initialReplicaCount(of node: Int) -> Int? { self.initialReport.member(withID: node)?.replicas }
+    func initialReplicaCount(of node: Int) -> Int? {
+        self.initialReport.member(withID: node)?.replicas
+    }
 
-    var moves: ChangeStatus.Moves {
-        ChangeStatus.Moves {
+    var moves: TopologyChangeStatus.ReplicaMoveCounts {
+        TopologyChangeStatus.ReplicaMoveCounts {
             ($0.region, $0.replicas) = (self.region, self.expected.replicas)
             ($0.byRing, $0.ideal) = (self.expected.moves, self.expected.ideal)
             ($0.moved, $0.left, $0.bytes) = (self.moved, self.latestReport.movesLeft, self.bytes)

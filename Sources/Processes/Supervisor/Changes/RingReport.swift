@@ -8,11 +8,11 @@ import Primitives
 /// The state of a region's hash ring, as its nodes report it.
 struct RingReport {
     /// The response of each node that responded, by node ID.
-    let responses: [Int: NodeAPI.Ring]
+    let responses: [Int: NodeAPI.HashRingStatus]
     /// The response with the newest catalog version.
-    private let latest: NodeAPI.Ring?
+    private let latest: NodeAPI.HashRingStatus?
 
-    init(_ responses: [Int: NodeAPI.Ring]) {
+    init(_ responses: [Int: NodeAPI.HashRingStatus]) {
         self.responses = responses
         self.latest = responses.values.max { $0.catalogVersion < $1.catalogVersion }
     }
@@ -31,7 +31,9 @@ struct RingReport {
     var movesLeft: Int { self.latest?.movesLeft ?? 0 }
 
     /// The nodes that block moves because the catalog's leader cannot reach them.
-    var blockingNodes: [String] { self.responses.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
+    var blockingNodes: [String] {
+        self.responses.values.first(where: \.leadsCatalog)?.waitsFor ?? []
+    }
 
     var hasLeader: Bool { self.responses.values.contains(where: \.leadsCatalog) }
 
@@ -51,7 +53,9 @@ struct RingReport {
         return max(usurped, lacking)
     }
 
-    func member(withID id: Int) -> NodeAPI.Ring.Member? { self.latest?.members.first { $0.id == id } }
+    func member(withID id: Int) -> NodeAPI.HashRingStatus.Member? {
+        self.latest?.members.first { $0.id == id }
+    }
 
     /// The placement of each group; empty unless requested with `withGroups`.
     var groups: [RaftGroupPlacement] {
@@ -63,16 +67,20 @@ struct RingReport {
 
 extension RingReport {
     /// Polls the running nodes of a region.
-    @MainLoop init(of region: String, in processes: ClusterProcessManager, withGroups: Bool = false) async {
+    @MainLoop init(of region: String, in processes: ClusterProcessManager, withGroups: Bool = false)
+        async
+    {
         let nodes = processes.nodes.filter { $0.region == region && $0.shouldRespond }
         let (route, body) = (
-            NodeAPI.ring, NodeAPI.RingRequest { $0.groups = withGroups ? "all" : nil }
+            NodeAPI.ring, NodeAPI.HashRingRequest { $0.groups = withGroups ? "all" : nil }
         )
         let results = await processes.cluster.http.sendAll(
             nodes.map { route.makeRequest(body, port: $0.port, timeoutMilliseconds: 1_000) }
         )
-        var responses: [Int: NodeAPI.Ring] = [:]
-        for (node, result) in zip(nodes, results) { responses[node.index] = route.decodeResponse(result) }
+        var responses: [Int: NodeAPI.HashRingStatus] = [:]
+        for (node, result) in zip(nodes, results) {
+            responses[node.index] = route.decodeResponse(result)
+        }
         self.init(responses)
     }
 }

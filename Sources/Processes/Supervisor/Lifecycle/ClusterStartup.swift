@@ -18,7 +18,7 @@ import UserText
 
     /// Explains how to free these ports, and how to start on others.
     func portConflictHint(_ taken: Set<UInt16>) -> String {
-        let other = self.cluster.options.start.lineWithFreePorts(
+        let other = self.cluster.options.start.commandWithFreePorts(
             self.cluster.topology,
             beyond: self.cluster.options.portOffset
         )
@@ -38,10 +38,12 @@ import UserText
     func checkPorts() async throws(ClusterError) {
         let address = self.cluster.options.address
         try self.checkIsLocalAddress(address)
-        let check = PortCheck(on: self.cluster.loop)
+        let check = PortConflictChecker(on: self.cluster.loop)
         let remote = self.cluster.topology.hostsByPort(portOffset: self.cluster.options.portOffset)
         var taken = await check.findConflicts(
-            self.cluster.ports.allPorts(for: self.cluster.topology).filter { remote[$0.port] == nil }
+            self.cluster.ports.allPorts(for: self.cluster.topology).filter {
+                remote[$0.port] == nil
+            }
         )
         if !address.isLoopback, taken.isEmpty {
             taken = await check.findConflicts(
@@ -93,7 +95,8 @@ import UserText
 
     /// Fails if a node has exited, unless its data is corrupt and its region keeps a majority.
     private func checkExitedNodes() async throws(ClusterError) {
-        if let dead = self.fullMembers.first(where: { $0.condition == .dead && !$0.hasCorruptData }) {
+        if let dead = self.fullMembers.first(where: { $0.condition == .dead && !$0.hasCorruptData })
+        {
             throw ClusterError(
                 "\(dead.name) exited during startup: \(self.processes.exitDescription(of: dead))",
                 hint: "Its log: \(self.cluster.directory.nodeLogPath(dead.name))"
@@ -106,7 +109,11 @@ import UserText
             else { continue }
             // Other nodes may be about to report corruption too.
             await self.cluster.loop.sleep(milliseconds: 500)
-            throw self.noQuorumError(region: region, lostNodes: members.filter(self.lacksUsableData), of: members.count)
+            throw self.noQuorumError(
+                region: region,
+                lostNodes: members.filter(self.lacksUsableData),
+                of: members.count
+            )
         }
     }
 
@@ -115,10 +122,13 @@ import UserText
         node.hasCorruptData || !self.cluster.directory.holdsData(of: node.name)
     }
 
-    private func noQuorumError(region: String, lostNodes nodes: [NodeProcess], of count: Int) -> ClusterError {
+    private func noQuorumError(region: String, lostNodes nodes: [NodeProcess], of count: Int)
+        -> ClusterError
+    {
         let reasons = nodes.map { node in
             "\n  \(node.name): "
-                + (node.hasCorruptData ? self.processes.exitDescription(of: node) : "its data is missing")
+                + (node.hasCorruptData
+                    ? self.processes.exitDescription(of: node) : "its data is missing")
         }.joined()
         let freshCommand = self.cluster.options.start.commandLine(
             without: StartCommand.dataResetOptions,
@@ -126,11 +136,12 @@ import UserText
         )
         let fromOthers =
             self.cluster.regionNames.count > 1
-            ? "\n  Or discard this region's data and rebuild it from the others: \(freshCommand)" : ""
+            ? "\n  Or discard this region's data and rebuild it from the others: \(freshCommand)"
+            : ""
         let fromCopy =
             nodes.contains { self.processes.startLedger.hasStaleData($0.name) }
             ? "If all disks of the cluster were restored from one copy, made while it was stopped: "
-                + "rm \(Escape.shell(self.cluster.directory.starts))"
+                + "rm \(TextEscaper.quoteForShell(self.cluster.directory.starts))"
             : "Restore these nodes from a copy of \(self.cluster.directory.nodesDirectory)"
         return ClusterError(
             "\(region) cannot serve: the data of \(nodes.count) of its \(count) nodes is corrupt "
@@ -171,7 +182,9 @@ import UserText
                 let names = waiting.map(\.name).joined(separator: ", ")
                 throw ClusterError(
                     "not ready after \(self.cluster.options.readyMilliseconds / 1000) s: \(names)"
-                        + self.processes.readLogTail(self.cluster.directory.nodeLogPath(waiting[0].name)),
+                        + self.processes.readLogTail(
+                            self.cluster.directory.nodeLogPath(waiting[0].name)
+                        ),
                     hint: "Their logs: \(self.cluster.directory.path)/nodes/*/node.log"
                 )
             }
@@ -203,7 +216,9 @@ import UserText
                 )
             }
             guard let groups = lost.first(where: { $0.region == region }) else { continue }
-            self.cluster.logLine("  " + groups.recoveryHint(self.cluster.regionResetCommandLine(for: region)))
+            self.cluster.logLine(
+                "  " + groups.recoveryHint(self.cluster.regionResetCommandLine(for: region))
+            )
         }
     }
 

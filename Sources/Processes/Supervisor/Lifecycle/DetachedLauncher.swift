@@ -25,7 +25,9 @@ enum DetachedLauncher {
             output: log,
             shared: options.lock.file
         )
-        let state = try MainLoop.run { loop in await self.spawnAndAwaitReady(child, directory: directory, loop: loop) }
+        let state = try MainLoop.run { loop in
+            await self.spawnAndAwaitReady(child, directory: directory, loop: loop)
+        }
         let text = (try? Files.read(directory.supervisorLog)) ?? []
         let output = String(decoding: text, as: UTF8.self)
         guard let state else {

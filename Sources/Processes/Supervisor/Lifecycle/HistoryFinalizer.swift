@@ -45,7 +45,9 @@ import Topology
         let deadline = self.cluster.loop.now + Self.convergenceTimeout
         let all = Set(self.cluster.regionNames)
         while true {
-            let report = await self.telemetry.compareRegions(ComparisonRequest(regions: all, wait: 0))
+            let report = await self.telemetry.compareRegions(
+                ComparisonRequest(regions: all, wait: 0)
+            )
             var reason: String?
             if !report.drained {
                 let missing = Int(clamping: report.backlogChanges)

@@ -61,7 +61,7 @@ import UserText
     private var caCertificatePath: String? {
         let path = self.cluster.directory.certificates + "/ca.pem"
         return self.cluster.topology.security.tls != .off && Files.exists(path)
-            ? Escape.shell(path) : nil
+            ? TextEscaper.quoteForShell(path) : nil
     }
 
     private var credentialsLine: String {
@@ -132,13 +132,15 @@ import UserText
         let elapsed = DisplayFormat.duration(self.cluster.loop.now - self.cluster.startedAt)
         guard self.processes.hosts == nil else {
             let end = "\(self.stopCommand) heals all faults and leaves the nodes running"
-            return self.cluster.logLine(self.cluster.style.dim("  attached after \(elapsed); \(end)"))
+            return self.cluster.logLine(
+                self.cluster.style.dim("  attached after \(elapsed); \(end)")
+            )
         }
         let contents = self.cluster.options.startupPlan.startsFresh ? ", empty" : ""
         let damaged = self.processes.nodes.filter(\.hasCorruptData).map(\.name)
         let missing =
             damaged.isEmpty
-            ? "" : self.cluster.style.red(" without \(NameList.format(damaged, max: 8))")
+            ? "" : self.cluster.style.red(" without \(NameListFormatter.format(damaged, max: 8))")
         self.cluster.logLine(
             self.cluster.style.dim(
                 "  ready after \(elapsed)\(contents)\(missing); "
@@ -151,12 +153,15 @@ import UserText
     /// The command or key that stops this cluster.
     private var stopCommand: String {
         self.cluster.options.start.isDetached
-            ? "atoll down" + ClusterDirectory.clusterOption(for: self.cluster.options.cluster) : "Ctrl-C"
+            ? "atoll down" + ClusterDirectory.clusterOption(for: self.cluster.options.cluster)
+            : "Ctrl-C"
     }
 
     /// Prints how to add a table replica to each new, empty region.
     private func printNewRegionHints() async {
-        let served = self.cluster.membershipRecord.regions.filter { !$0.awaitedTables.isEmpty }.map(\.name)
+        let served = self.cluster.membershipRecord.regions.filter { !$0.awaitedTables.isEmpty }.map(
+            \.name
+        )
         let joining = self.cluster.options.startupPlan.joining.filter { !served.contains($0) }
         guard !joining.isEmpty else { return }
         await self.telemetry.replication.poll()
@@ -168,7 +173,9 @@ import UserText
         let donor = regions.lazy.map { region in
             (
                 region,
-                self.telemetry.replication.summary.tableNames(in: region).filter { !strong.contains($0) }
+                self.telemetry.replication.summary.tableNames(in: region).filter {
+                    !strong.contains($0)
+                }
             )
         }.first { !$0.1.isEmpty }
         for region in joining {
@@ -247,7 +254,9 @@ import UserText
                     isAsConfigured: probe.map(expectation.matchesProbe) ?? false
                 )
             }
-            if trips.allSatisfy(\.isAsConfigured) || self.cluster.loop.now > deadline { return trips }
+            if trips.allSatisfy(\.isAsConfigured) || self.cluster.loop.now > deadline {
+                return trips
+            }
             await self.cluster.loop.sleep(milliseconds: 20)
         }
     }
@@ -256,7 +265,9 @@ import UserText
         let wrong = trips.filter { !$0.isAsConfigured }
         guard trips.count <= 10 else {
             // Too many pairs to list; `atoll topology show` has the configured values.
-            let list = wrong.map { "\n  " + self.cluster.style.red("✗ ") + self.formatRoundTrip($0) }
+            let list = wrong.map {
+                "\n  " + self.cluster.style.red("✗ ") + self.formatRoundTrip($0)
+            }
             return "  round trips measured: \(trips.count - wrong.count) of \(trips.count) pairs "
                 + "as configured" + list.joined()
         }
@@ -269,7 +280,8 @@ import UserText
     private func formatRoundTrip(_ trip: RoundTrip) -> String {
         let measured = trip.measured.map(DisplayFormat.milliseconds) ?? "no answer"
         let real =
-            trip.realLatency.map { ", plus \(DisplayFormat.milliseconds($0)) real network latency" } ?? ""
+            trip.realLatency.map { ", plus \(DisplayFormat.milliseconds($0)) real network latency" }
+            ?? ""
         return "\(trip.from) ⇄ \(trip.to) \(measured) (configured "
             + "\(DisplayFormat.milliseconds(trip.configured))\(real))"
     }

@@ -15,7 +15,7 @@ import Primitives
     private let loop: EventLoop
     private let pool: KeepAlivePool
     private(set) var inFlight = 0
-    private(set) var counts = SupervisorAPI.LoadStatus.Region()
+    private(set) var counts = SupervisorAPI.LoadGeneratorStatus.Region()
 
     init(_ region: String, port: UInt16, on loop: EventLoop) {
         self.pool = KeepAlivePool(loop)

@@ -15,21 +15,21 @@ import UserText
     /// Serializes starts and stops.
     private let startStopLock = AsyncMutex()
     private var regions: [RegionTrafficSender] = []
-    private var latest = SupervisorAPI.LoadStatus()
+    private var latest = SupervisorAPI.LoadGeneratorStatus()
     /// Grows with every stop, which ends the running loop.
     private var generation = 0
 
     init(_ processes: ClusterProcessManager) { self.processes = processes }
 
-    var status: SupervisorAPI.LoadStatus {
+    var status: SupervisorAPI.LoadGeneratorStatus {
         var status = self.latest
         status.regions = self.regions.map(\.counts)
         return status
     }
 
     /// Starts or replaces the traffic; a rejected request leaves the running traffic unchanged.
-    func start(_ request: SupervisorAPI.LoadRequest) async throws(APIError)
-        -> SupervisorAPI.LoadStatus
+    func start(_ request: SupervisorAPI.LoadGeneratorRequest) async throws(APIError)
+        -> SupervisorAPI.LoadGeneratorStatus
     {
         let (rate, reads, hot) = (
             request.rate ?? 100, request.readPercent ?? 50, request.hotPercent ?? 0
@@ -63,7 +63,7 @@ import UserText
         return self.status
     }
 
-    func stop() async -> SupervisorAPI.LoadStatus {
+    func stop() async -> SupervisorAPI.LoadGeneratorStatus {
         await self.startStopLock.lock()
         defer { self.startStopLock.unlock() }
         await self.stopAndDrain()
@@ -89,7 +89,8 @@ import UserText
     }
 
     /// Finds the table and its regions; only the load's own table is created or extended.
-    private func prepareTable(for request: SupervisorAPI.LoadRequest) async throws(ClusterError)
+    private func prepareTable(for request: SupervisorAPI.LoadGeneratorRequest)
+        async throws(ClusterError)
         -> (JSONValue, [String])
     {
         let client = TableClient(self.processes.state, on: self.cluster.loop)
@@ -110,9 +111,14 @@ import UserText
         }
         let hint = "List the tables: atoll tables"
         guard let (description, home) = found else {
-            throw failure ?? ClusterError("there is no table \(Escape.terminal(name))", hint: hint)
+            throw failure
+                ?? ClusterError(
+                    "there is no table \(TextEscaper.escapeForTerminal(name))",
+                    hint: hint
+                )
         }
-        let holders = [home] + description.arrayMember("Replicas").compactMap { $0["RegionName"]?.string }
+        let holders =
+            [home] + description.arrayMember("Replicas").compactMap { $0["RegionName"]?.string }
         guard name == Workload.ownTable else {
             if let missing = request.regions?.first(where: { !holders.contains($0) }) {
                 throw ClusterError("\(name) has no replica in \(missing)", hint: hint)
@@ -124,7 +130,9 @@ import UserText
         for region in self.cluster.regionNames where !holders.contains(region) {
             let update: JSONValue = [
                 "TableName": .string(name),
-                "ReplicaUpdates": [ReplicaCreation.makeCreateAction(in: region, of: description)],
+                "ReplicaUpdates": [
+                    CreateReplicaActionBuilder.makeCreateAction(in: region, of: description)
+                ],
             ]
             _ = try await client.callOperation("UpdateTable", update, in: home)
             try await client.waitUntilActive(name, in: home, replicas: [region])

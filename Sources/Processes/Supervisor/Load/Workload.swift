@@ -36,11 +36,16 @@ struct Workload {
         let id = isHot ? 0 : number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)
         var item = JSONValue.object(
             self.keys.map {
-                .init($0.name, .object([.init($0.type, .string(Self.makeKeyValue(id: id, type: $0.type)))]))
+                .init(
+                    $0.name,
+                    .object([.init($0.type, .string(Self.makeKeyValue(id: id, type: $0.type)))])
+                )
             }
         )
         var body: JSONValue = ["TableName": .string(self.table)]
-        if Int.random(in: 0..<100) < self.readPercent { return (true, body.addingMembers(["Key": item])) }
+        if Int.random(in: 0..<100) < self.readPercent {
+            return (true, body.addingMembers(["Key": item]))
+        }
         item[Self.marker] = ["N": .string("\(Int.random(in: 0..<1_000_000))")]
         if self.table != Self.ownTable {
             body["ConditionExpression"] = .string(

@@ -16,7 +16,9 @@ import UserText
     let partitions: PartitionAdminController
     private var cluster: ClusterContext { self.partitions.processes.cluster }
 
-    func reportHashRing(_ filter: SupervisorAPI.TableFilter) async throws(APIError) -> SupervisorAPI.Ring {
+    func reportHashRing(_ filter: SupervisorAPI.TableFilter) async throws(APIError)
+        -> SupervisorAPI.HashRingStatus
+    {
         let region = filter.region ?? self.cluster.regionNames[0]
         try self.cluster.validateRegions([region])
         let report = await self.partitions.pollPartitions(table: filter.table, region: region).first
@@ -29,13 +31,15 @@ import UserText
             for node in partition.nodes { replicas[node, default: 0] += 1 }
             leads[partition.leader, default: 0] += 1
         }
-        let shares = HashRing(self.cluster.membershipRecord.ringMembers(of: region, in: [.joining, .member]))
-            .ownershipShares()
-        var ring = SupervisorAPI.Ring {
+        let shares = HashRing(
+            self.cluster.membershipRecord.ringMembers(of: region, in: [.joining, .member])
+        )
+        .ownershipShares()
+        var ring = SupervisorAPI.HashRingStatus {
             ($0.region, $0.tables, $0.limits) = (region, tables, report?.latest?.limits)
         }
         for process in self.partitions.processes.members where process.region == region {
-            var node = SupervisorAPI.Ring.Node()
+            var node = SupervisorAPI.HashRingStatus.Node()
             (node.name, node.zone) = (process.name, process.node.zone)
             node.state =
                 report?.responders.contains(process.name) == true
@@ -51,15 +55,15 @@ import UserText
         return ring
     }
 
-    func locateKey(_ request: SupervisorAPI.LocateRequest) async throws(APIError)
-        -> SupervisorAPI.Location
+    func locateKey(_ request: SupervisorAPI.LocateKeyRequest) async throws(APIError)
+        -> SupervisorAPI.KeyLocationReport
     {
         guard (1...Self.keyBytesMax).contains(request.key.utf8.count),
             (1...255).contains(request.table.utf8.count)
         else {
             throw APIError(400, "specify a table, and a key of 1 to \(Self.keyBytesMax) bytes")
         }
-        var location = SupervisorAPI.Location {
+        var location = SupervisorAPI.KeyLocationReport {
             ($0.table, $0.index, $0.key) = (request.table, request.index, request.key)
         }
         for report in await self.partitions.pollPartitions(
@@ -76,8 +80,9 @@ import UserText
             guard let position = table.place else {
                 throw APIError(
                     400,
-                    "\(Escape.terminal(request.key, max: 60)) is not a key of this table",
-                    hint: "Write the values of \(Escape.terminal(table.keyForm)), with numbers in "
+                    "\(TextEscaper.escapeForTerminal(request.key, max: 60)) is not a key of this table",
+                    hint:
+                        "Write the values of \(TextEscaper.escapeForTerminal(table.keyForm)), with numbers in "
                         + "decimal and binaries in hexadecimal."
                 )
             }
@@ -101,6 +106,9 @@ import UserText
             throw APIError(503, "no node in \(region) responds", hint: "See atoll status.")
         }
         let name = request.table + (request.index.map { " with the global index " + $0 } ?? "")
-        throw PartitionAdminController.tableNotFoundError(Escape.terminal(name), in: nil)
+        throw PartitionAdminController.tableNotFoundError(
+            TextEscaper.escapeForTerminal(name),
+            in: nil
+        )
     }
 }

@@ -35,7 +35,7 @@ extension Supervisor {
             self.cluster.loop.startTimer(afterNanoseconds: 10_000_000) {
                 self.cluster.runState.stopping.open()
             }
-            return SupervisorAPI.Shutdown()
+            return SupervisorAPI.ShutdownResponse()
         }
     }
 }

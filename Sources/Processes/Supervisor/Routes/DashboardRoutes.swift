@@ -8,13 +8,15 @@ import Timeline
 extension Supervisor {
     func addDashboardRoutes(to router: inout Router) {
         router.add(SupervisorAPI.timelineSize) { _, _ in
-            SupervisorAPI.FilmSize {
+            SupervisorAPI.TimelineSize {
                 $0.bytes = self.timeline.sampler.recording.sampleBytes
                 $0.conflictBytes = self.telemetry.conflicts.bytes
                 $0.metricBytes = self.services.monitoring.metricBytes
             }
         }
-        router.add(SupervisorAPI.createSample) { _, _ in await self.timeline.sampler.createDemoItem() }
+        router.add(SupervisorAPI.createSample) { _, _ in
+            await self.timeline.sampler.createDemoItem()
+        }
         router.add(SupervisorAPI.writeSample) { (request, _) async throws(APIError) in
             try await self.timeline.writeDemoItem(request)
         }

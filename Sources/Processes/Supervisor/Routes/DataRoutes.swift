@@ -29,7 +29,7 @@ extension Supervisor {
         router.add(SupervisorAPI.dynamoDB) { (request, _) async throws(APIError) in
             try await self.sendDynamoDBRequest(request)
         }
-        router.add(SupervisorAPI.deleteStoryTable) { (request, _) async throws(APIError) in
+        router.add(SupervisorAPI.deleteDemoTable) { (request, _) async throws(APIError) in
             try await self.deleteDemoTable(request)
             return Acknowledgment()
         }
@@ -52,7 +52,7 @@ extension Supervisor {
         guard Self.operations.contains(request.operation) else {
             throw APIError(
                 400,
-                "this route does not send the operation \"\(Escape.terminal(request.operation))\"",
+                "this route does not send the operation \"\(TextEscaper.escapeForTerminal(request.operation))\"",
                 hint: "Use an SDK, or one of \(Self.operations.joined(separator: ", "))."
             )
         }

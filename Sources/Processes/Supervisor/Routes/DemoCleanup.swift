@@ -17,7 +17,7 @@ extension Supervisor {
     private static let demoCleanupSeconds: UInt64 = 60
 
     /// Returns when none of the regions has the table.
-    func deleteDemoTable(_ demo: SupervisorAPI.StoryTable) async throws(APIError) {
+    func deleteDemoTable(_ demo: SupervisorAPI.DeleteDemoTableRequest) async throws(APIError) {
         guard demo.table.hasPrefix(Self.demoPrefix) || demo.table.hasPrefix(Self.formerDemoPrefix),
             !demo.regions.isEmpty, Set(demo.regions).count == demo.regions.count
         else {
@@ -32,11 +32,11 @@ extension Supervisor {
         _ = try? await self.telemetry.cacheController.flush(.init { $0.table = demo.table })
         let loop = self.cluster.loop
         let deadline = loop.now + .seconds(Self.demoCleanupSeconds)
-        while let blocker = try await self.advanceDeletion(demo) {
+        while let blocker = try await self.runDemoTableDeletionStep(demo) {
             guard loop.now < deadline else {
                 throw APIError(
                     503,
-                    "cannot delete \(Escape.terminal(demo.table)): \(blocker)",
+                    "cannot delete \(TextEscaper.escapeForTerminal(demo.table)): \(blocker)",
                     hint: "Heal the active faults, and try again."
                 )
             }
@@ -47,10 +47,11 @@ extension Supervisor {
     /// Takes the next step in the last region that has the table.
     ///
     /// - Returns: the reason why the table is not gone yet; nil if it is gone.
-    private func advanceDeletion(_ demo: SupervisorAPI.StoryTable) async throws(APIError)
+    private func runDemoTableDeletionStep(_ demo: SupervisorAPI.DeleteDemoTableRequest)
+        async throws(APIError)
         -> String?
     {
-        func call(_ operation: String, in region: String, _ input: JSONValue = [:])
+        func sendDemoTableRequest(_ operation: String, in region: String, _ input: JSONValue = [:])
             async throws(APIError) -> SupervisorAPI.DynamoDBResponse
         {
             var input = input
@@ -60,7 +61,7 @@ extension Supervisor {
             )
         }
         for region in demo.regions.reversed() {
-            var response = try await call("DescribeTable", in: region)
+            var response = try await sendDemoTableRequest("DescribeTable", in: region)
             if response.error == "ResourceNotFoundException" { continue }
             let table = response.body["Table"] ?? .null
             if table["MultiRegionConsistency"] == "STRONG" {
@@ -69,15 +70,19 @@ extension Supervisor {
                     ["Delete": ["RegionName": .string(name)]]
                 }
                 let input: JSONValue = ["ReplicaUpdates": .array(updates)]
-                response = try await call("UpdateTable", in: demo.regions[0], input)
+                response = try await sendDemoTableRequest("UpdateTable", in: demo.regions[0], input)
             } else if response.status == 200, table["TableStatus"] != "DELETING" {
                 // With PITR enabled, DeleteTable would leave a system backup.
                 let off: JSONValue = [
                     "PointInTimeRecoverySpecification": ["PointInTimeRecoveryEnabled": false]
                 ]
-                response = try await call("UpdateContinuousBackups", in: region, off)
+                response = try await sendDemoTableRequest(
+                    "UpdateContinuousBackups",
+                    in: region,
+                    off
+                )
                 if let status = response.status, status < 500 {
-                    response = try await call("DeleteTable", in: region)
+                    response = try await sendDemoTableRequest("DeleteTable", in: region)
                 }
             }
             return response.error.map { "\($0) in \(region)" } ?? "\(region) still has it"

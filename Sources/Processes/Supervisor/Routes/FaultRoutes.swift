@@ -26,10 +26,10 @@ extension Supervisor {
             try await faults.healAll()
         }
         router.add(SupervisorAPI.pending) { (request, _) async throws(APIError) in
-            try await PendingChangesController(faults).listChanges(request)
+            try await ReplicationBacklogController(faults).listPendingChanges(request)
         }
         router.add(SupervisorAPI.deliver) { (request, _) async throws(APIError) in
-            try await PendingChangesController(faults).deliverChanges(request)
+            try await ReplicationBacklogController(faults).deliverChanges(request)
         }
     }
 
@@ -37,6 +37,6 @@ extension Supervisor {
     private static func invalidFaultError(from error: APIError) -> APIError {
         guard !error.message.hasPrefix("the body") else { return error }
         let hint = "GET /v1/openapi.json describes the fields of each fault."
-        return APIError(409, error.message, hint: hint, details: FaultFailure())
+        return APIError(409, error.message, hint: hint, details: FaultInjectionFailure())
     }
 }

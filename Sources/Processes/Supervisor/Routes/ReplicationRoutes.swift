@@ -8,7 +8,7 @@ extension Supervisor {
         router.add(SupervisorAPI.lag) { _, _ in await self.telemetry.replicationLag() }
         router.add(SupervisorAPI.indexLag) { _, _ in await self.telemetry.indexLag() }
         router.add(SupervisorAPI.conflicts) { request, _ in
-            await self.telemetry.latestConflicts(request)
+            await self.telemetry.latestWriteConflicts(request)
         }
         router.add(SupervisorAPI.conflict) { (request, _) async throws(APIError) in
             try await self.telemetry.conflicts.conflict(withID: request.id)
@@ -28,8 +28,9 @@ extension Supervisor {
         router.add(SupervisorAPI.triggers) { _, _ in await self.telemetry.reportTriggers() }
     }
 
-    private func compareRegions(_ request: SupervisorAPI.DiffRequest, isVerify: Bool) async throws(APIError)
-        -> SupervisorAPI.Diff
+    private func compareRegions(_ request: SupervisorAPI.RegionDiffRequest, isVerify: Bool)
+        async throws(APIError)
+        -> SupervisorAPI.RegionDiffReport
     {
         let among = request.among?.split(separator: ",").map(String.init)
         if let among { try self.cluster.validateRegions(among) }

@@ -15,7 +15,8 @@ extension Supervisor {
         }
         let invalid = APIError(400, "the body must be {\"region\", \"on\"}")
         router.add(SupervisorAPI.switchRoute, invalid: { _ in invalid }) {
-            (request, _) async throws(APIError) in try await self.processes.routes.setRegionRouting(request)
+            (request, _) async throws(APIError) in
+            try await self.processes.routes.setRegionRouting(request)
         }
     }
 }

@@ -37,7 +37,7 @@ extension Supervisor {
         self.addClusterRoutes(to: &router)
         self.addServiceRoutes(to: &router)
         self.addDashboardRoutes(to: &router)
-        self.addUntypedRoutes(to: &router)
+        self.addRawResponseRoutes(to: &router)
         Self.allowRemoteChanges(in: &router)
         return router
     }
@@ -45,7 +45,7 @@ extension Supervisor {
     /// Lists the changes that a remote test needs; none names a program, a file or an address.
     private static func allowRemoteChanges(in router: inout Router) {
         router.allowRemote(SupervisorAPI.injectFault)
-        router.allowRemote(Routes.parseFault)
+        router.allowRemote(AuxiliaryHTTPRoutes.parseFault)
         router.allowRemote(SupervisorAPI.heal)
         router.allowRemote(SupervisorAPI.healFault)
         router.allowRemote(SupervisorAPI.healAll)
@@ -62,12 +62,15 @@ extension Supervisor {
         if request.method == .get, request.path == "/page/demos.json" {
             return .file(DemoFiles.catalog.serialized(), .json)
         }
-        return self.timeline.serveDashboard(request, token: self.server?.crossOriginGuard.token ?? "")
+        return self.timeline.serveDashboard(
+            request,
+            token: self.server?.crossOriginGuard.token ?? ""
+        )
     }
 
     private func addFaultParsingRoute(to router: inout Router) {
         let parse = self.parseFault
-        router.add(Routes.parseFault) { (request, _) async throws(APIError) in
+        router.add(AuxiliaryHTTPRoutes.parseFault) { (request, _) async throws(APIError) in
             do throws(ClusterError) {
                 return try parse(request.words)
             } catch {
@@ -77,30 +80,36 @@ extension Supervisor {
     }
 
     /// Adds the routes whose responses are not messages.
-    private func addUntypedRoutes(to router: inout Router) {
-        router.addRawRoute(Routes.metrics, mediaType: "text/plain") { _ in
+    private func addRawResponseRoutes(to router: inout Router) {
+        router.addRawRoute(AuxiliaryHTTPRoutes.metrics, mediaType: "text/plain") { _ in
             .file(Array(await self.reporter.collectMetrics().text.utf8), .text)
         }
         router.addRawRoute(Route<NoParameters, JSONValue>(.post, AWSServiceRouter.path, "")) {
             .service(await self.services.respond(to: $0))
         }
         let page: @MainLoop (ControlRequest) async -> ServerResponse = {
-            guard let page = self.serveDashboardPage($0) else { preconditionFailure("no page at \($0.path)") }
+            guard let page = self.serveDashboardPage($0) else {
+                preconditionFailure("no page at \($0.path)")
+            }
             return page
         }
         router.addRawRoute(SupervisorAPI.timeline, handler: page)
-        router.addRawRoute(Routes.liveTimeline, mediaType: "text/event-stream", handler: page)
-        router.addRawRoute(Routes.timelinePage, mediaType: "text/html", handler: page)
+        router.addRawRoute(
+            AuxiliaryHTTPRoutes.liveTimeline,
+            mediaType: "text/event-stream",
+            handler: page
+        )
+        router.addRawRoute(AuxiliaryHTTPRoutes.timelinePage, mediaType: "text/html", handler: page)
     }
 }
 
 /// The routes that no command calls with a typed client.
-private enum Routes {
-    struct FaultWords: Message { var words: [String] = [] }
-    struct LiveFilmQuery: Message { var last, every: UInt64? }
-    struct MomentQuery: Message { var last, at: UInt64? }
+private enum AuxiliaryHTTPRoutes {
+    struct ParseFaultRequest: ControlAPIMessage { var words: [String] = [] }
+    struct LiveTimelineQuery: ControlAPIMessage { var last, every: UInt64? }
+    struct TimelinePageQuery: ControlAPIMessage { var last, at: UInt64? }
 
-    static let parseFault = Route<FaultWords, FaultRequest>(
+    static let parseFault = Route<ParseFaultRequest, FaultRequest>(
         .post,
         "/v1/faults/parse",
         "Converts the words after \"atoll fault\" to a fault request, without starting it."
@@ -110,12 +119,12 @@ private enum Routes {
         "/metrics",
         "Returns the metrics in Prometheus's text format."
     )
-    static let liveTimeline = Route<LiveFilmQuery, String>(
+    static let liveTimeline = Route<LiveTimelineQuery, String>(
         .get,
         "/v1/film/live",
         "Streams the dashboard's recording as server-sent events, without end."
     )
-    static let timelinePage = Route<MomentQuery, String>(
+    static let timelinePage = Route<TimelinePageQuery, String>(
         .get,
         "/v1/moment",
         "Returns the dashboard's recording as a self-contained HTML page."

@@ -8,7 +8,10 @@ import Topology
 extension Supervisor {
     func addTableRoutes(to router: inout Router) {
         router.add(SupervisorAPI.partitions) { (request, _) async throws(APIError) in
-            try await self.telemetry.partitions.listPartitions(table: request.table, region: request.region)
+            try await self.telemetry.partitions.listPartitions(
+                table: request.table,
+                region: request.region
+            )
         }
         // This route is raw because its 202 response is not an error.
         router.addRawRoute(SupervisorAPI.splitPartition) { http in
@@ -18,7 +21,10 @@ extension Supervisor {
                     query: http.query,
                     body: http.body
                 )
-                let begun = try await self.telemetry.partitions.splitOrMerge(request, isMerge: false)
+                let begun = try await self.telemetry.partitions.splitOrMerge(
+                    request,
+                    isMerge: false
+                )
                 return .control(ControlResponse(200, JSONValue(encoding: begun)))
             } catch {
                 let body = error.status == 202 ? error.details : error.json
@@ -34,16 +40,23 @@ extension Supervisor {
         router.add(SupervisorAPI.flushDax) { (request, _) async throws(APIError) in
             try await self.telemetry.cacheController.flush(request)
         }
-        router.add(SupervisorAPI.traffic) { request, _ in await self.telemetry.reportBillableTraffic(request) }
+        router.add(SupervisorAPI.traffic) { request, _ in
+            await self.telemetry.reportBillableTraffic(request)
+        }
         router.add(SupervisorAPI.capacity) { (request, _) async throws(APIError) in
             let regions = request.region.map { [$0] } ?? self.cluster.regionNames
             try self.cluster.validateRegions(regions)
             let (usage, scale) = (self.telemetry.usage, self.cluster.topology.tables.capacity)
-            return try await CapacityReport.respond(to: request, usage: usage, regions: regions, scale: scale)
+            return try await CapacityReport.handleCapacityRequest(
+                to: request,
+                usage: usage,
+                regions: regions,
+                scale: scale
+            )
         }
         router.add(SupervisorAPI.collectUsage) { _, _ in
             await self.telemetry.caches.pollCounters()
-            await self.telemetry.usage.collect(withKeys: false)
+            await self.telemetry.usage.collectUsageNow(includingHotKeys: false)
             return Acknowledgment()
         }
     }

@@ -11,8 +11,8 @@ import Topology
 
 /// Saves a point-in-time copy of the cluster, or restarts it from files that a command has staged.
 ///
-/// A request names a folder in `SnapshotInstaller.staging` by number, so a client with access only to the
-/// port cannot make the supervisor write or load anything.
+/// A request names a folder in `SnapshotInstaller.staging` by number, so a client with access only
+/// to the port cannot make the supervisor write or load anything.
 @MainLoop struct ClusterSnapshotController {
     let faults: FaultController
     let changes: ClusterChangeController
@@ -27,16 +27,23 @@ import Topology
         let folder = try self.stagingFolder(of: request) { Files.entryNames(in: $0).isEmpty }
         await self.cluster.changeLock.lock()
         defer { self.cluster.changeLock.unlock() }
-        return try self.withReadyCluster { () throws(ClusterError) in try self.pauseAndCopy(into: folder) }
+        return try self.withReadyCluster { () throws(ClusterError) in
+            try self.pauseAndCopy(into: folder)
+        }
     }
 
     /// Loads without waiting for `changeLock`: a load ends all faults, even one being verified.
     func loadSnapshot(_ request: SnapshotRequest) throws(APIError) -> LoadedSnapshot {
-        let folder = try self.stagingFolder(of: request) { Files.exists($0 + "/" + SnapshotStartup.fileName) }
-        return try self.withReadyCluster { () throws(ClusterError) in try self.restartFromSnapshot(in: folder) }
+        let folder = try self.stagingFolder(of: request) {
+            Files.exists($0 + "/" + SnapshotStartupState.fileName)
+        }
+        return try self.withReadyCluster { () throws(ClusterError) in
+            try self.restartFromSnapshot(in: folder)
+        }
     }
 
-    private func stagingFolder(of request: SnapshotRequest, isValid: (String) -> Bool) throws(APIError)
+    private func stagingFolder(of request: SnapshotRequest, isValid: (String) -> Bool)
+        throws(APIError)
         -> String
     {
         let folder = "\(self.installer.staging)/\(request.folder)"
@@ -44,7 +51,8 @@ import Topology
         throw APIError(400, "the staging folder does not exist", hint: "See atoll snapshot --help.")
     }
 
-    private func withReadyCluster<Response>(_ work: () throws(ClusterError) -> Response) throws(APIError)
+    private func withReadyCluster<Response>(_ work: () throws(ClusterError) -> Response)
+        throws(APIError)
         -> Response
     {
         guard self.cluster.phase == .ready, !self.cluster.isStopping else {
@@ -126,7 +134,9 @@ import Topology
         let program = try self.processes.binaries.prepareExecutable(for: .own)
         // If the files are identical, `atoll cluster apply` keeps reading the user's own file.
         let text = try? TopologyFiles.readFile(at: folder + "/" + SnapshotInstaller.topologyName)
-        let isSame = text != nil && text == (try? TopologyFiles.readFile(at: self.cluster.declaredTopology.path))
+        let isSame =
+            text != nil
+            && text == (try? TopologyFiles.readFile(at: self.cluster.declaredTopology.path))
         let topology = isSame ? self.cluster.declaredTopology.path : self.installer.topology
         let arguments = self.cluster.options.start.restartArguments(
             topology: topology,
@@ -146,12 +156,18 @@ import Topology
         self.processes.saveStateOrWarn()
         // The delay lets the response go out before the port closes.
         self.cluster.loop.startTimer(afterNanoseconds: 2_000_000) {
-            if !self.cluster.isStopping { self.replaceProcess(with: program, arguments: arguments, keepingRecordingIn: past) }
+            if !self.cluster.isStopping {
+                self.replaceProcess(with: program, arguments: arguments, keepingRecordingIn: past)
+            }
         }
         return LoadedSnapshot { $0.recording = past }
     }
 
-    private func replaceProcess(with program: String, arguments: [String], keepingRecordingIn past: String?) {
+    private func replaceProcess(
+        with program: String,
+        arguments: [String],
+        keepingRecordingIn past: String?
+    ) {
         let children = self.children
         for pid in children {
             // Killing the process group also kills the functions that a node has invoked.
@@ -171,7 +187,9 @@ import Topology
             execv(program, ([program] + arguments).map { strdup($0) } + [nil])
             throw FileError("run", program)
         } catch {
-            (self.cluster.runState.phase, self.cluster.runState.failure) = (.failed, error.description)
+            (self.cluster.runState.phase, self.cluster.runState.failure) = (
+                .failed, error.description
+            )
             self.processes.saveStateOrWarn()
             Console().printError(
                 error.description,

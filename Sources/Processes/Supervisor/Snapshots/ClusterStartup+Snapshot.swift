@@ -12,7 +12,7 @@ import UserText
 
 extension ClusterStartup {
     /// Reapplies the faults of a loaded snapshot, before the nodes begin to replicate.
-    func finishSnapshotLoad(_ snapshot: SnapshotStartup) async throws(ClusterError) {
+    func finishSnapshotLoad(_ snapshot: SnapshotStartupState) async throws(ClusterError) {
         let deadline = self.cluster.loop.now + 3_000_000_000
         while await !self.telemetry.replicas.fetchReport().leaderless.allSatisfy(\.isLost),
             self.cluster.loop.now < deadline
@@ -34,7 +34,7 @@ extension ClusterStartup {
                 _ = try await self.faults.scheduler.inject(request) { true }
             } catch {
                 let text = "cannot reapply a fault from the snapshot: " + error.message
-                let line = Escape.terminal(text, max: .max)
+                let line = TextEscaper.escapeForTerminal(text, max: .max)
                 self.cluster.logEvent(self.cluster.style.yellow("warning: ") + line)
             }
         }
@@ -50,7 +50,7 @@ extension ClusterStartup {
         if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }
         let elapsed = DisplayFormat.duration(self.cluster.loop.now - self.cluster.startedAt)
         self.cluster.logEvent(
-            "loaded snapshot \(Escape.terminal(snapshot.name)); ready after \(elapsed)"
+            "loaded snapshot \(TextEscaper.escapeForTerminal(snapshot.name)); ready after \(elapsed)"
         )
     }
 }

@@ -6,7 +6,9 @@ public enum ClusterHealthLabel {
     ///
     /// The word therefore never contradicts the node count beside it. `isImpaired` covers problems
     /// that no node's state shows, such as a leaderless group or a partition between hosts.
-    public static func makeLabel(phase: String, of status: ClusterStatus, isImpaired: Bool) -> String {
+    public static func makeLabel(phase: String, of status: ClusterStatus, isImpaired: Bool)
+        -> String
+    {
         let states = status.nodes.map(\.state) + (status.dax ?? []).flatMap(\.nodes).map(\.state)
         let isHealthy =
             status.gateway.state == "ready" && !isImpaired && states.allSatisfy { $0 == "ready" }

@@ -55,7 +55,8 @@ import Topology
         }
         let (cluster, nodes) = (self.cluster, self.processes.nodes)
         let strong = MRSCTableReport.collectTables(in: regions)
-        let cuts = self.processes.hosts?.findNetworkPartitions(among: nodes, statuses: responses) ?? []
+        let cuts =
+            self.processes.hosts?.findNetworkPartitions(among: nodes, statuses: responses) ?? []
         var status = ClusterStatus()
         (status.cluster, status.topology) = (cluster.options.cluster, cluster.topology.path)
         (status.hosts, status.cuts) = (self.processes.hosts?.hostStatuses(of: nodes) ?? [], cuts)
@@ -108,18 +109,20 @@ import Topology
     }
 
     /// Returns the progress of node rebuilds, and what blocks them.
-    func fetchRebuildProgress() async -> CopyStatus {
-        let leaderless = self.leaderlessStatus(of: await self.telemetry.pollReplicaHealth().leaderless)
+    func fetchRebuildProgress() async -> ReplicaHealthStatus {
+        let leaderless = self.leaderlessStatus(
+            of: await self.telemetry.pollReplicaHealth().leaderless
+        )
         let nodes = self.processes.members.map { node in
-            CopyStatus.Node {
+            ReplicaHealthStatus.Node {
                 ($0.name, $0.region) = (node.name, node.region)
                 ($0.copies, $0.heldBy) = (node.rebuildProgress, self.blockingFaults(of: node))
             }
         }
-        return CopyStatus { ($0.nodes, $0.leaderless) = (nodes, leaderless) }
+        return ReplicaHealthStatus { ($0.nodes, $0.leaderless) = (nodes, leaderless) }
     }
 
-    private func leaderlessStatus(of groups: [LeaderlessGroup]) -> [LeaderlessStatus] {
+    private func leaderlessStatus(of groups: [LeaderlessGroup]) -> [LeaderlessPartitions] {
         LeaderlessGroupSummary.summarize(groups).map {
             $0.status(resetCommands: self.cluster.regionResetCommandLine(for: $0.region))
         }
@@ -134,7 +137,7 @@ import Topology
 
     /// Collects the Prometheus metrics.
     func collectMetrics() async -> PrometheusScrape {
-        async let collected: Void = self.telemetry.usage.collect(withKeys: false)
+        async let collected: Void = self.telemetry.usage.collectUsageNow(includingHotKeys: false)
         let status = await self.clusterStatus()
         await collected
         return self.telemetry.makePrometheusScrape(status: status)

@@ -34,7 +34,8 @@ import UserText
     private static let drainMilliseconds: UInt64 = 300_000
 
     /// Lists the steps of an upgrade, or performs the one that the request names.
-    func handleRequest(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool) async throws(APIError)
+    func handleRequest(_ request: UpgradeRequest, isWanted: @MainLoop () -> Bool)
+        async throws(APIError)
         -> UpgradeResponse
     {
         await self.cluster.changeLock.lock()
@@ -46,7 +47,10 @@ import UserText
             guard isWanted() else { throw FaultError("the client disconnected") }
             let program = try await self.resolveBuild(build)
             if let names = request.nodes {
-                response = try await self.runUpgradeStep(to: program, nodes: try self.nodes(named: names))
+                response = try await self.runUpgradeStep(
+                    to: program,
+                    nodes: try self.nodes(named: names)
+                )
             } else {
                 response.steps = try await self.planSteps(to: program, only: request.only)
             }
@@ -55,8 +59,12 @@ import UserText
             failure = (error.message, hints.joined(separator: "\n  "))
         }
         let nodes = await self.pollHealth().nodes
-        response.programs = self.processes.binaries.groupNodesByBinary(nodes.map { ($0.name, $0.report) })
-        self.changes.blockChangesForUpgrade(failure == nil && (request.more || response.steps?.isEmpty == false))
+        response.programs = self.processes.binaries.groupNodesByBinary(
+            nodes.map { ($0.name, $0.report) }
+        )
+        self.changes.blockChangesForUpgrade(
+            failure == nil && (request.more || response.steps?.isEmpty == false)
+        )
         guard let failure else { return response }
         throw APIError(409, failure.message, hint: failure.hint, details: response)
     }
@@ -86,7 +94,10 @@ import UserText
         }
         do throws(ClusterError) {
             try store.addRunningBinary()
-            return try await AtollBinary.queryVersion(store.binaryPath(forBuild: build), on: self.cluster.loop)
+            return try await AtollBinary.queryVersion(
+                store.binaryPath(forBuild: build),
+                on: self.cluster.loop
+            )
         } catch {
             throw FaultError("build \(build) cannot be used: \(error.message)", hint: error.hint)
         }
@@ -94,7 +105,9 @@ import UserText
 
     private func nodes(named names: [String]) throws(FaultError) -> [NodeProcess] {
         let nodes = self.processes.members.filter { names.contains($0.name) }
-        guard nodes.count == names.count, nodes.count == 1 || nodes.allSatisfy(self.mayBeBrokenByUpgrade) else {
+        guard nodes.count == names.count,
+            nodes.count == 1 || nodes.allSatisfy(self.mayBeBrokenByUpgrade)
+        else {
             throw FaultError("the nodes have changed since the upgrade began")
         }
         return nodes
@@ -107,7 +120,9 @@ import UserText
             || node.pid == nil && programs.previousBinary(of: node.name) != nil
     }
 
-    private func planSteps(to program: AtollBinary, only: String?) async throws(FaultError) -> [[String]] {
+    private func planSteps(to program: AtollBinary, only: String?) async throws(FaultError)
+        -> [[String]]
+    {
         var wanted = self.processes.members
         if let only {
             let indices = try FaultTargetResolver(self.cluster.topology).resolveNodes(only)
@@ -120,15 +135,20 @@ import UserText
             return self.processes.binaries.binary(forNode: node.name) != program
                 || reported ?? program.build != program.build
         }
-        if !due.contains(where: self.mayBeBrokenByUpgrade) { _ = try await self.waitUntilHealthy(within: Self.healthTimeout) }
+        if !due.contains(where: self.mayBeBrokenByUpgrade) {
+            _ = try await self.waitUntilHealthy(within: Self.healthTimeout)
+        }
         let broken = due.filter(self.mayBeBrokenByUpgrade)
         let steps =
-            (broken.isEmpty ? [] : [broken]) + due.filter { !self.mayBeBrokenByUpgrade($0) }.map { [$0] }
+            (broken.isEmpty ? [] : [broken])
+            + due.filter { !self.mayBeBrokenByUpgrade($0) }.map { [$0] }
         self.processes.binaries.removeUnusedBinaries(keeping: program)
         return steps.map { $0.map(\.name) }
     }
 
-    private func checkCompatibility(of program: AtollBinary, with health: UpgradeHealthReport) throws(FaultError) {
+    private func checkCompatibility(of program: AtollBinary, with health: UpgradeHealthReport)
+        throws(FaultError)
+    {
         if let feature = program.missingFeature(for: self.cluster.topology) {
             throw FaultError(
                 "build \(program.build) does not support \(feature.name), which this cluster uses",
@@ -164,7 +184,10 @@ import UserText
             if process.pid == nil { node.lastExit = self.processes.exitDescription(of: process) }
             return node
         }
-        return UpgradeHealthReport(nodes, leaderless: copies.regions.map { ($0, copies.leaderlessGroupIDs(in: $0).count) })
+        return UpgradeHealthReport(
+            nodes,
+            leaderless: copies.regions.map { ($0, copies.leaderlessGroupIDs(in: $0).count) }
+        )
     }
 
     /// Waits until the cluster is healthy, and extends the timeout whenever a replica catches up.
@@ -189,7 +212,8 @@ import UserText
             let isFinal = !rejections.isEmpty || health.nodes.contains { $0.lastExit != nil }
             guard !isFinal, now - best.at < timeout, !self.cluster.isStopping else {
                 throw FaultError(
-                    "the cluster is not healthy:\n  " + problems.prefix(10).joined(separator: "\n  "),
+                    "the cluster is not healthy:\n  "
+                        + problems.prefix(10).joined(separator: "\n  "),
                     hint: "\"atoll status\" shows more; \"atoll heal --all\" restarts stopped "
                         + "nodes."
                 )
@@ -200,17 +224,21 @@ import UserText
 
     // MARK: One step
 
-    private func runUpgradeStep(to program: AtollBinary, nodes: [NodeProcess]) async throws(FaultError)
+    private func runUpgradeStep(to program: AtollBinary, nodes: [NodeProcess])
+        async throws(FaultError)
         -> UpgradeResponse
     {
         let isRepair = nodes.allSatisfy(self.mayBeBrokenByUpgrade)
-        let before = isRepair ? await self.pollHealth() : try await self.waitUntilHealthy(within: Self.healthTimeout)
+        let before =
+            isRepair
+            ? await self.pollHealth() : try await self.waitUntilHealthy(within: Self.healthTimeout)
         try self.checkCompatibility(of: program, with: before)
         let names = nodes.map(\.name).joined(separator: ", ")
         var result = UpgradeResponse { $0.nodes = nodes.map(\.name) }
         let drains = nodes.map { GatewayNodeDrain(node: $0.name, processes: self.processes) }
         if nodes.count == 1, before.problems.isEmpty {
-            let isSpare = await self.telemetry.replicas.impactOfErasing(disksOf: [nodes[0].index]).isEmpty
+            let isSpare = await self.telemetry.replicas.impactOfErasing(disksOf: [nodes[0].index])
+                .isEmpty
             let isDrained = await drains[0].drainNode(forMilliseconds: Self.drainMilliseconds)
             let leaders = await self.transferLeadership(from: nodes[0])
             result.handedOver = max(0, leaders.before - leaders.after)
@@ -219,7 +247,10 @@ import UserText
             result.unnoticed = false
         }
         self.cluster.logEvent("restarting \(names) with build \(program.build)", .node)
-        await self.processes.annotateHistory(kind: "note", text: "\(names): restarted with build \(program.build)")
+        await self.processes.annotateHistory(
+            kind: "note",
+            text: "\(names): restarted with build \(program.build)"
+        )
         let start = self.cluster.loop.now
         do throws(FaultError) {
             try await self.restartNodes(nodes, with: program)
@@ -240,7 +271,11 @@ import UserText
         return result
     }
 
-    private func verifyNodes(_ nodes: [NodeProcess], run program: AtollBinary, health: UpgradeHealthReport)
+    private func verifyNodes(
+        _ nodes: [NodeProcess],
+        run program: AtollBinary,
+        health: UpgradeHealthReport
+    )
         throws(FaultError)
     {
         for node in health.nodes where nodes.contains(where: { $0.name == node.name }) {
@@ -253,11 +288,13 @@ import UserText
     /// Returns the command that rolls back from a build; nil if no node runs that build.
     private func rollbackHint(from build: String) -> String? {
         let programs = self.processes.binaries
-        let formers = self.processes.members.filter { programs.binary(forNode: $0.name).build == build }
-            .compactMap { programs.previousBinary(of: $0.name) }
+        let formers = self.processes.members.filter {
+            programs.binary(forNode: $0.name).build == build
+        }
+        .compactMap { programs.previousBinary(of: $0.name) }
         guard let former = formers.first(where: { $0.build != build }) else { return nil }
         return "To roll back: atoll cluster upgrade --binary "
-            + Escape.shell(programs.path(of: former))
+            + TextEscaper.quoteForShell(programs.path(of: former))
             + ClusterDirectory.clusterOption(for: self.cluster.options.cluster)
     }
 
@@ -289,8 +326,10 @@ import UserText
         return await self.cluster.http.call(NodeAPI.drain, body, port: node.port)?.leading
     }
 
-    private func restartNodes(_ nodes: [NodeProcess], with program: AtollBinary) async throws(FaultError) {
-        await self.telemetry.usage.collect()
+    private func restartNodes(_ nodes: [NodeProcess], with program: AtollBinary)
+        async throws(FaultError)
+    {
+        await self.telemetry.usage.collectUsageNow()
         for node in nodes where node.pid != nil {
             node.condition = .stopping
             node.sendSignal(SIGTERM)

@@ -19,7 +19,7 @@ public struct UpgradeHealthReport: Sendable {
             self.rebuildProgress = rebuildProgress
         }
 
-        var program: NodeAPI.Program? { self.report?.program }
+        var program: NodeAPI.BinaryVersionInfo? { self.report?.program }
     }
 
     public var nodes: [Node]

@@ -20,7 +20,7 @@ struct ActivePITRArchive {
         /// The table is MRSC, and its region is cut off or lags.
         case noQuorum
 
-        init?(_ nodes: [(port: UInt16, response: NodeAPI.Archive)]) {
+        init?(_ nodes: [(port: UInt16, response: NodeAPI.BackupArchiveStatus)]) {
             let failure = nodes.compactMap(\.response.failure).first
             guard failure != nil || nodes.contains(where: { $0.response.lacksQuorum == true })
             else { return nil }
@@ -36,15 +36,20 @@ struct ActivePITRArchive {
 
     /// Opens the archive that a job specification, or its `source`, names.
     init(_ spec: JSONValue, _ context: JobContext) throws(JobFailure) {
-        self.folder = BackupStoreFolder(try spec.requiredField("folder", as: \.string), try context.storageKeys())
+        self.folder = BackupStoreFolder(
+            try spec.requiredField("folder", as: \.string),
+            try context.storageKeys()
+        )
         self.id = try spec.requiredField("archive", as: \.uint64)
         self.region = try spec.requiredField("region", as: \.string)
         self.context = context
     }
 
     /// Requests that the leaders archive up to a time; nodes that lack the archive are left out.
-    private func requestArchiving(upTo time: WallTime) -> [(port: UInt16, response: NodeAPI.Archive)] {
-        let request = NodeAPI.ArchiveRequest {
+    private func requestArchiving(upTo time: WallTime) -> [(
+        port: UInt16, response: NodeAPI.BackupArchiveStatus
+    )] {
+        let request = NodeAPI.BackupArchiveRequest {
             ($0.archive, $0.moment) = (self.id, time.nanoseconds)
         }
         return self.context.callAllNodes(NodeAPI.archive, request: request, in: self.region)
@@ -84,9 +89,15 @@ struct ActivePITRArchive {
             try self.attemptSnapshot(since: start, schema: schema, blocker: &blocker)
         }
         guard let copy = made else {
-            throw JobFailure("Unavailable", "the table was not copied: \(blocker)", isTransient: true)
+            throw JobFailure(
+                "Unavailable",
+                "the table was not copied: \(blocker)",
+                isTransient: true
+            )
         }
-        let (timeline, failure) = try self.waitUntilArchived(upTo: copy.earliestRestoreTime) { $0.latestRestoreTime(from: copy) != nil }
+        let (timeline, failure) = try self.waitUntilArchived(upTo: copy.earliestRestoreTime) {
+            $0.latestRestoreTime(from: copy) != nil
+        }
         guard let table = timeline.pointInTimeTable(of: copy) else {
             try? self.folder.remove(copy: copy.id)
             let text = "the logs have not reached the backup store: \(failure?.text ?? blocker)"
@@ -122,16 +133,23 @@ struct ActivePITRArchive {
         try JobFailure.mapFileErrors { () throws(FileError) in try Files.createDirectory(path) }
         var copy: TableBaseSnapshot?
         defer { if copy == nil { try? self.folder.remove(copy: id) } }
-        let request = NodeAPI.CopyRequest { ($0.archive, $0.copy) = (self.id, id) }
+        let request = NodeAPI.BackupCheckpointRequest { ($0.archive, $0.copy) = (self.id, id) }
         for index in chosen {
             let port = nodes[index].port
-            let result = self.context.callNode(NodeAPI.copy, request: request, port: port, milliseconds: 20_000)
+            let result = self.context.callNode(
+                NodeAPI.copy,
+                request: request,
+                port: port,
+                milliseconds: 20_000
+            )
             if case .failure(let error) = result { blocker = error.message }
             guard case .success = result else { return nil }
         }
         var stores: [(name: String, store: any ReadableStore)] = []
         for name in chosen.map({ nodes[$0].response.node }) {
-            stores.append((name, try self.openPrunedCheckpoint(at: path + "/" + name, keeping: wanted)))
+            stores.append(
+                (name, try self.openPrunedCheckpoint(at: path + "/" + name, keeping: wanted))
+            )
         }
         copy = try JobFailure.mapArchiveErrors { () throws(ArchiveError) in
             try TableBaseSnapshot(id, of: wanted, schema, archive: self.id, in: stores)
@@ -148,7 +166,9 @@ struct ActivePITRArchive {
         at path: String,
         keeping partitions: [PartitionID]
     ) throws(JobFailure) -> RocksCheckpoint {
-        func mapStoreErrors<Value>(_ work: () throws(StoreError) -> Value) throws(JobFailure) -> Value {
+        func mapStoreErrors<Value>(_ work: () throws(StoreError) -> Value) throws(JobFailure)
+            -> Value
+        {
             do { return try work() } catch { throw JobFailure(ArchiveError(error)) }
         }
         let (own, keys) = (path + ".own", self.folder.keys)
@@ -156,7 +176,11 @@ struct ActivePITRArchive {
             try RocksCheckpoint.pruneFiles(at: path, keeping: partitions, keys: keys)
             let linked = Files.entryNames(in: path).reduce(0) { $0 + Files.size(path + "/" + $1) }
             let bytesMax = min(Self.extractBytesMax, (linked - (1 << 20)) / 2)
-            return try RocksCheckpoint(path, keys: keys).copyPartitions(partitions, bytesMax: bytesMax, to: own)
+            return try RocksCheckpoint(path, keys: keys).copyPartitions(
+                partitions,
+                bytesMax: bytesMax,
+                to: own
+            )
         }
         try JobFailure.mapFileErrors { () throws(FileError) in
             guard isExtracted else { return }

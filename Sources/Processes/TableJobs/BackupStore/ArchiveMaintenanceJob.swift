@@ -20,7 +20,11 @@ enum ArchiveMaintenanceJob {
         func isUpToDate(_ timeline: RestoreTimeline) -> Bool {
             timeline.window.map { $0.upperBound >= now } == true
         }
-        var (timeline, blocker) = try archive.waitUntilArchived(upTo: now, timeout: Self.timeout, until: isUpToDate)
+        var (timeline, blocker) = try archive.waitUntilArchived(
+            upTo: now,
+            timeout: Self.timeout,
+            until: isUpToDate
+        )
         var first = WallTime(nanoseconds: 0)
         if let keptFor = context.spec["keptFor"]?.uint64 {
             let bytesMax = context.spec["bytesMax"]?.int ?? .max
@@ -34,7 +38,9 @@ enum ArchiveMaintenanceJob {
             if wantsCopy, blocker != .noQuorum {
                 do throws(JobFailure) {
                     let schema = try TargetTable(context.spec).makeItemValidator(context).schema
-                    try archive.commitBaseSnapshot(try archive.makeBaseSnapshot(schema: schema).snapshot)
+                    try archive.commitBaseSnapshot(
+                        try archive.makeBaseSnapshot(schema: schema).snapshot
+                    )
                     try? Files.remove(folder.corruptionMarker)
                     blocker = nil
                 } catch {
@@ -58,12 +64,20 @@ enum ArchiveMaintenanceJob {
 
     /// Returns the path of the file that marks a copy whose predecessor was dropped for lack of
     /// space.
-    private static func sizeLimitMarkerPath(in folder: BackupStoreFolder, for copy: TableBaseSnapshot) -> String {
+    private static func sizeLimitMarkerPath(
+        in folder: BackupStoreFolder,
+        for copy: TableBaseSnapshot
+    ) -> String {
         folder.path(ofCopy: copy.id) + "/crowded"
     }
 
-    private static func restoreWindowLimitReason(of timeline: RestoreTimeline, in folder: BackupStoreFolder) -> String {
-        guard let oldest = timeline.snapshots.first, let window = timeline.window else { return "gap" }
+    private static func restoreWindowLimitReason(
+        of timeline: RestoreTimeline,
+        in folder: BackupStoreFolder
+    ) -> String {
+        guard let oldest = timeline.snapshots.first, let window = timeline.window else {
+            return "gap"
+        }
         if window.lowerBound > oldest.earliestRestoreTime { return "gap" }
         return Files.exists(self.sizeLimitMarkerPath(in: folder, for: oldest)) ? "bytes" : "time"
     }
@@ -76,9 +90,11 @@ enum ArchiveMaintenanceJob {
         now: WallTime
     ) throws(JobFailure) -> RestoreTimeline {
         var timeline = try folder.loadRestoreTimeline()
-        var dropped = timeline.snapshots.prefix(timeline.expiredSnapshotCount(retention, now: now)).map(\.id)
+        var dropped = timeline.snapshots.prefix(timeline.expiredSnapshotCount(retention, now: now))
+            .map(\.id)
         dropped += folder.copyIDs.filter { id in
-            id < now.nanoseconds - Self.copyingMax && Files.isMissing(folder.manifestPath(ofCopy: id))
+            id < now.nanoseconds - Self.copyingMax
+                && Files.isMissing(folder.manifestPath(ofCopy: id))
         }
         while true {
             try JobFailure.mapFileErrors { () throws(FileError) in
@@ -92,7 +108,10 @@ enum ArchiveMaintenanceJob {
                 return timeline
             }
             dropped = [timeline.snapshots[0].id]
-            try? Files.write([], to: self.sizeLimitMarkerPath(in: folder, for: timeline.snapshots[1]))
+            try? Files.write(
+                [],
+                to: self.sizeLimitMarkerPath(in: folder, for: timeline.snapshots[1])
+            )
         }
     }
 }

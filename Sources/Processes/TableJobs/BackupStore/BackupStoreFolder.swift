@@ -54,7 +54,9 @@ final class BackupStoreFolder: BackupStore {
 
     func loadRestoreTimeline() throws(JobFailure) -> RestoreTimeline {
         self.chunk = nil
-        return try JobFailure.mapArchiveErrors { () throws(ArchiveError) in try RestoreTimeline(self) }
+        return try JobFailure.mapArchiveErrors { () throws(ArchiveError) in
+            try RestoreTimeline(self)
+        }
     }
 
     // MARK: Reading
@@ -64,7 +66,8 @@ final class BackupStoreFolder: BackupStore {
             .map { ($0, max(0, Files.size(self.path(of: $0)) - self.headerLength)) }
     }
 
-    func read(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8] {
+    func readArchiveBytes(_ file: ArchiveFile, _ range: Range<Int>) throws(ArchiveError) -> [UInt8]
+    {
         if self.chunk?.file != file || self.chunk?.range.contains(range) != true {
             let path = self.path(of: file)
             let descriptor = open(path, O_RDONLY | O_CLOEXEC)
@@ -78,7 +81,11 @@ final class BackupStoreFolder: BackupStore {
             }
             bytes.removeLast(bytes.count - count)
             if self.keys != nil, count > 0 {
-                guard let cipher = try self.makeCipher(header: FileCipher.readHeader(of: descriptor), path: path)
+                guard
+                    let cipher = try self.makeCipher(
+                        header: FileCipher.readHeader(of: descriptor),
+                        path: path
+                    )
                 else { throw .corrupt("\(path) does not identify its encryption key") }
                 bytes = cipher.applyingKeystream(to: bytes, at: range.lowerBound)
             }
@@ -105,8 +112,13 @@ final class BackupStoreFolder: BackupStore {
         for path in self.copyIDs.map(self.manifestPath) {
             guard let bytes = try? Files.read(path) else { continue }
             // Without a header the manifest is unencrypted or corrupt, which decoding reveals.
-            let cipher = try self.makeCipher(header: Array(bytes.prefix(self.headerLength)), path: path)
-            manifests.append(cipher?.applyingKeystream(to: Array(bytes[self.headerLength...]), at: 0) ?? bytes)
+            let cipher = try self.makeCipher(
+                header: Array(bytes.prefix(self.headerLength)),
+                path: path
+            )
+            manifests.append(
+                cipher?.applyingKeystream(to: Array(bytes[self.headerLength...]), at: 0) ?? bytes
+            )
         }
         return manifests
     }
@@ -116,8 +128,11 @@ final class BackupStoreFolder: BackupStore {
     /// The manifest is encrypted too, because partition boundaries may contain item keys.
     func writeManifest(of copy: TableBaseSnapshot, isSynced: Bool) throws(FileError) {
         let cipher = self.keys.map(FileCipher.init)
-        let bytes = cipher.map { $0.header + $0.applyingKeystream(to: copy.encoded, at: 0) } ?? copy.encoded
-        guard isSynced else { return try Files.write(bytes, to: self.manifestPath(ofCopy: copy.id)) }
+        let bytes =
+            cipher.map { $0.header + $0.applyingKeystream(to: copy.encoded, at: 0) } ?? copy.encoded
+        guard isSynced else {
+            return try Files.write(bytes, to: self.manifestPath(ofCopy: copy.id))
+        }
         // The manifest allows older copies to be deleted, so all that it names is synced first.
         try Files.syncTree(self.path(ofCopy: copy.id))
         try Files.writeDurably(bytes, to: self.manifestPath(ofCopy: copy.id))
@@ -129,7 +144,9 @@ final class BackupStoreFolder: BackupStore {
         }
     }
 
-    func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError) -> any ReadableStore {
+    func openCheckpoint(_ name: String, inSnapshot copy: UInt64) throws(ArchiveError)
+        -> any ReadableStore
+    {
         guard Self.isSafeName(name) else { throw .corrupt("invalid base copy name \(name)") }
         let path = self.path(ofCopy: copy) + "/" + name
         if let opened = self.opened, opened.path == path { return opened.store }
@@ -176,10 +193,14 @@ final class BackupStoreFolder: BackupStore {
     }
 
     /// Replaces this folder's contents with hard links to a table in another folder.
-    func hardLinkTable(_ table: PointInTimeTable, of source: BackupStoreFolder, isSynced: Bool) throws(FileError) {
+    func hardLinkTable(_ table: PointInTimeTable, of source: BackupStoreFolder, isSynced: Bool)
+        throws(FileError)
+    {
         try Files.remove(self.path)
         try self.createDirectories()
-        for file in table.files { try Files.hardLinkOrCopy(source.path(of: file), to: self.path(of: file)) }
+        for file in table.files {
+            try Files.hardLinkOrCopy(source.path(of: file), to: self.path(of: file))
+        }
         let id = table.snapshot.id
         // Skip unsafe names; a later read reports them as corruption.
         for store in Set(table.snapshot.parts.map(\.store)) where Self.isSafeName(store) {

@@ -13,7 +13,9 @@ enum TableCopyJob {
         let table =
             isOfDeleted
             ? try self.latestArchivedTable(in: archive.folder)
-            : try archive.makeBaseSnapshot(schema: try TargetTable(spec).makeItemValidator(context).schema)
+            : try archive.makeBaseSnapshot(
+                schema: try TargetTable(spec).makeItemValidator(context).schema
+            )
         if let into = spec["into"]?.string {
             defer { if !isOfDeleted { try? archive.folder.remove(copy: table.snapshot.id) } }
             try JobFailure.mapFileErrors { () throws(FileError) in
@@ -31,7 +33,9 @@ enum TableCopyJob {
     }
 
     /// Returns the latest archived state of a deleted table.
-    private static func latestArchivedTable(in folder: BackupStoreFolder) throws(JobFailure) -> PointInTimeTable {
+    private static func latestArchivedTable(in folder: BackupStoreFolder) throws(JobFailure)
+        -> PointInTimeTable
+    {
         let timeline = try folder.loadRestoreTimeline()
         guard let window = timeline.window else {
             throw JobFailure("Unreached", "the table was deleted before it had been copied")

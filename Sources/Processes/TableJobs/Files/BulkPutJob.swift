@@ -35,7 +35,7 @@ struct BulkPutJob {
         var job = try BulkPutJob(context)
         var failure: JobFailure?
         do throws(JobFailure) {
-            for number in job.input.objects.indices { try job.ingest(object: number) }
+            for number in job.input.objects.indices { try job.loadRecords(fromObject: number) }
         } catch {
             failure = error
         }
@@ -72,7 +72,7 @@ struct BulkPutJob {
         self.reports = try BulkPutReportWriter(region: target.region, context)
     }
 
-    private mutating func ingest(object number: Int) throws(JobFailure) {
+    private mutating func loadRecords(fromObject number: Int) throws(JobFailure) {
         try self.waitForRateLimit()
         self.input.openObject(at: number)
         self.processed.append((.unknown, 0))
@@ -100,7 +100,7 @@ struct BulkPutJob {
         self.processed[number] = (status, self.input.recordCount)
     }
 
-    private mutating func enqueueRecord(_ record: PutRecord) throws(JobFailure) {
+    private mutating func enqueueRecord(_ record: ConditionalPutRecord) throws(JobFailure) {
         let key: ItemKey
         do throws(ServiceError) {
             key = try self.rules.validatedKey(of: record.item)
@@ -114,7 +114,11 @@ struct BulkPutJob {
         self.roundUnits += (record.item.size + 1_023) / 1_024
     }
 
-    private mutating func rejectRecord(_ message: String, at position: InputRecordPosition, item: Item?) {
+    private mutating func rejectRecord(
+        _ message: String,
+        at position: InputRecordPosition,
+        item: Item?
+    ) {
         self.processedCount += 1
         self.rejections.add(message, at: position)
         self.reports.addLine(to: .errors, message: message, at: position, new: item)

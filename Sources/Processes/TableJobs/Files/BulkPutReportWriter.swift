@@ -26,8 +26,11 @@ struct BulkPutReportWriter {
         let bucket = try context.bucket(named: output?["S3Bucket"], in: region)
         self.bucket = bucket
         let requested = output?["OutputType"]?.array ?? []
-        for report in BulkReportLayout.ReportKind.allCases where requested.contains(.string(report.rawValue)) {
-            self.reports[report] = GzipObjectWriter(bucket) { layout.reportObjectKey(of: report, number: $0) }
+        for report in BulkReportLayout.ReportKind.allCases
+        where requested.contains(.string(report.rawValue)) {
+            self.reports[report] = GzipObjectWriter(bucket) {
+                layout.reportObjectKey(of: report, number: $0)
+            }
         }
     }
 
@@ -63,7 +66,8 @@ struct BulkPutReportWriter {
     ) throws(JobFailure) {
         guard let bucket else { return }
         if let failure { throw failure }
-        for report in BulkReportLayout.ReportKind.allCases where self.reports[report]?.lineCount ?? 0 > 0 {
+        for report in BulkReportLayout.ReportKind.allCases
+        where self.reports[report]?.lineCount ?? 0 > 0 {
             try self.reports[report]?.finishObject()
         }
         var manifest: [UInt8] = []

@@ -9,7 +9,7 @@ import Primitives
 /// Throttled writes are retried indefinitely.
 struct BulkWriter {
     struct Write {
-        var record: PutRecord
+        var record: ConditionalPutRecord
         var key: ItemKey
         var position: InputRecordPosition
     }
@@ -104,7 +104,10 @@ struct BulkWriter {
     }
 
     /// Encodes a record's condition; without one, DynamoDB ignores the expression names and values.
-    private static func encodeCondition(of record: PutRecord, into json: inout JSONWriter) {
+    private static func encodeCondition(
+        of record: ConditionalPutRecord,
+        into json: inout JSONWriter
+    ) {
         guard let condition = record.condition else { return }
         json.writeMember("ConditionExpression", condition)
         json.writeMember("ReturnValuesOnConditionCheckFailure", "ALL_OLD")
@@ -120,14 +123,19 @@ struct BulkWriter {
     }
 
     /// Records the outcomes in a response, and returns the requests to retry.
-    private mutating func handleResponse(_ response: ParallelNodeClient.Response, to writes: [Write])
+    private mutating func handleResponse(
+        _ response: ParallelNodeClient.Response,
+        to writes: [Write]
+    )
         throws(JobFailure) -> [[Write]]
     {
         let json = response.json
         guard response.status != 200 else {
             self.usage.addConsumedCapacity(json["ConsumedCapacity"])
             let left = (json["UnprocessedItems"]?[self.table]?.array ?? []).compactMap {
-                Self.parseItem($0["PutRequest"]?["Item"]).flatMap { try? ItemKey(self.schema, from: $0) }
+                Self.parseItem($0["PutRequest"]?["Item"]).flatMap {
+                    try? ItemKey(self.schema, from: $0)
+                }
             }
             for write in writes where !left.contains(write.key) {
                 self.usage.addItem(write.record.item)

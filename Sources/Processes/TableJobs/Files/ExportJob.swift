@@ -29,7 +29,7 @@ struct ExportJob {
         var job = ExportJob(context: context, layout: layout, bucket: bucket, data: data)
         try job.putObject([], named: "_started")
 
-        let table = try PointInTimeSource(
+        let table = try PointInTimeTableReader(
             context.spec["source"] ?? .null,
             context,
             since: layout.since
@@ -47,7 +47,11 @@ struct ExportJob {
         return try job.writeManifests(exportTime: table.restoreTime)
     }
 
-    private mutating func exportPart(_ part: Int, of table: PointInTimeSource, filter: ExportFilter)
+    private mutating func exportPart(
+        _ part: Int,
+        of table: PointInTimeTableReader,
+        filter: ExportFilter
+    )
         throws(JobFailure)
     {
         let format = self.layout.format
@@ -56,12 +60,15 @@ struct ExportJob {
                 guard filter.matchesKey(key) else { return }
                 self.billedBytes += item.size
                 guard filter.matchesFilter(item) else { return }
-                try self.data.addLine { format.appendItemLine(filter.applyProjection(to: item), to: &$0) }
+                try self.data.addLine {
+                    format.appendItemLine(filter.applyProjection(to: item), to: &$0)
+                }
                 self.countItem(inPart: part, of: table)
             }
         }
         let showsOld = self.layout.showsOldImages
-        try table.forEachChange(since: since, part: part) { (key, old, new, time) throws(JobFailure) in
+        try table.forEachChange(since: since, part: part) {
+            (key, old, new, time) throws(JobFailure) in
             guard filter.matchesKey(key), old != new, let latest = new ?? old else { return }
             self.billedBytes += latest.size
             guard filter.matchesFilter(latest) else { return }
@@ -78,7 +85,7 @@ struct ExportJob {
         }
     }
 
-    private mutating func countItem(inPart part: Int, of table: PointInTimeSource) {
+    private mutating func countItem(inPart part: Int, of table: PointInTimeTableReader) {
         self.itemCount += 1
         guard self.itemCount % 256 == 0 else { return }
         self.context.reportProgress([

@@ -50,7 +50,8 @@ enum ImportJob {
                     context.reportProgress(
                         input.progress.addingMembers([
                             "items": .integer(counts.imported),
-                            "errors": .integer(counts.rejections.count), "counts": counts.encodeCounts(input: input),
+                            "errors": .integer(counts.rejections.count),
+                            "counts": counts.encodeCounts(input: input),
                         ])
                     )
                 }
@@ -68,7 +69,10 @@ enum ImportJob {
         ])
     }
 
-    private static func validateEntry(_ entry: InputObjectReader.Entry, against rules: ImportItemValidator)
+    private static func validateEntry(
+        _ entry: InputObjectReader.Entry,
+        against rules: ImportItemValidator
+    )
         -> Result<(key: ItemKey, item: Item), ServiceError>
     {
         switch entry {
@@ -77,11 +81,15 @@ enum ImportJob {
         case .put(let record) where record.condition != nil:
             .failure(.validation("An import takes no ConditionExpression"))
         case .put(let record):
-            Result { () throws(ServiceError) in (try rules.validatedKey(of: record.item), record.item) }
+            Result { () throws(ServiceError) in
+                (try rules.validatedKey(of: record.item), record.item)
+            }
         }
     }
 
-    private static func parseInputFormat(of request: JSONValue, rules: ImportItemValidator) -> InputFormat {
+    private static func parseInputFormat(of request: JSONValue, rules: ImportItemValidator)
+        -> InputFormat
+    {
         guard request["InputFormat"] == "CSV" else {
             return request["InputFormat"] == "ION" ? .ion : .json
         }

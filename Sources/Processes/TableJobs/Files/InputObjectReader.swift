@@ -14,7 +14,7 @@ struct InputRecordPosition {
 /// The records of the objects that an import or a bulk put reads, one object after the other.
 struct InputObjectReader {
     enum Entry {
-        case put(PutRecord)
+        case put(ConditionalPutRecord)
         case rejected(String)
         /// The rest of the object cannot be read.
         case stopped(String)
@@ -97,7 +97,9 @@ struct InputObjectReader {
                     }
                 }
             } catch {
-                return self.abandonObject(reason: "\(error.message). Remainder of the file will not be processed.")
+                return self.abandonObject(
+                    reason: "\(error.message). Remainder of the file will not be processed."
+                )
             }
             if self.isFinished { return nil }
             do {

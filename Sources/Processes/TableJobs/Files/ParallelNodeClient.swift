@@ -28,7 +28,10 @@ struct ParallelNodeClient {
             }
             for (connection, request) in zip(self.connections, requests) {
                 let head = HTTPRequestBuilder.dynamoDB(request.operation, host: "127.0.0.1")
-                try connection.send(head.serialize(body: request.body), timeoutMilliseconds: timeout)
+                try connection.send(
+                    head.serialize(body: request.body),
+                    timeoutMilliseconds: timeout
+                )
             }
             for connection in self.connections.prefix(requests.count) {
                 guard let response = try connection.receive(timeout) else { break }

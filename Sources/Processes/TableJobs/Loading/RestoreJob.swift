@@ -17,7 +17,7 @@ enum RestoreJob {
             wanted["moment"] = noted["moment"]
             wanted["orEarlier"] = false
         }
-        let source = try PointInTimeSource(wanted, context)
+        let source = try PointInTimeTableReader(wanted, context)
         if source.restoreTime.nanoseconds != wanted["moment"]?.uint64 {
             let noted: JSONValue = ["moment": .integer(source.restoreTime.nanoseconds)]
             try JobFailure.mapFileErrors { () throws(FileError) in
@@ -33,12 +33,12 @@ enum RestoreJob {
     }
 
     static func verifyBackup(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        let source = try PointInTimeSource(context.spec["source"] ?? .null, context)
+        let source = try PointInTimeTableReader(context.spec["source"] ?? .null, context)
         return try self.readAllItems(from: source, context: context) { _, _ in }
     }
 
     private static func readAllItems(
-        from source: PointInTimeSource,
+        from source: PointInTimeTableReader,
         context: JobContext,
         _ visit: (ItemKey, Item) throws(JobFailure) -> Void
     ) throws(JobFailure) -> JSONValue {

@@ -88,7 +88,11 @@ final class TableLoader {
         let body = LoadItemsRequest(self.target.identity, items).body
         let response: JSONValue
         do throws(JobFailure) {
-            response = try self.context.sendRequest("LoadItems", bytes: body, in: self.target.region)
+            response = try self.context.sendRequest(
+                "LoadItems",
+                bytes: body,
+                in: self.target.region
+            )
         } catch {
             guard error.code == "ResourceNotFoundException" else { throw error }
             // If the table still exists, the error means that its load has already ended.
@@ -115,7 +119,8 @@ final class TableLoader {
             } catch {
                 throw error.code == "ResourceInUseException" ? Self.partitionsLost : error
             }
-            return try self.target.fetchDescription(self.context)["TableStatus"] == "CREATING" ? nil : ()
+            return try self.target.fetchDescription(self.context)["TableStatus"] == "CREATING"
+                ? nil : ()
         }
         guard served != nil else {
             let text = "the table was loaded but did not become active; see: atoll status"

@@ -18,7 +18,7 @@ public struct CacheCounterTracker {
         var saved: [String: UInt64]
     }
 
-    private struct Delta {
+    private struct HitMissDelta {
         var at: UInt64
         /// The new hits, by node.
         var hits: [String: UInt64] = [:]
@@ -31,7 +31,7 @@ public struct CacheCounterTracker {
     /// The latest reading of each node.
     private var readings: [String: CounterSnapshot] = [:]
     /// The recent deltas of each cluster.
-    private var deltas: [String: [Delta]] = [:]
+    private var deltas: [String: [HitMissDelta]] = [:]
     private var savings: [TableOrIndexID: UInt64] = [:]
     private var exitedNodes: Set<String> = []
 
@@ -42,14 +42,19 @@ public struct CacheCounterTracker {
         let (readings, growths) = (self.readings, self.deltas)
         (self.readings, self.deltas) = ([:], [:])
         for report in reports {
-            var growth = Delta(at: now)
+            var growth = HitMissDelta(at: now)
             for node in report.nodes {
                 var before = readings[node.name]
                 if before != nil, before?.pid != node.pid {
                     self.exitedNodes.insert(node.name)
                     before = nil
                 }
-                self.readings[node.name] = self.readCounters(of: node, in: report, previous: before, delta: &growth)
+                self.readings[node.name] = self.readCounters(
+                    of: node,
+                    in: report,
+                    previous: before,
+                    delta: &growth
+                )
             }
             self.deltas[report.id] =
                 growths[report.id, default: []].filter { $0.at + Self.window > now } + [growth]
@@ -60,13 +65,15 @@ public struct CacheCounterTracker {
         of node: CacheReport.Node,
         in report: CacheReport,
         previous before: CounterSnapshot?,
-        delta growth: inout Delta
+        delta growth: inout HitMissDelta
     ) -> CounterSnapshot? {
         // Ignore a response that a later one has overtaken.
         guard let uptime = node.status?.uptimeNs, uptime >= before?.uptime ?? 0 else {
             return before
         }
-        func counterDelta(_ count: UInt64, _ former: UInt64?) -> UInt64 { count - min(count, former ?? 0) }
+        func counterDelta(_ count: UInt64, _ former: UInt64?) -> UInt64 {
+            count - min(count, former ?? 0)
+        }
         var reading = CounterSnapshot(
             pid: node.pid,
             uptime: uptime,
@@ -89,7 +96,8 @@ public struct CacheCounterTracker {
     /// Returns the hits and misses of the last ten seconds, or nil if a running node or every node
     /// is silent.
     public func recentHitsAndMisses(of report: CacheReport) -> (hits: UInt64, misses: UInt64)? {
-        guard report.representativeNode != nil, !report.nodes.contains(where: { $0.role == "silent" })
+        guard report.representativeNode != nil,
+            !report.nodes.contains(where: { $0.role == "silent" })
         else { return nil }
         let growths = self.deltas[report.id] ?? []
         let hits = growths.flatMap(\.hits.values).reduce(0, &+)
@@ -102,13 +110,14 @@ public struct CacheCounterTracker {
     /// started after the others.
     public func busiestNode(of report: CacheReport) -> String? {
         let growths = self.deltas[report.id] ?? []
-        func activityRank(_ node: CacheReport.Node) -> (Int, UInt64, UInt64) {
+        func nodeActivitySortKey(_ node: CacheReport.Node) -> (Int, UInt64, UInt64) {
             let hits = growths.reduce(0) { $0 &+ ($1.hits[node.name] ?? 0) }
             return (node.items ?? 0 > 0 ? 1 : 0, hits, node.items ?? 0)
         }
         guard let representative = report.representativeNode else { return nil }
         return report.nodes.filter { $0.status != nil }
-            .reduce(representative) { activityRank($1) > activityRank($0) ? $1 : $0 }.name
+            .reduce(representative) { nodeActivitySortKey($1) > nodeActivitySortKey($0) ? $1 : $0 }
+            .name
     }
 
     /// Returns and resets the savings, and the nodes that exited with unreported counts.

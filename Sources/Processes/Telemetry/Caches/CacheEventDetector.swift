@@ -32,19 +32,24 @@ public struct CacheEventDetector {
         }
         guard let sample, !sample.isInconclusive else { return events }
         if let entry = sample.stale.first {
-            guard !self.isStale, self.reportedAt.map({ $0 + Self.staleEventInterval <= now }) ?? true else {
+            guard !self.isStale,
+                self.reportedAt.map({ $0 + Self.staleEventInterval <= now }) ?? true
+            else {
                 return events
             }
             (self.isStale, self.reportedAt) = (true, now)
             let origin = entry.writtenIn.map { ", written in \($0)" } ?? ""
-            let end = entry.leftNs.map { "for another \(DisplayFormat.duration($0))" } ?? "until evicted"
+            let end =
+                entry.leftNs.map { "for another \(DisplayFormat.duration($0))" } ?? "until evicted"
             let text =
                 "\(title) serves \(entry.cached) for \(entry.table) \(entry.key) \(end); "
                 + "the table holds \(entry.stored)\(origin)"
             events.append((.cache, text))
         } else if self.isStale, sample.compared == sample.sampled {
             self.isStale = false
-            events.append((.heal, "\(title): none of the most recently used items is stale any more"))
+            events.append(
+                (.heal, "\(title): none of the most recently used items is stale any more")
+            )
         }
         return events
     }

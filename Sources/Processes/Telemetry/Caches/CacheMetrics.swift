@@ -5,7 +5,7 @@ import JSON
 /// Writes the DAX metrics of `GET /metrics`; counters reset when a node starts.
 struct CacheMetrics {
     let reports: [CacheReport]
-    let observations: [DaxCacheMonitor.Observation]
+    let observations: [DaxCacheMonitor.CachePollResult]
 
     private var nodes: [(labels: PrometheusWriter.Labels, node: CacheReport.Node)] {
         self.reports.flatMap { report in
@@ -25,14 +25,19 @@ struct CacheMetrics {
             kind: .gauge,
             help: "Recently used cached items that were compared with their tables."
         )
-        for (labels, sample) in samples { page.writeSample(labels, value: .integer(sample.compared)) }
+        for (labels, sample) in samples {
+            page.writeSample(labels, value: .integer(sample.compared))
+        }
         page.beginMetric(
             "dax_stale_items",
             kind: .gauge,
             help: "Compared items whose cached value differs from the table."
         )
         for (labels, sample) in samples {
-            page.writeSample(labels, value: sample.isInconclusive ? nil : .integer(sample.stale.count))
+            page.writeSample(
+                labels,
+                value: sample.isInconclusive ? nil : .integer(sample.stale.count)
+            )
         }
         page.beginMetric(
             "dax_stale_left_seconds",
@@ -47,16 +52,26 @@ struct CacheMetrics {
 
     private func writeNodeMetrics(to page: inout PrometheusWriter) {
         let nodes = self.nodes
-        page.beginMetric("dax_node_ready", kind: .gauge, help: "1 if the DAX node is serving as primary or replica.")
+        page.beginMetric(
+            "dax_node_ready",
+            kind: .gauge,
+            help: "1 if the DAX node is serving as primary or replica."
+        )
         for (labels, node) in nodes {
             page.writeSample(labels, value: ["primary", "replica"].contains(node.role) ? 1 : 0)
         }
-        page.beginMetric("dax_node_primary", kind: .gauge, help: "1 if the DAX node reports that it is the primary.")
+        page.beginMetric(
+            "dax_node_primary",
+            kind: .gauge,
+            help: "1 if the DAX node reports that it is the primary."
+        )
         for (labels, node) in nodes where node.status != nil {
             page.writeSample(labels, value: node.role == "primary" ? 1 : 0)
         }
         page.beginMetric("dax_items", kind: .gauge, help: "Entries in the DAX node's item cache.")
-        for (labels, node) in nodes { page.writeSample(labels, value: node.items.map { .integer($0) }) }
+        for (labels, node) in nodes {
+            page.writeSample(labels, value: node.items.map { .integer($0) })
+        }
         let metrics: [((DaxNodeAPI.Status) -> JSONValue, String, PrometheusWriter.Kind, String)] = [
             ({ .integer($0.pages) }, "dax_pages", .gauge, "Entries in the DAX node's query cache."),
             (
@@ -100,10 +115,14 @@ struct CacheMetrics {
             kind: .counter,
             help: "Read capacity units saved by cache hits."
         )
-        for (labels, row) in rows { page.writeSample(labels, value: .capacityUnits(halfUnits: row.savedHalfUnits)) }
+        for (labels, row) in rows {
+            page.writeSample(labels, value: .capacityUnits(halfUnits: row.savedHalfUnits))
+        }
     }
 }
 
 extension CacheReport {
-    fileprivate var labels: PrometheusWriter.Labels { [("region", self.region), ("cache", self.name)] }
+    fileprivate var labels: PrometheusWriter.Labels {
+        [("region", self.region), ("cache", self.name)]
+    }
 }

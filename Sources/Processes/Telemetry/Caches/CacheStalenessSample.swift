@@ -9,7 +9,7 @@ import UserText
 /// before the cache, so an entry is stale only if it is unchanged in the second read and no write
 /// to it is in flight.
 public struct CacheStalenessSample: Sendable {
-    public typealias Entry = SupervisorAPI.DaxUse.StaleItem
+    public typealias Entry = SupervisorAPI.DaxUsage.StaleItem
 
     let sampled: Int
     /// The number of entries whose staleness could be determined.
@@ -22,9 +22,9 @@ public struct CacheStalenessSample: Sendable {
     ///   - stored: each entry's item as its partition's leader then reported it, if it did.
     ///   - again: a later listing of the entries, which is needed only if some differ.
     public init(
-        _ entries: [DaxNodeAPI.Entry],
-        stored: [NodeAPI.Peek.Item?],
-        again: [DaxNodeAPI.Entry]
+        _ entries: [DaxNodeAPI.CacheEntrySummary],
+        stored: [NodeAPI.ItemLookupResponse.Item?],
+        again: [DaxNodeAPI.CacheEntrySummary]
     ) {
         self.sampled = entries.count
         for (entry, stored) in zip(entries, stored) {
@@ -41,14 +41,20 @@ public struct CacheStalenessSample: Sendable {
     /// Whether the table has a different value; nil if that cannot be determined.
     ///
     /// Large items are not reported, and entries from a batch have no timestamp.
-    static func entryDiffers(_ entry: DaxNodeAPI.Entry, from stored: NodeAPI.Peek.Item) -> Bool? {
+    static func entryDiffers(
+        _ entry: DaxNodeAPI.CacheEntrySummary,
+        from stored: NodeAPI.ItemLookupResponse.Item
+    ) -> Bool? {
         let timestamp = entry.stamp
         if timestamp != nil, timestamp == stored.stamp { return false }
         if let item = entry.item { return item != stored.item }
         return timestamp != nil || stored.item == .null ? true : nil
     }
 
-    private static func isSameEntry(_ later: DaxNodeAPI.Entry, as entry: DaxNodeAPI.Entry) -> Bool {
+    private static func isSameEntry(
+        _ later: DaxNodeAPI.CacheEntrySummary,
+        as entry: DaxNodeAPI.CacheEntrySummary
+    ) -> Bool {
         later.ageNs >= entry.ageNs
             && (later.table, later.stamp, later.item) == (entry.table, entry.stamp, entry.item)
     }
@@ -61,10 +67,12 @@ public struct CacheStalenessSample: Sendable {
         self.stale.contains { $0.leftNs == nil } ? nil : self.stale.compactMap(\.leftNs).max()
     }
 
-    public var message: SupervisorAPI.DaxUse.Staleness {
+    public var message: SupervisorAPI.DaxUsage.Staleness {
         .init {
             ($0.sampled, $0.compared, $0.entries) = (self.sampled, self.compared, self.stale)
-            ($0.count, $0.longestLeftNs) = (self.isInconclusive ? nil : self.stale.count, self.longestLeft)
+            ($0.count, $0.longestLeftNs) = (
+                self.isInconclusive ? nil : self.stale.count, self.longestLeft
+            )
         }
     }
 }
@@ -72,7 +80,10 @@ public struct CacheStalenessSample: Sendable {
 extension CacheStalenessSample.Entry {
     private static let charactersMax = 40
 
-    fileprivate init(_ entry: DaxNodeAPI.Entry, _ stored: NodeAPI.Peek.Item) {
+    fileprivate init(
+        _ entry: DaxNodeAPI.CacheEntrySummary,
+        _ stored: NodeAPI.ItemLookupResponse.Item
+    ) {
         let items = [entry.item, stored.item]
         let names = items.flatMap { $0?.members ?? [] }.map(\.name)
         let name = names.first { items[0]?[$0] != items[1]?[$0] && entry.key[$0] == nil }
@@ -91,7 +102,7 @@ extension CacheStalenessSample.Entry {
         guard let name else { return "an item" }
         let value = item[name]?.members?.first?.value
         let text = value.map { $0.string ?? String(decoding: $0.serialized(), as: UTF8.self) }
-        return Escape.terminal(
+        return TextEscaper.escapeForTerminal(
             text.map { "\(name)=\($0)" } ?? "no \(name)",
             max: Self.charactersMax
         )

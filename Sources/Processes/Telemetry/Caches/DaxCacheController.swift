@@ -10,20 +10,22 @@ import Topology
     public let telemetry: Telemetry
     private var cluster: ClusterContext { self.telemetry.cluster }
 
-    public func reportUsage(in region: String?) async throws(APIError) -> SupervisorAPI.DaxUse {
+    public func reportUsage(in region: String?) async throws(APIError) -> SupervisorAPI.DaxUsage {
         if let region { try self.cluster.validateRegions([region]) }
-        let clusters = await self.telemetry.caches.poll(in: region).map { observation in
-            SupervisorAPI.DaxUse.Cluster(
+        let clusters = await self.telemetry.caches.pollCaches(in: region).map { observation in
+            SupervisorAPI.DaxUsage.Cluster(
                 observation.report,
-                .init { ($0.totals, $0.stale) = (observation.report.totals, observation.sample?.message) }
+                .init {
+                    ($0.totals, $0.stale) = (observation.report.totals, observation.sample?.message)
+                }
             )
         }
-        return SupervisorAPI.DaxUse { $0.clusters = clusters }
+        return SupervisorAPI.DaxUsage { $0.clusters = clusters }
     }
 
     /// Flushes each node directly, so that every confirming node is empty when this returns.
     public func flush(_ request: SupervisorAPI.TableFilter) async throws(APIError)
-        -> SupervisorAPI.DaxFlush
+        -> SupervisorAPI.DaxFlushResult
     {
         let (table, region) = (request.table, request.region)
         if let region { try self.cluster.validateRegions([region]) }
@@ -45,14 +47,15 @@ import Topology
                 \.0.name
             )
         }
-        return SupervisorAPI.DaxFlush {
+        return SupervisorAPI.DaxFlushResult {
             $0.table = table
             ($0.flushed, $0.unconfirmed) = (nodeNames(confirmed: true), nodeNames(confirmed: false))
         }
     }
 
     /// Rejects an unknown table; a deleted table counts as known while it is cached.
-    private func checkTableExists(_ table: String, in reports: [CacheReport]) async throws(APIError) {
+    private func checkTableExists(_ table: String, in reports: [CacheReport]) async throws(APIError)
+    {
         var known = reports.flatMap(\.nodes).flatMap(\.tables).map(\.name)
         guard !known.contains(table) else { return }
         await self.telemetry.replication.poll()

@@ -9,7 +9,7 @@ import HTTPClient
 ///
 /// It has its own loop, so a hung DAX node delays no other metric.
 @MainLoop public final class DaxCacheMonitor {
-    public struct Observation {
+    public struct CachePollResult {
         public var report: CacheReport
         /// The staleness sample, or nil if no node listed its entries.
         public var sample: CacheStalenessSample?
@@ -25,7 +25,7 @@ import HTTPClient
     private let logEvent: (TimelineEvent.Kind, String) -> Void
     private var counters = CacheCounterTracker()
     private var detectors: [String: CacheEventDetector] = [:]
-    public private(set) var latest: [Observation] = []
+    public private(set) var latest: [CachePollResult] = []
 
     /// `nodePorts` returns the ports of a region's reachable database nodes.
     init(
@@ -45,7 +45,7 @@ import HTTPClient
     public func run(until isOver: @escaping @MainLoop () -> Bool) {
         MainLoop.startTask {
             while !isOver() {
-                self.latest = await self.poll()
+                self.latest = await self.pollCaches()
                 if !isOver() { self.logChanges() }
                 // Without a cache, it shares the wake-up of the usage poll.
                 await self.loop.sleep(
@@ -61,7 +61,11 @@ import HTTPClient
         self.detectors = [:]
         for observation in self.latest {
             var detector = before[observation.report.id] ?? CacheEventDetector()
-            for (kind, text) in detector.detectEvents(in: observation.report, sample: observation.sample, now: self.loop.now) {
+            for (kind, text) in detector.detectEvents(
+                in: observation.report,
+                sample: observation.sample,
+                now: self.loop.now
+            ) {
                 self.logEvent(kind, text)
             }
             self.detectors[observation.report.id] = detector
@@ -78,14 +82,17 @@ import HTTPClient
         return reports
     }
 
-    func takeSavedCapacity() -> (savings: [CacheCounterTracker.SavedReadCapacity], ended: [String]) {
+    func takeSavedCapacity() -> (savings: [CacheCounterTracker.SavedReadCapacity], ended: [String])
+    {
         self.counters.takeSavedCapacity()
     }
 
-    public func poll(in region: String? = nil) async -> [Observation] {
-        var observations: [Observation] = []
+    public func pollCaches(in region: String? = nil) async -> [CachePollResult] {
+        var observations: [CachePollResult] = []
         for report in await self.pollCounters() where region == nil || report.region == region {
-            observations.append(Observation(report: report, sample: await self.sampleStaleness(of: report)))
+            observations.append(
+                CachePollResult(report: report, sample: await self.sampleStaleness(of: report))
+            )
         }
         return observations
     }
@@ -100,12 +107,15 @@ import HTTPClient
             stored.flatMap { CacheStalenessSample.entryDiffers(entry, from: $0) } == true
         }
         // List twice as many, because other entries have been used in the meantime.
-        let again = differ ? await self.fetchCacheEntries(port: port, limit: 2 * Self.sampleSize) : []
+        let again =
+            differ ? await self.fetchCacheEntries(port: port, limit: 2 * Self.sampleSize) : []
         return again.map { CacheStalenessSample(entries, stored: stored, again: $0) }
     }
 
-    private func fetchCacheEntries(port: UInt16, limit: Int) async -> [DaxNodeAPI.Entry]? {
-        let request = DaxNodeAPI.EntriesRequest { $0.limit = limit }
+    private func fetchCacheEntries(port: UInt16, limit: Int) async -> [DaxNodeAPI
+        .CacheEntrySummary]?
+    {
+        let request = DaxNodeAPI.CacheEntriesRequest { $0.limit = limit }
         return await self.http.call(
             DaxNodeAPI.entries,
             request,
@@ -116,11 +126,12 @@ import HTTPClient
 
     /// Fetches the entries' current items from their partition leaders; older binaries lack this
     /// route.
-    private func fetchStoredItems(for entries: [DaxNodeAPI.Entry], in region: String) async -> [NodeAPI.Peek
+    private func fetchStoredItems(for entries: [DaxNodeAPI.CacheEntrySummary], in region: String)
+        async -> [NodeAPI.ItemLookupResponse
         .Item?]
     {
         guard !entries.isEmpty else { return [] }
-        var body = NodeAPI.PeekRequest()
+        var body = NodeAPI.ItemLookupRequest()
         body.items = entries.map { entry in
             .init { ($0.table, $0.key, $0.stamp) = (entry.table, entry.key, entry.stamp) }
         }
@@ -137,12 +148,14 @@ import HTTPClient
     // MARK: Timeline
 
     /// Returns the latest observations for a timeline of these regions.
-    public func timelineMetrics(for regions: [String]) -> [TimelineSample.Cache] {
+    public func timelineMetrics(for regions: [String]) -> [TimelineSample.DaxCacheState] {
         self.latest.compactMap { observation in
             let report = observation.report
             guard let region = regions.firstIndex(of: report.region) else { return nil }
-            var cache = TimelineSample.Cache(report.name, region: region)
-            cache.nodes = report.nodes.map { TimelineSample.Cache.Node($0.name, state: $0.role) }
+            var cache = TimelineSample.DaxCacheState(report.name, region: region)
+            cache.nodes = report.nodes.map {
+                TimelineSample.DaxCacheState.Node($0.name, state: $0.role)
+            }
             let recent = self.counters.recentHitsAndMisses(of: report)
             (cache.hits, cache.misses) = (recent?.hits, recent?.misses)
             guard let sample = observation.sample, !sample.isInconclusive else { return cache }

@@ -3,7 +3,7 @@ import ControlAPI
 
 /// The state of one table's comparison.
 struct ComparedTable {
-    typealias Diff = SupervisorAPI.Diff
+    typealias Diff = SupervisorAPI.RegionDiffReport
 
     var table: TableReplicaSet
     var comparison: TableComparison
@@ -26,7 +26,9 @@ struct ComparedTable {
         !self.isVerify && self.table.members.count < 2 && self.table.others.isEmpty
     }
     /// Whether the request selected only one of the table's several regions.
-    private var hasOneRegionSelected: Bool { self.table.members.count == 1 && !self.table.others.isEmpty }
+    private var hasOneRegionSelected: Bool {
+        self.table.members.count == 1 && !self.table.others.isEmpty
+    }
 
     /// Whether waiting longer would change nothing.
     func isComparisonFinal(isReachable: (String) -> Bool) -> Bool {
@@ -43,8 +45,11 @@ struct ComparedTable {
 
     func comparisonOutcome(timeout: UInt64) -> Diff.Outcome {
         guard !self.isSingleRegion else { return .equal }
-        guard self.comparison.persistentDifferences(timeout: timeout).isEmpty else { return .different }
-        let isComplete = !self.hasOneRegionSelected && self.table.members.count == self.table.present.count
+        guard self.comparison.persistentDifferences(timeout: timeout).isEmpty else {
+            return .different
+        }
+        let isComplete =
+            !self.hasOneRegionSelected && self.table.members.count == self.table.present.count
         return isComplete && self.comparison.isEqual ? .equal : .undecided
     }
 
@@ -60,12 +65,12 @@ struct ComparedTable {
         (report.separateFrom, report.lostReplica) = (self.table.separate, self.table.isLostReplica)
         report.differencesFound = differences.count
         report.differences = differences.prefix(Self.differencesMax).map(\.message)
-        if self.isVerify { self.addVerifyFields(to: &report) }
+        if self.isVerify { self.addVerifyResponseFields(to: &report) }
         return report
     }
 
     /// `/v1/verify` lists every region, has no null counts, and numbers partitions from 0.
-    private func addVerifyFields(to report: inout Diff.Table) {
+    private func addVerifyResponseFields(to report: inout Diff.Table) {
         let count = self.table.members.map(\.partitions.count).max() ?? 0
         report.regions = self.table.members.map { member in
             let index = self.comparison.regions.firstIndex(of: member.region)
@@ -77,20 +82,20 @@ struct ComparedTable {
         }
         report.unanswered = report.notCompared.map { entry in
             let partitions = entry.partitions?.map { $0 - 1 } ?? Array(0..<count)
-            return Diff.Skipped { ($0.region, $0.partitions) = (entry.region, partitions) }
+            return Diff.SkippedRegion { ($0.region, $0.partitions) = (entry.region, partitions) }
         }
         (report.partitions, report.differingBuckets) = (count, self.comparison.differingSlices)
         report.differencesListed = report.differences.count
     }
 
-    private func partitions(in region: String) -> [KeySpan] {
+    private func partitions(in region: String) -> [HexKeyRange] {
         self.table.members.first { $0.region == region }?.partitions ?? []
     }
 
     private func regionTotals(of region: String, digests: [PartitionDigest]) -> Diff.Region {
         // During a split or merge, both parent and child partitions may have responded.
         let spans = digests.map(\.span).sorted()
-        let isComplete = KeySpan.all.split(at: spans.dropFirst().map(\.from)) == spans
+        let isComplete = HexKeyRange.all.split(at: spans.dropFirst().map(\.from)) == spans
         return Diff.Region {
             ($0.region, $0.partitions) = (region, self.partitions(in: region).count)
             $0.items = isComplete ? digests.map(\.items).reduce(0, +) : nil
@@ -99,15 +104,15 @@ struct ComparedTable {
     }
 
     /// Which regions, or partitions of them, could not be compared, and why.
-    private func skippedRegions(now: UInt64) -> [Diff.Skipped] {
+    private func skippedRegions(now: UInt64) -> [Diff.SkippedRegion] {
         guard !self.isSingleRegion else { return [] }
-        var left: [Diff.Skipped] = []
+        var left: [Diff.SkippedRegion] = []
         func addSkipped(
             _ region: String,
             _ reason: String,
-            _ fill: (inout Diff.Skipped) -> Void = { _ in }
+            _ fill: (inout Diff.SkippedRegion) -> Void = { _ in }
         ) {
-            var entry = Diff.Skipped(fill)
+            var entry = Diff.SkippedRegion(fill)
             (entry.region, entry.reason) = (region, reason)
             left.append(entry)
         }
@@ -123,12 +128,14 @@ struct ComparedTable {
             }
         }
         for (region, digests) in zip(self.comparison.regions, self.digests) {
-            let covered = KeySpan.mergeOverlapping(digests.map(\.span))
+            let covered = HexKeyRange.mergeOverlapping(digests.map(\.span))
             let partitions = self.partitions(in: region).enumerated().filter { _, span in
                 !covered.contains { $0.contains(span) }
                     && self.comparison.unseen.contains { $0.intersection(with: span) != nil }
             }.map { $0.offset + 1 }
-            if !partitions.isEmpty { addSkipped(region, "leaderless") { $0.partitions = partitions } }
+            if !partitions.isEmpty {
+                addSkipped(region, "leaderless") { $0.partitions = partitions }
+            }
         }
         return left
     }

@@ -33,10 +33,14 @@ public struct ItemVersionDigest: Equatable, Sendable {
         self.isDeleted = isDeleted
     }
 
-    init(_ entry: NodeAPI.DigestKeys.Key) {
+    init(_ entry: NodeAPI.ItemDigestPage.KeyDigestInfo) {
         self.init(
             key: String(decoding: entry.key.serialized(), as: UTF8.self),
-            timestamp: WriteTimestamp(time: entry.time, rank: Int(entry.rank), region: entry.region),
+            timestamp: WriteTimestamp(
+                time: entry.time,
+                rank: Int(entry.rank),
+                region: entry.region
+            ),
             hash: entry.hash,
             isDeleted: entry.deleted
         )
@@ -64,7 +68,9 @@ public struct KeyDifference: Equatable, Sendable {
     }
 
     /// The keys whose items are not the same in all regions, by key.
-    public static func findDifferences(among regions: [(region: String, keys: [ItemVersionDigest])]) -> [KeyDifference] {
+    public static func findDifferences(among regions: [(region: String, keys: [ItemVersionDigest])])
+        -> [KeyDifference]
+    {
         var byKey: [String: [String: ItemVersionDigest]] = [:]
         for region in regions {
             for state in region.keys { byKey[state.key, default: [:]][region.region] = state }
@@ -79,7 +85,8 @@ public struct KeyDifference: Equatable, Sendable {
 
     /// The version that wins once it is everywhere.
     public var newest: ItemVersionDigest {
-        guard let newest = self.states.compactMap(\.state).max(by: { $0.timestamp < $1.timestamp }) else {
+        guard let newest = self.states.compactMap(\.state).max(by: { $0.timestamp < $1.timestamp })
+        else {
             preconditionFailure("a difference has a version somewhere")
         }
         return newest
@@ -88,16 +95,17 @@ public struct KeyDifference: Equatable, Sendable {
     /// Whether every region has this version or a newer one.
     ///
     /// A key that is entirely absent counts as having applied a deletion.
-    func allRegionsHave(_ version: ItemVersionDigest) -> Bool {
+    func isAppliedInAllRegions(_ version: ItemVersionDigest) -> Bool {
         self.states.allSatisfy { _, state in
-            state.map { $0.timestamp > version.timestamp || $0.isSameWrite(as: version) } ?? version.isDeleted
+            state.map { $0.timestamp > version.timestamp || $0.isSameWrite(as: version) }
+                ?? version.isDeleted
         }
     }
 
-    var message: SupervisorAPI.Diff.Difference {
+    var message: SupervisorAPI.RegionDiffReport.ItemDifference {
         let key = (try? JSONValue(parsing: Array(self.key.utf8))) ?? .string(self.key)
         let versions = self.states.map { region, state in
-            var version = SupervisorAPI.Diff.Version { $0.region = region }
+            var version = SupervisorAPI.RegionDiffReport.RegionItemVersion { $0.region = region }
             guard let state else { return version }
             version.stamp = "\(state.timestamp.time).\(state.timestamp.region)"
             (version.deleted, version.hash) = (state.isDeleted, state.isDeleted ? nil : state.hash)

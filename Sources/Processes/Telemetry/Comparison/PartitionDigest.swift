@@ -7,26 +7,26 @@ public struct PartitionDigest: Equatable, Sendable {
     ///
     /// Equal items give equal sums in any arrival order, and the sums of adjacent buckets add up.
     public struct Bucket: Equatable, Sendable {
-        public var span: KeySpan
+        public var span: HexKeyRange
         public var sum: UInt64
     }
 
-    public var span: KeySpan
+    public var span: HexKeyRange
     public var buckets: [Bucket]
     public var items: UInt64
     public var bytes: UInt64
 
     /// `cuts` are the boundaries between the buckets.
-    public init(_ span: KeySpan, cuts: [String], sums: [UInt64], items: UInt64, bytes: UInt64) {
+    public init(_ span: HexKeyRange, cuts: [String], sums: [UInt64], items: UInt64, bytes: UInt64) {
         self.span = span
         self.buckets = zip(span.split(at: cuts), sums).map(Bucket.init)
         self.items = items
         self.bytes = bytes
     }
 
-    init(_ entry: NodeAPI.Digests.Partition) {
+    init(_ entry: NodeAPI.PartitionDigests.Partition) {
         self.init(
-            KeySpan(from: entry.from, to: entry.to),
+            HexKeyRange(from: entry.from, to: entry.to),
             cuts: entry.cuts,
             sums: entry.buckets.compactMap { UInt64($0, radix: 16) },
             items: entry.items,
@@ -39,21 +39,21 @@ public struct PartitionDigest: Equatable, Sendable {
 ///
 /// If the regions partition a table alike, that is one bucket. Otherwise it runs from one shared
 /// boundary to the next.
-struct AlignedDigestRange {
-    var span: KeySpan
+struct ComparableKeyRange {
+    var span: HexKeyRange
     var isEqual: Bool
     /// The range's buckets in the first region.
-    var slices: [KeySpan]
+    var slices: [HexKeyRange]
 
     /// Returns the ranges in key order, omitting keys for which some region has no digest.
-    static func alignRanges(of responses: [[PartitionDigest]]) -> [AlignedDigestRange] {
+    static func alignRanges(of responses: [[PartitionDigest]]) -> [ComparableKeyRange] {
         let buckets = responses.map { digests in
             Dictionary(digests.flatMap(\.buckets).map { ($0.span.from, $0) }) { first, _ in first }
         }
-        var ranges: [AlignedDigestRange] = []
+        var ranges: [ComparableKeyRange] = []
         for start in buckets.first?.keys.sorted() ?? []
         where start >= ranges.last?.span.to ?? start {
-            if let range = AlignedDigestRange(from: start, buckets) { ranges.append(range) }
+            if let range = ComparableKeyRange(from: start, buckets) { ranges.append(range) }
         }
         return ranges
     }
@@ -72,7 +72,7 @@ struct AlignedDigestRange {
             sums[region] &+= bucket.sum
             if region == 0 { self.slices.append(bucket.span) }
         } while ends.contains { $0 != ends[0] }
-        self.span = KeySpan(from: start, to: ends[0])
+        self.span = HexKeyRange(from: start, to: ends[0])
         self.isEqual = sums.allSatisfy { $0 == sums[0] }
     }
 }

@@ -49,10 +49,11 @@ public struct ComparisonRequest {
         self.telemetry = telemetry
         self.request = request
         self.startedAt = telemetry.cluster.loop.now
-        self.timeout = request.wait == 0 ? 0 : telemetry.expectedReplicationTime(among: request.regions)
+        self.timeout =
+            request.wait == 0 ? 0 : telemetry.expectedReplicationTime(among: request.regions)
     }
 
-    func run() async -> SupervisorAPI.Diff {
+    func run() async -> SupervisorAPI.RegionDiffReport {
         let deadline = self.startedAt + (self.request.wait ?? self.timeout)
         while true {
             await self.telemetry.replication.poll()
@@ -74,7 +75,8 @@ public struct ComparisonRequest {
     /// Refreshes the list of tables, and restarts the comparison of any whose regions changed.
     private func refreshTables() {
         let summary = self.telemetry.replication.summary
-        let tables = summary.replicaSets(among: self.request.regions, lost: self.lostRegions).filter {
+        let tables = summary.replicaSets(among: self.request.regions, lost: self.lostRegions).filter
+        {
             self.request.table == nil || $0.name == self.request.table
         }
         let former = Dictionary(grouping: self.running, by: \.table.name)
@@ -89,7 +91,7 @@ public struct ComparisonRequest {
         }
     }
 
-    private var laggingRoutes: [ReplicationWatermarks.Route] {
+    private var laggingRoutes: [ReplicationWatermarks.PartitionToRegionRoute] {
         (self.watermarks?.laggingRoutes(in: self.telemetry.replication.summary) ?? []).filter {
             !self.lostRegions.contains($0.source) && !self.lostRegions.contains($0.destination)
         }
@@ -102,7 +104,9 @@ public struct ComparisonRequest {
             return self.request.table == nil || self.request.wait == nil
         }
         return (self.laggingRoutes.isEmpty || self.request.wait == 0)
-            && self.running.allSatisfy { $0.isComparisonFinal(isReachable: self.processes.hasReachableNode) }
+            && self.running.allSatisfy {
+                $0.isComparisonFinal(isReachable: self.processes.hasReachableNode)
+            }
     }
 
     // MARK: Polling
@@ -117,8 +121,9 @@ public struct ComparisonRequest {
         running.comparison.recordDigests(digests)
         let slices = running.comparison.rangesToCompareByKey(max: Self.slicesMax)
         for slice in slices {
-            guard let keys = await self.fetchKeyVersions(of: table, in: slice, leaders: leaders) else { continue }
-            running.comparison.recordKeys(keys, of: slice, now: self.cluster.loop.now)
+            guard let keys = await self.fetchKeyVersions(of: table, in: slice, leaders: leaders)
+            else { continue }
+            running.comparison.recordItemDigests(keys, of: slice, now: self.cluster.loop.now)
         }
         if !slices.isEmpty, running.comparison.isEqual {
             // Refresh the counts, so that they describe the converged state.
@@ -129,7 +134,7 @@ public struct ComparisonRequest {
 
     /// Where the keys of one partition can be read.
     private struct PartitionLeader {
-        var span: KeySpan
+        var span: HexKeyRange
         var partition: UInt64
         var port: UInt16
     }
@@ -142,13 +147,18 @@ public struct ComparisonRequest {
         var digests = [[UInt64: PartitionDigest]](repeating: [:], count: regions.count)
         var leaders = [[PartitionLeader]](repeating: [], count: regions.count)
         let nodes = self.processes.nodes
-        let responses = await self.processes.pollNodes(NodeAPI.digests, request: .init { $0.table = table })
+        let responses = await self.processes.pollNodes(
+            NodeAPI.digests,
+            request: .init { $0.table = table }
+        )
         for (node, response) in zip(nodes, responses) {
             guard let region = regions.firstIndex(of: node.region) else { continue }
             for entry in response?.partitions ?? [] where entry.leader {
                 let (id, digest) = (entry.id, PartitionDigest(entry))
                 digests[region][id] = digest
-                leaders[region].append(PartitionLeader(span: digest.span, partition: id, port: node.port))
+                leaders[region].append(
+                    PartitionLeader(span: digest.span, partition: id, port: node.port)
+                )
             }
         }
         return (digests.map { Array($0.values) }, leaders)
@@ -158,7 +168,7 @@ public struct ComparisonRequest {
     /// has lost its leader or the range exceeds `keysMax`.
     private func fetchKeyVersions(
         of table: String,
-        in slice: KeySpan,
+        in slice: HexKeyRange,
         leaders: [[PartitionLeader]]
     ) async -> [[ItemVersionDigest]]? {
         var keys = [[ItemVersionDigest]](repeating: [], count: leaders.count)
@@ -170,15 +180,19 @@ public struct ComparisonRequest {
                 let leader = leaders[region].first { $0.span.from <= from && from < $0.span.to }
                 guard let leader else { return nil }
                 let end = min(leader.span.to, slice.to)
-                let page = NodeAPI.DigestKeysRequest {
+                let page = NodeAPI.ItemDigestsRequest {
                     ($0.table, $0.partition, $0.from) = (table, leader.partition, from)
-                    $0.to = end == KeySpan.all.to ? nil : end
+                    $0.to = end == HexKeyRange.all.to ? nil : end
                 }
-                pending.append((region, end, NodeAPI.digestKeys.makeRequest(page, port: leader.port)))
+                pending.append(
+                    (region, end, NodeAPI.digestKeys.makeRequest(page, port: leader.port))
+                )
             }
             guard !pending.isEmpty else { return keys }
-            for (pending, result) in zip(pending, await self.cluster.http.sendAll(pending.map(\.request)))
-            {
+            for (pending, result) in zip(
+                pending,
+                await self.cluster.http.sendAll(pending.map(\.request))
+            ) {
                 guard let page = NodeAPI.digestKeys.decodeResponse(result),
                     keys[pending.region].count < Self.keysMax
                 else { return nil }
@@ -188,9 +202,9 @@ public struct ComparisonRequest {
         }
     }
 
-    private var report: SupervisorAPI.Diff {
+    private var report: SupervisorAPI.RegionDiffReport {
         let (now, missing) = (self.cluster.loop.now, self.laggingRoutes)
-        var report = SupervisorAPI.Diff()
+        var report = SupervisorAPI.RegionDiffReport()
         report.tables = self.running.map { $0.makeReport(timeout: self.timeout, now: now) }
         let results = report.tables.map(\.result)
         let isPending = (self.request.wait ?? 0) > 0 && !missing.isEmpty
@@ -199,13 +213,16 @@ public struct ComparisonRequest {
         (report.equal, report.drained) = (report.result == .equal, missing.isEmpty)
         (report.asOfNs, report.waitedMs) = (self.requestedAt, (now - self.startedAt) / 1_000_000)
         report.backlogChanges = missing.reduce(0) { $0 + $1.missing }
-        (report.missing, report.stranded) = (missing.map(\.message), self.telemetry.unreplicatedData())
+        (report.missing, report.stranded) = (
+            missing.map(\.message), self.telemetry.unreplicatedData()
+        )
         return report
     }
 }
 
 extension Telemetry {
-    public func compareRegions(_ request: ComparisonRequest) async -> SupervisorAPI.Diff {
+    public func compareRegions(_ request: ComparisonRequest) async -> SupervisorAPI.RegionDiffReport
+    {
         await RegionDiffRun(request, of: self).run()
     }
 

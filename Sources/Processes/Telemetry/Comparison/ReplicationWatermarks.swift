@@ -7,7 +7,7 @@ import ControlAPI
 /// is pending for a region that has since left its table.
 public struct ReplicationWatermarks: Sendable {
     /// The replication route from one partition to another region.
-    public struct Route: Equatable, Sendable {
+    public struct PartitionToRegionRoute: Equatable, Sendable {
         public var table: String
         /// The partition's position in the table; nil when it is retired.
         public var position: Int?
@@ -16,7 +16,7 @@ public struct ReplicationWatermarks: Sendable {
         /// How many changes of the cut are not known to have arrived.
         public var missing: UInt64
 
-        var message: SupervisorAPI.Diff.Missing {
+        var message: SupervisorAPI.RegionDiffReport.MissingChanges {
             let number = self.position.map { $0 + 1 }
             return .init {
                 ($0.table, $0.partition, $0.changes) = (self.table, number, self.missing)
@@ -26,7 +26,7 @@ public struct ReplicationWatermarks: Sendable {
     }
 
     private struct CommittedPosition {
-        var route: Route
+        var route: PartitionToRegionRoute
         /// The source partition's ID, which a later table of the same name does not reuse.
         var sender: UInt64
         var committed: UInt64
@@ -54,18 +54,20 @@ public struct ReplicationWatermarks: Sendable {
         guard let state = summary.regionState(of: source) else { return }
         for sender in state.sourcePartitions(of: table.name) {
             guard let committed = state.partitions[sender.id]?.changes else { continue }
-            let pending = Route(
+            let pending = PartitionToRegionRoute(
                 table: table.name,
                 source: source,
                 destination: destination,
                 missing: committed
             )
-            self.commitments.append(CommittedPosition(route: pending, sender: sender.id, committed: committed))
+            self.commitments.append(
+                CommittedPosition(route: pending, sender: sender.id, committed: committed)
+            )
         }
     }
 
     /// Returns the routes on which changes of the cut have yet to arrive.
-    public func laggingRoutes(in summary: ClusterReplicationSummary) -> [Route] {
+    public func laggingRoutes(in summary: ClusterReplicationSummary) -> [PartitionToRegionRoute] {
         self.commitments.compactMap { Self.laggingRoute(for: $0, in: summary) }
     }
 
@@ -74,19 +76,28 @@ public struct ReplicationWatermarks: Sendable {
     ///
     /// Also returns nil if the regions no longer share the table, or if the partition is gone: a
     /// retired partition is deleted only after all its changes have arrived.
-    private static func laggingRoute(for commitment: CommittedPosition, in summary: ClusterReplicationSummary) -> Route? {
+    private static func laggingRoute(
+        for commitment: CommittedPosition,
+        in summary: ClusterReplicationSummary
+    ) -> PartitionToRegionRoute? {
         var pending = commitment.route
         guard let source = summary.regionState(of: pending.source),
             let destination = summary.regionState(of: pending.destination),
             case let route = RegionPairBacklog(source: source, destination: destination),
-            route.replicates(table: pending.table), destination.tables[pending.table] != nil,
+            route.replicatesAsynchronously(table: pending.table),
+            destination.tables[pending.table] != nil,
             case let senders = source.sourcePartitions(of: pending.table),
             let position = senders.firstIndex(where: { $0.id == commitment.sender })
         else { return nil }
         let sender = senders[position]
-        if sender.isRetired, route.partitionBacklog(of: sender, in: pending.table, now: 0) == .none { return nil }
-        let known = source.partitions[sender.id]?.leader?.replicationProgress(to: pending.destination)
-        let held = route.appliedChangeBounds(of: sender, in: pending.table)
+        if sender.isRetired, route.partitionBacklog(of: sender, in: pending.table, now: 0) == .none
+        {
+            return nil
+        }
+        let known = source.partitions[sender.id]?.leader?.replicationProgress(
+            to: pending.destination
+        )
+        let held = route.appliedChangeCountRange(of: sender, in: pending.table)
         let arrived = max(known?.acknowledged ?? 0, held?.lowerBound ?? 0)
         guard arrived < commitment.committed else { return nil }
         pending.position = sender.isRetired ? nil : position

@@ -26,9 +26,9 @@ public struct TableComparison: Sendable {
     /// The regions, in the order of their responses; fewer than two cannot differ.
     public let regions: [String]
     /// The key ranges that no single poll has yet covered in all regions.
-    public private(set) var unseen = [KeySpan.all]
+    public private(set) var unseen = [HexKeyRange.all]
     /// The slices that may still differ.
-    private var open: [KeySpan: DifferingRange] = [:]
+    private var open: [HexKeyRange: DifferingRange] = [:]
     private var rounds = 0
 
     public init(regions: [String]) { self.regions = regions }
@@ -37,16 +37,18 @@ public struct TableComparison: Sendable {
     public mutating func recordDigests(_ responses: [[PartitionDigest]]) {
         precondition(responses.count == self.regions.count)
         self.rounds += 1
-        let ranges = AlignedDigestRange.alignRanges(of: responses)
-        var equal = KeySpan.mergeOverlapping(ranges.filter(\.isEqual).map(\.span))[...]
+        let ranges = ComparableKeyRange.alignRanges(of: responses)
+        var equal = HexKeyRange.mergeOverlapping(ranges.filter(\.isEqual).map(\.span))[...]
         for slice in self.open.keys.sorted() {
             equal = equal.drop { $0.to <= slice.from }
             if equal.first?.contains(slice) == true { self.open[slice] = nil }
         }
         for slice in ranges.filter({ !$0.isEqual }).flatMap(\.slices) {
-            for part in self.unseen.compactMap(slice.intersection) { self.open[part] = DifferingRange() }
+            for part in self.unseen.compactMap(slice.intersection) {
+                self.open[part] = DifferingRange()
+            }
         }
-        for seen in KeySpan.mergeOverlapping(ranges.map(\.span)) {
+        for seen in HexKeyRange.mergeOverlapping(ranges.map(\.span)) {
             self.unseen = self.unseen.flatMap { $0.subtracting(seen) }
         }
     }
@@ -55,7 +57,7 @@ public struct TableComparison: Sendable {
     ///
     /// Even under writes, most slices match by digest within a few rounds, so only the rest are
     /// worth reading.
-    public func rangesToCompareByKey(max limit: Int) -> [KeySpan] {
+    public func rangesToCompareByKey(max limit: Int) -> [HexKeyRange] {
         guard self.open.count <= limit || self.rounds > Self.digestRounds else { return [] }
         let sorted = self.open.sorted { ($0.value.readAt, $0.key) < ($1.value.readAt, $1.key) }
         return sorted.prefix(limit).map(\.key)
@@ -64,7 +66,11 @@ public struct TableComparison: Sendable {
     private static let digestRounds = 4
 
     /// Records each region's keys for one slice.
-    public mutating func recordKeys(_ keys: [[ItemVersionDigest]], of id: KeySpan, now: UInt64) {
+    public mutating func recordItemDigests(
+        _ keys: [[ItemVersionDigest]],
+        of id: HexKeyRange,
+        now: UInt64
+    ) {
         precondition(keys.count == self.regions.count)
         guard var slice = self.open[id] else { return }
         var differences = KeyDifference.findDifferences(among: Array(zip(self.regions, keys)))
@@ -74,7 +80,7 @@ public struct TableComparison: Sendable {
         } else {
             let newest = slice.newest
             differences.removeAll { difference in
-                newest[difference.key].map(difference.allRegionsHave) ?? true
+                newest[difference.key].map(difference.isAppliedInAllRegions) ?? true
             }
             let left = Set(differences.map(\.key))
             slice.newest = slice.newest.filter { left.contains($0.key) }

@@ -17,7 +17,7 @@ public struct TableReplicaSet: Equatable, Sendable {
         public var region: String
         public var state: State
         /// The serving partitions that the region last reported, in key order.
-        public var partitions: [KeySpan]
+        public var partitions: [HexKeyRange]
     }
 
     public var name: String
@@ -37,10 +37,12 @@ public struct TableReplicaSet: Equatable, Sendable {
 extension ClusterReplicationSummary {
     /// Returns the tables in the selected regions, sorted by name; `lost` regions can never serve
     /// again.
-    public func replicaSets(among regions: Set<String>, lost: Set<String> = []) -> [TableReplicaSet] {
+    public func replicaSets(among regions: Set<String>, lost: Set<String> = []) -> [TableReplicaSet]
+    {
         var byName: [String: [TableReplicaSet]] = [:]
         // Responding regions come first, because their replica lists are the most current.
-        let reporters = self.regionStates.filter(\.isResponding) + self.regionStates.filter { !$0.isResponding }
+        let reporters =
+            self.regionStates.filter(\.isResponding) + self.regionStates.filter { !$0.isResponding }
         for reporter in reporters {
             for (name, table) in reporter.tables {
                 let isKnown = byName[name, default: []].contains { other in
@@ -52,7 +54,12 @@ extension ClusterReplicationSummary {
                 }
                 guard !isKnown else { continue }
                 byName[name, default: []].append(
-                    self.makeReplicaSet(named: name, table: table, reportedBy: reporter.name, lost: lost)
+                    self.makeReplicaSet(
+                        named: name,
+                        table: table,
+                        reportedBy: reporter.name,
+                        lost: lost
+                    )
                 )
             }
         }

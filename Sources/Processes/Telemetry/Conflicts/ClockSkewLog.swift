@@ -54,7 +54,9 @@ public struct ClockSkewLog: Equatable, Sendable {
     }
 
     /// Updates the regions' node counts after a membership change.
-    public mutating func updateNodes(regions: [String]) { self.nodeCounts = ClockSkewLog(regions: regions).nodeCounts }
+    public mutating func updateNodes(regions: [String]) {
+        self.nodeCounts = ClockSkewLog(regions: regions).nodeCounts
+    }
 
     // MARK: Recording
 
@@ -74,7 +76,11 @@ public struct ClockSkewLog: Equatable, Sendable {
     }
 
     /// Ends a clock's earlier intervals, now that these settings are confirmed.
-    public mutating func endEarlierIntervals(node: String, settings effect: ClockSettings, at time: UInt64) {
+    public mutating func endEarlierIntervals(
+        node: String,
+        settings effect: ClockSettings,
+        at time: UInt64
+    ) {
         for index in self.spans.indices
         where self.spans[index].node == node && self.spans[index].until == nil
             && self.spans[index].effect != effect
@@ -96,7 +102,9 @@ public struct ClockSkewLog: Equatable, Sendable {
     /// regions, qualify.
     func findSkewedClock(timestamp: UInt64, of region: String, lead: Int) -> SkewSource? {
         let issued = UInt64(clamping: Int(clamping: timestamp) - lead)
-        guard lead > 0 else { return self.findSlowClock(timestamp, of: region, committedAt: issued) }
+        guard lead > 0 else {
+            return self.findSlowClock(timestamp, of: region, committedAt: issued)
+        }
         let suspects = self.spans.compactMap { span -> (span: SkewInterval, error: Int)? in
             guard let last = span.lastClockOffset(by: issued), last.error > 0,
                 Int(clamping: last.at) + last.error >= Int(clamping: timestamp) - Self.tolerance
@@ -111,7 +119,9 @@ public struct ClockSkewLog: Equatable, Sendable {
     ///
     /// The timestamp was issued before the commit, and no later than the clock showed that time. A
     /// hybrid clock that an earlier timestamp has pushed ahead issues it sooner.
-    private func findSlowClock(_ timestamp: UInt64, of region: String, committedAt: UInt64) -> SkewSource? {
+    private func findSlowClock(_ timestamp: UInt64, of region: String, committedAt: UInt64)
+        -> SkewSource?
+    {
         self.chooseSkewedClock(
             among: self.spans.compactMap { span in
                 let error = span.clockOffset(at: committedAt)
@@ -123,7 +133,9 @@ public struct ClockSkewLog: Equatable, Sendable {
         )
     }
 
-    private func chooseSkewedClock(among suspects: [(span: SkewInterval, error: Int)]) -> SkewSource? {
+    private func chooseSkewedClock(among suspects: [(span: SkewInterval, error: Int)])
+        -> SkewSource?
+    {
         guard let latest = suspects.max(by: { $0.span.from < $1.span.from }),
             suspects.allSatisfy({ $0.span.region == latest.span.region })
         else { return nil }

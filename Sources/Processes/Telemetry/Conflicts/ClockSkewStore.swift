@@ -26,7 +26,12 @@ public import Topology
     public func willSetClocks(_ clocks: [(node: NodeProcess, effect: ClockSettings)]) {
         self.updateAndSave { log in
             for (node, effect) in clocks {
-                log.beginSkewInterval(node: node.name, region: node.region, settings: effect, at: LocalTimeFormat.now)
+                log.beginSkewInterval(
+                    node: node.name,
+                    region: node.region,
+                    settings: effect,
+                    at: LocalTimeFormat.now
+                )
             }
         }
     }
@@ -34,7 +39,9 @@ public import Topology
     /// Records that the settings are confirmed, which ends the previous skews.
     public func didSetClocks(_ clocks: [(node: NodeProcess, effect: ClockSettings)]) {
         self.updateAndSave { log in
-            for (node, effect) in clocks { log.endEarlierIntervals(node: node.name, settings: effect, at: LocalTimeFormat.now) }
+            for (node, effect) in clocks {
+                log.endEarlierIntervals(node: node.name, settings: effect, at: LocalTimeFormat.now)
+            }
         }
     }
 

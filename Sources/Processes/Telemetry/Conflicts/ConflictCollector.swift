@@ -24,28 +24,32 @@ public import JSON
 
     /// Returns the latest conflicts of all tables, one table or one item in reachable regions.
     public func latestConflicts(max limit: Int, table: String? = nil, key: JSONValue? = nil) async
-        -> SupervisorAPI.Conflicts
+        -> SupervisorAPI.WriteConflictList
     {
         var reading = await self.refreshIndex()
         let (entries, total) = reading.index.latestConflicts(max: limit, key: key) {
             reading.ledgers[$0] != nil && (table == nil || reading.index.tables[$0] == table)
         }
         let reports = await self.fetchReports(of: entries, snapshot: &reading)
-        return SupervisorAPI.Conflicts {
+        return SupervisorAPI.WriteConflictList {
             ($0.conflicts, $0.total) = (reports, total)
             ($0.forgotten, $0.silent) = (reading.hasForgotten, reading.silent.sorted())
         }
     }
 
     /// Returns the conflict with an ID such as `c12`.
-    public func conflict(withID id: String) async throws(APIError) -> SupervisorAPI.Conflict {
+    public func conflict(withID id: String) async throws(APIError)
+        -> SupervisorAPI.WriteConflictInfo
+    {
         let number = id.hasPrefix("c") ? Int(id.dropFirst()) : nil
         var reading = await self.refreshIndex()
         let entry = reading.index.entry(numbered: number ?? 0) { reading.ledgers[$0] != nil }
         guard let entry else {
             throw APIError(404, "no conflict \(id) is known", hint: "atoll conflicts lists them.")
         }
-        if let report = await self.fetchReports(of: [entry], snapshot: &reading).first { return report }
+        if let report = await self.fetchReports(of: [entry], snapshot: &reading).first {
+            return report
+        }
         throw APIError(
             409,
             "\(id) is recorded only in \(entry.regions.joined(separator: ", ")), where its "
@@ -57,7 +61,7 @@ public import JSON
     // MARK: Reading
 
     /// The index after a refresh, and the leaders that can supply details.
-    private struct Snapshot {
+    private struct RefreshedIndex {
         var index: ConflictIndex
         var ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader] = [:]
         /// The regions with a ledger that could not be read to its end.
@@ -73,7 +77,7 @@ public import JSON
     /// The most attempts to read the ledgers, because leaders may change during a read.
     private static let attemptsMax = 3
 
-    private func refreshIndex() async -> Snapshot {
+    private func refreshIndex() async -> RefreshedIndex {
         await self.refreshLock.lock()
         defer { self.refreshLock.unlock() }
         // Move the index out, or every refresh would copy it.
@@ -81,7 +85,7 @@ public import JSON
         var unread: Set<ConflictIndex.ConflictLogID> = []
         var summary = await self.nodes.poll()
         for attempt in 1...Self.attemptsMax {
-            unread = await self.readLedgers(summary.ledgers, into: &index)
+            unread = await self.readConflictLogs(summary.ledgers, into: &index)
             if unread.isEmpty || attempt == Self.attemptsMax { break }
             summary = await self.nodes.poll()
         }
@@ -92,7 +96,7 @@ public import JSON
         self.index = index
         self.bytes = index.bytes
         self.highestNumber = index.highestNumber
-        return Snapshot(
+        return RefreshedIndex(
             index: index,
             ledgers: summary.ledgers,
             silent: silent,
@@ -101,7 +105,7 @@ public import JSON
     }
 
     /// Reads every ledger to its end, and returns those for which that failed.
-    private func readLedgers(
+    private func readConflictLogs(
         _ ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader],
         into index: inout ConflictIndex
     ) async -> Set<ConflictIndex.ConflictLogID> {
@@ -109,7 +113,8 @@ public import JSON
         for (ledger, lead) in ledgers {
             var after = max(index.readPosition(of: ledger), lead.conflictsDiscarded)
             while after < lead.conflicts {
-                guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, after) else {
+                guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, after)
+                else {
                     unread.insert(ledger)
                     break
                 }
@@ -130,9 +135,9 @@ public import JSON
     /// them.
     private func fetchReports(
         of entries: [ConflictIndex.Entry],
-        snapshot reading: inout Snapshot
-    ) async -> [SupervisorAPI.Conflict] {
-        var reports: [Int: SupervisorAPI.Conflict] = [:]
+        snapshot reading: inout RefreshedIndex
+    ) async -> [SupervisorAPI.WriteConflictInfo] {
+        var reports: [Int: SupervisorAPI.WriteConflictInfo] = [:]
         var fetched: Set<Int> = []
         while true {
             var wanted: [ConflictIndex.ConflictLogID: [UInt64: ConflictIndex.Entry]] = [:]
@@ -143,7 +148,11 @@ public import JSON
             guard !wanted.isEmpty else { return entries.compactMap { reports[$0.number] } }
             for (ledger, entries) in wanted {
                 guard let lead = reading.ledgers[ledger] else { continue }
-                let (found, isWhole) = await self.fetchReports(of: entries, in: ledger, leader: lead)
+                let (found, isWhole) = await self.fetchReports(
+                    of: entries,
+                    in: ledger,
+                    leader: lead
+                )
                 reports.merge(found) { $1 }
                 fetched.formUnion(isWhole ? entries.values.map(\.number) : Array(found.keys))
                 if !isWhole { reading.markUnreadable(ledger) }
@@ -157,16 +166,21 @@ public import JSON
         of entries: [UInt64: ConflictIndex.Entry],
         in ledger: ConflictIndex.ConflictLogID,
         leader lead: NodeReplicationReport.Leader
-    ) async -> ([Int: SupervisorAPI.Conflict], isWhole: Bool) {
-        var reports: [Int: SupervisorAPI.Conflict] = [:]
+    ) async -> ([Int: SupervisorAPI.WriteConflictInfo], isWhole: Bool) {
+        var reports: [Int: SupervisorAPI.WriteConflictInfo] = [:]
         var numbers = Set(entries.keys)
         while let first = numbers.min() {
-            guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, first - 1) else {
+            guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, first - 1)
+            else {
                 return (reports, isWhole: false)
             }
             for record in page {
                 guard let entry = entries[record.number] else { continue }
-                reports[entry.number] = ConflictReportBuilder.makeReport(for: entry, record: record, clocks: self.clocks.log)
+                reports[entry.number] = ConflictReportBuilder.makeReport(
+                    for: entry,
+                    record: record,
+                    clocks: self.clocks.log
+                )
             }
             let last = max(first, page.last?.number ?? first)
             numbers = numbers.filter { $0 > last }
@@ -218,7 +232,9 @@ extension ClusterReplicationSummary {
         let leads = self.ledgers
         var existing: [String: Set<UInt64>] = [:]
         for region in self.regionStates where region.isResponding {
-            existing[region.name] = Set(region.tables.keys.flatMap(region.sourcePartitions).map(\.id))
+            existing[region.name] = Set(
+                region.tables.keys.flatMap(region.sourcePartitions).map(\.id)
+            )
         }
         return { ledger, number in
             guard existing[ledger.region]?.contains(ledger.partition) ?? true else { return false }

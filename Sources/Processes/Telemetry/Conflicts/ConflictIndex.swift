@@ -39,7 +39,7 @@ public struct ConflictIndex: Sendable {
         var time: UInt64
         var region: String
 
-        init(_ side: NodeAPI.Conflict.Write) {
+        init(_ side: NodeAPI.WriteConflictInfo.Write) {
             (self.time, self.region) = (UInt64(side.time) ?? 0, side.region)
         }
 
@@ -52,7 +52,7 @@ public struct ConflictIndex: Sendable {
     ///
     /// There is one for every entry of every ledger, so it owns no collection. An ``Entry`` is
     /// built on demand.
-    private struct Resolution {
+    private struct ResolvedConflict {
         /// The hash that identifies the losing write.
         var loser: UInt64
         /// The hash of the item's key.
@@ -65,7 +65,7 @@ public struct ConflictIndex: Sendable {
         var winnerLead: Int?
         var loserLead: Int?
 
-        init(_ conflict: NodeAPI.Conflict) {
+        init(_ conflict: NodeAPI.WriteConflictInfo) {
             let loser = conflict.loser
             // The hash is stored on disk, so its input must not change.
             let identity: JSONValue = [
@@ -81,7 +81,7 @@ public struct ConflictIndex: Sendable {
         }
     }
 
-    private var decisions: [ConflictLogID: [Resolution]] = [:]
+    private var decisions: [ConflictLogID: [ResolvedConflict]] = [:]
     /// The table of each ledger that has entries.
     private(set) var tables: [ConflictLogID: String] = [:]
     /// The conflict number of each losing write.
@@ -95,7 +95,7 @@ public struct ConflictIndex: Sendable {
 
     /// The index's memory use, which the ledgers' size limits bound.
     public var bytes: Int {
-        self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<Resolution>.stride
+        self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<ResolvedConflict>.stride
             + self.numbers.capacity * MemoryLayout<(UInt64, Int)>.stride
     }
 
@@ -106,17 +106,19 @@ public struct ConflictIndex: Sendable {
     public func readPosition(of ledger: ConflictLogID) -> UInt64 { self.readPositions[ledger] ?? 0 }
 
     /// Adds a ledger's next entries, which ``assignConflictIDs(keeping:)`` then numbers.
-    public mutating func append(_ conflicts: [NodeAPI.Conflict], of ledger: ConflictLogID) {
+    public mutating func append(_ conflicts: [NodeAPI.WriteConflictInfo], of ledger: ConflictLogID)
+    {
         for conflict in conflicts where conflict.number > self.readPosition(of: ledger) {
             (self.readPositions[ledger], self.tables[ledger]) = (conflict.number, conflict.table)
-            self.decisions[ledger, default: []].append(Resolution(conflict))
+            self.decisions[ledger, default: []].append(ResolvedConflict(conflict))
         }
     }
 
     /// Numbers new conflicts in decision order, and drops those that no ledger keeps.
     ///
     /// Returns whether any conflict was numbered.
-    public mutating func assignConflictIDs(keeping isKept: (ConflictLogID, UInt64) -> Bool) -> Bool {
+    public mutating func assignConflictIDs(keeping isKept: (ConflictLogID, UInt64) -> Bool) -> Bool
+    {
         self.prune(keeping: isKept)
         var new: [UInt64: UInt64] = [:]
         for decision in self.decisions.values.joined() where self.numbers[decision.loser] == nil {
@@ -160,14 +162,19 @@ public struct ConflictIndex: Sendable {
         key: JSONValue? = nil,
         in isReadable: (ConflictLogID) -> Bool = { _ in true }
     ) -> (entries: [Entry], total: Int) {
-        let winners = self.findWinningWrites(key: key.map { XXHash64.hash($0.serialized()) }, in: isReadable)
+        let winners = self.findWinningWrites(
+            key: key.map { XXHash64.hash($0.serialized()) },
+            in: isReadable
+        )
         let latest = winners.map { (at: $1.at, number: self.numbers[$0] ?? 0, loser: $0) }
             .sorted { $0 > $1 }.prefix(limit).map(\.loser)
         return (self.makeEntries(for: latest, winners: winners), winners.count)
     }
 
     /// Returns one conflict, using unreadable ledgers only if no readable one has it.
-    public func entry(numbered number: Int, in isReadable: (ConflictLogID) -> Bool = { _ in true }) -> Entry? {
+    public func entry(numbered number: Int, in isReadable: (ConflictLogID) -> Bool = { _ in true })
+        -> Entry?
+    {
         guard let loser = self.numbers.first(where: { $0.value == number })?.key else { return nil }
         return self.makeEntries(for: [loser], winners: self.findWinningWrites(in: isReadable)).first
             ?? self.makeEntries(for: [loser], winners: self.findWinningWrites { _ in true }).first
@@ -176,7 +183,9 @@ public struct ConflictIndex: Sendable {
     /// For each losing write, its newest winner and the time of the first decision for that winner.
     private typealias WinnersByLoser = [UInt64: (timestamp: WriteTimestamp, at: UInt64)]
 
-    private func findWinningWrites(key: UInt64? = nil, in isReadable: (ConflictLogID) -> Bool) -> WinnersByLoser {
+    private func findWinningWrites(key: UInt64? = nil, in isReadable: (ConflictLogID) -> Bool)
+        -> WinnersByLoser
+    {
         var winners = WinnersByLoser(minimumCapacity: self.numbers.count)
         for (ledger, decisions) in self.decisions where isReadable(ledger) {
             for decision in decisions

@@ -9,11 +9,12 @@ public struct ConflictLedgerSource {
     public var poll: @MainLoop () async -> ClusterReplicationSummary
     /// Fetches a partition's ledger entries after a number, or nil if the node returns none.
     public var fetchPage:
-        @MainLoop (_ node: Int, _ partition: UInt64, _ after: UInt64) async -> [NodeAPI.Conflict]?
+        @MainLoop (_ node: Int, _ partition: UInt64, _ after: UInt64) async -> [NodeAPI
+            .WriteConflictInfo]?
 
     public init(
         poll: @escaping @MainLoop () async -> ClusterReplicationSummary,
-        fetchPage: @escaping @MainLoop (Int, UInt64, UInt64) async -> [NodeAPI.Conflict]?
+        fetchPage: @escaping @MainLoop (Int, UInt64, UInt64) async -> [NodeAPI.WriteConflictInfo]?
     ) {
         self.poll = poll
         self.fetchPage = fetchPage

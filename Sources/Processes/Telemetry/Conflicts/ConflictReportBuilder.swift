@@ -3,12 +3,12 @@ import JSON
 
 /// Builds the report of one conflict from its record in a conflict log.
 public enum ConflictReportBuilder {
-    public typealias Conflict = SupervisorAPI.Conflict
+    public typealias Conflict = SupervisorAPI.WriteConflictInfo
 
     /// Returns the report; `clocks` has the known periods of clock skew.
     public static func makeReport(
         for entry: ConflictIndex.Entry,
-        record: NodeAPI.Conflict,
+        record: NodeAPI.WriteConflictInfo,
         clocks: ClockSkewLog
     ) -> Conflict {
         var (winner, loser) = (record.winner, record.loser)
@@ -24,7 +24,11 @@ public enum ConflictReportBuilder {
             $0.differences = Self.attributeDifferences(winner: winner.item, loser: loser.item)
             ($0.loserKind, $0.loserItem) = (loser.kind, loser.item)
             $0.wrongClock = Self.findSkewedClock(
-                winner: WriteInConflict(region: winner.region, time: times[0], lead: entry.winnerLead),
+                winner: WriteInConflict(
+                    region: winner.region,
+                    time: times[0],
+                    lead: entry.winnerLead
+                ),
                 loser: WriteInConflict(region: loser.region, time: times[1], lead: entry.loserLead),
                 isInversion: record.relation == "skew-inversion",
                 log: clocks
@@ -33,14 +37,15 @@ public enum ConflictReportBuilder {
     }
 
     /// Returns the attributes that differ between the two items, in the loser's order.
-    private static func attributeDifferences(winner won: JSONValue?, loser lost: JSONValue?) -> [Conflict.Difference]
+    private static func attributeDifferences(winner won: JSONValue?, loser lost: JSONValue?)
+        -> [Conflict.AttributeDifference]
     {
         let names = (lost?.members ?? []).map(\.name)
         let more = (won?.members ?? []).map(\.name).filter { !names.contains($0) }
         return (names + more).compactMap { name in
             let (kept, gone) = (won?[name], lost?[name])
             guard kept != gone else { return nil }
-            return Conflict.Difference {
+            return Conflict.AttributeDifference {
                 ($0.attribute, $0.won, $0.lost) = (name, kept ?? .null, gone ?? .null)
             }
         }
@@ -66,7 +71,7 @@ public enum ConflictReportBuilder {
         loser: WriteInConflict,
         isInversion: Bool,
         log clocks: ClockSkewLog
-    ) -> Conflict.WrongClock? {
+    ) -> Conflict.RegionClockSkew? {
         // If both are equally ahead, the machine's own clock may have been set back since.
         let isShared =
             if let won = winner.lead, let lost = loser.lead {
@@ -79,9 +84,10 @@ public enum ConflictReportBuilder {
             guard let lead = side.lead, lead.magnitude >= self.noiseNanoseconds else { continue }
             let culprit = clocks.findSkewedClock(timestamp: side.time, of: side.region, lead: lead)
             if let culprit { return self.makeSkewReport(of: culprit) }
-            if lead > 0, !isShared { return Conflict.WrongClock { $0.leadNs = lead } }
+            if lead > 0, !isShared { return Conflict.RegionClockSkew { $0.leadNs = lead } }
         }
-        return isInversion ? self.inferWinnerClockSkew(winner: winner, loser: loser, log: clocks) : nil
+        return isInversion
+            ? self.inferWinnerClockSkew(winner: winner, loser: loser, log: clocks) : nil
     }
 
     /// Blames the winner's clock if the loser had seen the winner and had a correct clock.
@@ -91,19 +97,21 @@ public enum ConflictReportBuilder {
         winner: WriteInConflict,
         loser: WriteInConflict,
         log clocks: ClockSkewLog
-    ) -> Conflict.WrongClock? {
+    ) -> Conflict.RegionClockSkew? {
         guard winner.lead == nil, let lost = loser.lead, lost.magnitude < self.noiseNanoseconds
         else { return nil }
         let lead = Int(winner.time - min(winner.time, loser.time)) + lost
         guard lead >= self.noiseNanoseconds else { return nil }
         let culprit = clocks.findSkewedClock(timestamp: winner.time, of: winner.region, lead: lead)
         if let culprit, culprit.region == winner.region { return self.makeSkewReport(of: culprit) }
-        return Conflict.WrongClock {
+        return Conflict.RegionClockSkew {
             ($0.region, $0.leadNs, $0.isLeast) = (winner.region, lead, true)
         }
     }
 
-    private static func makeSkewReport(of culprit: ClockSkewLog.SkewSource) -> Conflict.WrongClock {
+    private static func makeSkewReport(of culprit: ClockSkewLog.SkewSource)
+        -> Conflict.RegionClockSkew
+    {
         .init { ($0.region, $0.nodes, $0.leadNs) = (culprit.region, culprit.nodes, culprit.error) }
     }
 }

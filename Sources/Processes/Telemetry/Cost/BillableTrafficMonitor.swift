@@ -23,15 +23,15 @@ import Primitives
     /// The latest time, in seconds, at which each node lost unreported counts.
     private var losses: [String: Double] = [:]
     private var roundAt = 0.0
-    private let currentScale: () -> CapacityScale
+    private let currentScale: () -> CapacityScaleFactor
     /// The capacity scale and when it took effect; earlier traffic is not comparable.
-    private var scale: (value: CapacityScale, since: Double)
+    private var scale: (value: CapacityScaleFactor, since: Double)
 
     init(
         on loop: EventLoop,
         _ usage: UsageCollector,
         _ caches: DaxCacheMonitor,
-        scale: @escaping () -> CapacityScale
+        scale: @escaping () -> CapacityScaleFactor
     ) {
         self.caches = caches
         self.currentScale = scale
@@ -60,12 +60,15 @@ import Primitives
         }
         for saving in savings {
             let subject = TableOrIndexID(region: saving.region, table: saving.table)
-            traffics[subject, default: BillableTraffic.none].cachedReads = Double(saving.halfUnits) * 0.5
+            traffics[subject, default: BillableTraffic.none].cachedReads =
+                Double(saving.halfUnits) * 0.5
         }
         for (subject, traffic) in traffics {
             let name = BilledResource.Name(subject)
             guard self.log.add(traffic, of: name, from: from, to: to) else { continue }
-            if let resource = self.usage.capacitySettings(of: subject) { self.known[name] = BilledResource(resource) }
+            if let resource = self.usage.capacitySettings(of: subject) {
+                self.known[name] = BilledResource(resource)
+            }
             let beginning = self.lifetimes[name]?.from ?? self.listed[name.region]?[name] ?? from
             self.lifetimes[name] = (beginning, to)
         }
@@ -89,12 +92,12 @@ import Primitives
     func reportTraffic(
         _ request: SupervisorAPI.TrafficRequest,
         regions: [String],
-        partitions: () async -> [SupervisorAPI.Partitions.Table]
+        partitions: () async -> [SupervisorAPI.PartitionsResponse.Table]
     ) async -> JSONValue {
         let last = request.lastMs.map { Double($0) / 1e3 }
         let wanted = max(0, self.now - (last ?? .infinity))
         let caches = await self.caches.pollCounters()
-        await self.usage.collect(withKeys: false)
+        await self.usage.collectUsageNow(includingHotKeys: false)
         let since = max(wanted, self.scale.since)
         // Less than a second of idle time is too short to extrapolate to a month.
         let countsIdle = request.idle != nil && self.roundAt - since >= 1
@@ -123,7 +126,8 @@ import Primitives
             var resource = self.known[name] ?? BilledResource(name)
             resource.isDeleted = true
             if let lifetime = self.lifetimes[name], !time.isEmpty {
-                let overlap = min(lifetime.to, time.upperBound) - max(lifetime.from, time.lowerBound)
+                let overlap =
+                    min(lifetime.to, time.upperBound) - max(lifetime.from, time.lowerBound)
                 resource.billedFraction = max(0, overlap) / (time.upperBound - time.lowerBound)
             }
             resource.size = BilledResource.Size(bytes: 0, items: 0)
@@ -138,14 +142,17 @@ import Primitives
     }
 
     /// Returns the sizes of the tables and indexes whose partition leaders have all reported.
-    private static func storageSizes(of tables: [SupervisorAPI.Partitions.Table]) -> [BilledResource.Name:
+    private static func storageSizes(of tables: [SupervisorAPI.PartitionsResponse.Table])
+        -> [BilledResource.Name:
         BilledResource.Size]
     {
         var sizes: [BilledResource.Name: BilledResource.Size] = [:]
         for table in tables {
             let (parts, bytes) = (table.partitions, table.partitions.compactMap(\.bytes))
             guard bytes.count == parts.count else { continue }
-            sizes[BilledResource.Name(table: table.table, region: table.region, index: table.index)] =
+            sizes[
+                BilledResource.Name(table: table.table, region: table.region, index: table.index)
+            ] =
                 BilledResource.Size(
                     bytes: bytes.reduce(0) { $0 + Double($1) },
                     items: parts.reduce(0) { $0 + Double($1.items ?? 0) }
@@ -159,9 +166,14 @@ import Primitives
         let lists = [
             (lost, "exited and lost up to a second of usage counts"),
             (self.usage.unresponsiveNodes, "did not report the latest usage"),
-            (regions.filter { self.usage.tablesAndIndexes(in: $0) == nil }, "never reported a table list"),
+            (
+                regions.filter { self.usage.tablesAndIndexes(in: $0) == nil },
+                "never reported a table list"
+            ),
         ]
-        return lists.filter { !$0.0.isEmpty }.map { "\(NameList.format($0.0, max: 4)) \($0.1)" }
+        return lists.filter { !$0.0.isEmpty }.map {
+            "\(NameListFormatter.format($0.0, max: 4)) \($0.1)"
+        }
             + (self.log.isFull ? ["there were too many tables to track"] : [])
     }
 }

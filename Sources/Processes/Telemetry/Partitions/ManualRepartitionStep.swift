@@ -13,7 +13,11 @@ public enum ManualRepartitionStep: Equatable, Sendable {
     /// Decides the next step; `summary` must have been polled with the request's key.
     ///
     /// If the request has an `id`, that partition is halved whatever its position.
-    public init(_ request: SupervisorAPI.ReshapeRequest, isMerge: Bool, _ summary: RegionPartitionSummary) {
+    public init(
+        _ request: SupervisorAPI.SplitOrMergeRequest,
+        isMerge: Bool,
+        _ summary: RegionPartitionSummary
+    ) {
         let (name, index) = (request.table, request.index)
         let list = "List the partitions: atoll partitions \(name) --region \(summary.region)"
         guard let table = summary.tables.first(where: { $0.index == index }) else {
@@ -48,7 +52,8 @@ public enum ManualRepartitionStep: Equatable, Sendable {
             keyPosition.map { keyPosition in partitions.count { $0.from <= keyPosition } }
             ?? request.partition ?? 0
         guard position >= 1, position <= partitions.count - (isMerge ? 1 : 0) else {
-            let has = "\(name) has \(DisplayFormat.pluralize(partitions.count, "partition")) in this region"
+            let has =
+                "\(name) has \(DisplayFormat.pluralize(partitions.count, "partition")) in this region"
             let text =
                 position == partitions.count
                 ? "partition \(position) is the last one: there is no next partition to merge it "
@@ -68,7 +73,10 @@ public enum ManualRepartitionStep: Equatable, Sendable {
     }
 
     /// Splits at the middle of the bytes or, if there is none, at the middle of the token range.
-    private init(halving partition: NodeAPI.Partitions.Partition, _ summary: RegionPartitionSummary) {
+    private init(
+        halving partition: NodeAPI.PartitionsResponse.Partition,
+        _ summary: RegionPartitionSummary
+    ) {
         let id = partition.id
         guard let lead = summary.leader(of: id) else {
             self = .reject(status: 503, "the partition has no leader", hint: "See atoll status.")
@@ -80,13 +88,18 @@ public enum ManualRepartitionStep: Equatable, Sendable {
                 ?? .findSplitPoint(partition: id, node: lead.node)
             return
         }
-        let span = KeySpan(from: partition.from, to: partition.to)
-        let (first, last) = (KeySpan.token(atBoundary: span.from), KeySpan.token(atBoundary: span.to))
+        let span = HexKeyRange(from: partition.from, to: partition.to)
+        let (first, last) = (
+            HexKeyRange.ringToken(atBoundary: span.from), HexKeyRange.ringToken(atBoundary: span.to)
+        )
         guard last - first >= 2 else {
             let text = "cannot find a split point: \(blocker)"
             self = .reject(status: 409, text, hint: "Specify a key: --at KEY")
             return
         }
-        self = .propose(parents: [id], at: KeySpan.boundary(atToken: last - (last - first) / 2))
+        self = .propose(
+            parents: [id],
+            at: HexKeyRange.keyBoundary(atToken: last - (last - first) / 2)
+        )
     }
 }

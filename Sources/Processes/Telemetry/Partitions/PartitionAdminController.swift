@@ -15,15 +15,17 @@ import JSON
 
     /// Serves `GET /v1/partitions`.
     public func listPartitions(table: String?, region: String?) async throws(APIError)
-        -> SupervisorAPI.Partitions
+        -> SupervisorAPI.PartitionsResponse
     {
         if let region { try self.cluster.validateRegions([region]) }
         let regions = await self.pollPartitions(table: table, region: region)
         let silent = regions.filter { $0.latest == nil }.map(\.region)
         let tables = regions.flatMap(\.listing)
-        if let table, tables.isEmpty, silent.isEmpty { throw Self.tableNotFoundError(table, in: region) }
+        if let table, tables.isEmpty, silent.isEmpty {
+            throw Self.tableNotFoundError(table, in: region)
+        }
         let latest = regions.compactMap(\.latest).first
-        return SupervisorAPI.Partitions {
+        return SupervisorAPI.PartitionsResponse {
             ($0.tables, $0.silent) = (tables, silent)
             ($0.limits, $0.periodNs) = (latest?.limits, latest?.periodNs)
         }
@@ -32,11 +34,14 @@ import JSON
     /// Starts a split or a merge, and returns once it has begun.
     ///
     /// Throws status 202 if the search for the middle of a large partition takes longer.
-    public func splitOrMerge(_ request: SupervisorAPI.ReshapeRequest, isMerge: Bool) async throws(APIError)
-        -> SupervisorAPI.Reshape
+    public func splitOrMerge(_ request: SupervisorAPI.SplitOrMergeRequest, isMerge: Bool)
+        async throws(APIError)
+        -> SupervisorAPI.SplitOrMergeResponse
     {
         let (table, region, key) = (request.table, request.region, request.at ?? request.key)
-        guard [request.partition != nil, request.key != nil, request.at != nil].count(where: { $0 }) == 1
+        guard
+            [request.partition != nil, request.key != nil, request.at != nil].count(where: { $0 })
+                == 1
         else {
             let options = isMerge ? "--partition and --key" : "--partition, --key and --at"
             let hint = "List the partitions: atoll partitions \(table)"
@@ -65,12 +70,23 @@ import JSON
                 // Pin the partition by ID, because other splits may shift its position.
                 request.id = partition
                 if isLate {
-                    let pending = SupervisorAPI.Reshape.Pending { $0.id = partition }
+                    let pending = SupervisorAPI.SplitOrMergeResponse.SplitPointPending {
+                        $0.id = partition
+                    }
                     throw APIError(202, "still searching for the split point", details: pending)
                 }
-                _ = await self.postToNode(NodeAPI.findSplitPoint, body: .init { $0.partition = partition }, node: node)
+                _ = await self.postToNode(
+                    NodeAPI.findSplitPoint,
+                    body: .init { $0.partition = partition },
+                    node: node
+                )
             case .propose(let parents, let at):
-                return try await self.proposeRepartition(of: parents, at: at, table: table, summary: summary)
+                return try await self.proposeRepartition(
+                    of: parents,
+                    at: at,
+                    table: table,
+                    summary: summary
+                )
             }
             await self.cluster.loop.sleep(milliseconds: 50)
         }
@@ -82,23 +98,30 @@ import JSON
         at: String?,
         table: String,
         summary: RegionPartitionSummary
-    ) async throws(APIError) -> SupervisorAPI.Reshape {
-        let proposal = NodeAPI.ReshapeRequest { ($0.parents, $0.at) = (parents, at) }
+    ) async throws(APIError) -> SupervisorAPI.SplitOrMergeResponse {
+        let proposal = NodeAPI.SplitOrMergeRequest { ($0.parents, $0.at) = (parents, at) }
         let end = self.cluster.loop.now + Self.timeout
         let former = Self.repartitions(in: summary).map(\.heirs)
         var summary = summary
         var wasProposed = false
         while self.cluster.loop.now < end {
-            let response = await self.postToNode(NodeAPI.repartition, body: proposal, node: summary.latest?.catalogLeader)
+            let response = await self.postToNode(
+                NodeAPI.repartition,
+                body: proposal,
+                node: summary.latest?.catalogLeader
+            )
             wasProposed = wasProposed || response?.status == 200
             await self.cluster.loop.sleep(milliseconds: 20)
-            summary = await self.pollPartitions(table: table, region: summary.region).first ?? summary
+            summary =
+                await self.pollPartitions(table: table, region: summary.region).first ?? summary
             // Check this first: a retry is rejected if the earlier proposal has succeeded.
             let begun = Self.repartitions(in: summary).first {
                 $0.parents == parents && !former.contains($0.heirs)
             }
             if wasProposed, let begun {
-                return SupervisorAPI.Reshape { ($0.region, $0.succession) = (summary.region, begun) }
+                return SupervisorAPI.SplitOrMergeResponse {
+                    ($0.region, $0.succession) = (summary.region, begun)
+                }
             }
             if response?.status == 409,
                 let reason = try? response?.json?.decoded(as: APIError.Body.self).error
@@ -118,7 +141,9 @@ import JSON
         )
     }
 
-    private static func repartitions(in summary: RegionPartitionSummary) -> [NodeAPI.Succession] {
+    private static func repartitions(in summary: RegionPartitionSummary) -> [NodeAPI
+        .RepartitionStatus]
+    {
         summary.tables.flatMap { $0.underWay + $0.history }
     }
 
@@ -141,7 +166,8 @@ import JSON
         return self.cluster.regionNames.filter { region == nil || $0 == region }
             .map { region in
                 let reports = zip(nodes, responses).filter { $0.0.region == region }
-                    .compactMap { node, response in response.map { (node: node.name, response: $0) } }
+                    .compactMap { node, response in response.map { (node: node.name, response: $0) }
+                    }
                 return RegionPartitionSummary(region: region, reports)
             }
     }

@@ -6,8 +6,8 @@ public import ControlAPI
 /// The newest catalog lists the partitions, and their leaders report the sizes. The load is the sum
 /// over all replicas, because any replica can serve an eventually consistent read.
 public struct RegionPartitionSummary: Sendable {
-    public typealias Report = NodeAPI.Partitions
-    public typealias Listing = SupervisorAPI.Partitions
+    public typealias Report = NodeAPI.PartitionsResponse
+    public typealias Listing = SupervisorAPI.PartitionsResponse
 
     public let region: String
     /// The response with the newest catalog; nil if no node responded.
@@ -41,7 +41,7 @@ public struct RegionPartitionSummary: Sendable {
     public var tables: [Report.Table] { self.latest?.tables ?? [] }
 
     /// Returns the partition's leader with the highest term, and its report.
-    public func leader(of partition: UInt64) -> (node: String, report: Report.Lead)? {
+    public func leader(of partition: UInt64) -> (node: String, report: Report.LeaderStats)? {
         (self.replicas[partition] ?? [])
             .compactMap { node, replica in replica.lead.map { (node: node, report: $0) } }
             .max { $0.report.term < $1.report.term }
@@ -60,12 +60,16 @@ public struct RegionPartitionSummary: Sendable {
         }
     }
 
-    private func describePartition(at position: Int, _ partition: Report.Partition) -> Listing.Partition {
+    private func describePartition(at position: Int, _ partition: Report.Partition)
+        -> Listing.Partition
+    {
         let (lead, hot) = (self.leader(of: partition.id), self.hot[partition.id])
         let replicas = (self.replicas[partition.id] ?? []).map(\.report)
         let measured = partition.nodes.map(self.measuring.contains)
         func sumReplicaRates(_ count: (Report.Replica) -> UInt64?) -> BoundedMetric {
-            let sum = Self.roundUpToUnits(thousandths: replicas.compactMap(count).reduce(0, +))
+            let sum = Self.roundUpToCapacityUnits(
+                thousandths: replicas.compactMap(count).reduce(0, +)
+            )
             return !measured.contains(false)
                 ? .exact(sum) : measured.contains(true) ? .atLeast(sum) : .unknown
         }
@@ -85,12 +89,16 @@ public struct RegionPartitionSummary: Sendable {
     }
 
     /// Converts thousandths to units, rounding up so that light traffic does not show as zero.
-    private static func roundUpToUnits(thousandths: UInt64) -> UInt64 { (thousandths + 999) / 1_000 }
+    private static func roundUpToCapacityUnits(thousandths: UInt64) -> UInt64 {
+        (thousandths + 999) / 1_000
+    }
 
     /// Merges the sketches of all replicas.
     ///
     /// A key without a counter in a sketch took between zero and that sketch's `othersMax`.
-    private static func hottestKeys(in replicas: [Report.Replica], isComplete: Bool) -> [Listing.HotKey] {
+    private static func hottestKeys(in replicas: [Report.Replica], isComplete: Bool) -> [Listing
+        .HotKey]
+    {
         let others = replicas.compactMap(\.othersMax).reduce(0, +)
         var keys: [String: (least: UInt64, most: UInt64)] = [:]
         for replica in replicas {
@@ -104,21 +112,25 @@ public struct RegionPartitionSummary: Sendable {
         return sorted.prefix(Self.keysMax).map { key, rate in
             Listing.HotKey {
                 ($0.key, $0.unitsMin) = (key, rate.least / 1_000)
-                $0.unitsMax = isComplete ? Self.roundUpToUnits(thousandths: rate.most) : nil
+                $0.unitsMax = isComplete ? Self.roundUpToCapacityUnits(thousandths: rate.most) : nil
             }
         }
     }
 
-    private func repartitionProgress(of repartition: NodeAPI.Succession) -> Listing.InFlightRepartition {
+    private func repartitionProgress(of repartition: NodeAPI.RepartitionStatus)
+        -> Listing.InFlightRepartition
+    {
         func totalBytes(_ partitions: [UInt64]) -> UInt64? {
             let known = partitions.compactMap { self.leader(of: $0)?.report.bytes }
             return known.count == partitions.count ? known.reduce(0, +) : nil
         }
         let sizes = (totalBytes(repartition.parents), totalBytes(repartition.heirs))
-        return .init(repartition, Listing.Progress { ($0.bytes, $0.bytesCopied) = sizes })
+        return .init(repartition, Listing.CopyProgress { ($0.bytes, $0.bytesCopied) = sizes })
     }
 
-    private func describeRetiredPartition(_ partition: Report.Retired) -> Listing.Retired {
+    private func describeRetiredPartition(_ partition: Report.RetiredPartitionInfo)
+        -> Listing.Retired
+    {
         let lead = self.leader(of: partition.id)
         var entry = partition
         if lead == nil { entry.waitsFor.append("a leader") }

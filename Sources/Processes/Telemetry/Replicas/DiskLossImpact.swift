@@ -16,7 +16,7 @@ public struct AtRiskRaftGroup: Equatable, Sendable {
 
     fileprivate static let noOtherReplicas = "no other replicas"
 
-    init(_ group: NodeAPI.Copies.Group, region: String) {
+    init(_ group: NodeAPI.ReplicaHealth.AtRiskGroup, region: String) {
         (self.region, self.id, self.name) = (region, group.id, group.name)
         (self.items, self.remainingReplicas, self.needed) = (group.items, group.left, group.needed)
         var reasons = group.lacking.map { copy in
@@ -62,7 +62,9 @@ public struct DiskLossImpact: Equatable, Sendable {
     public var isEmpty: Bool { self.count == 0 }
 
     /// Whether fewer groups may be at risk later, once replicas are rebuilt or nodes respond again.
-    public var mayBeTransient: Bool { self.groups.contains { $0.reason != AtRiskRaftGroup.noOtherReplicas } }
+    public var mayBeTransient: Bool {
+        self.groups.contains { $0.reason != AtRiskRaftGroup.noOtherReplicas }
+    }
 
     public mutating func addGroup(_ group: AtRiskRaftGroup) { self.addGroups([group], count: 1) }
 

@@ -57,7 +57,9 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
     public static func summarize(_ groups: [LeaderlessGroup]) -> [LeaderlessGroupSummary] {
         var summaries: [LeaderlessGroupSummary] = []
         for group in groups where group.isReportable {
-            let index = summaries.firstIndex { $0.region == group.region && $0.isLost == group.isLost }
+            let index = summaries.firstIndex {
+                $0.region == group.region && $0.isLost == group.isLost
+            }
             guard let index else {
                 summaries.append(LeaderlessGroupSummary(group))
                 continue
@@ -85,7 +87,7 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
     /// `us-east-1: music 2 and music 4 have had no leader for at least 12.0 s`.
     public var text: String {
         let isOne = self.names.count == 1
-        let start = "\(self.region): \(NameList.format(self.names, max: Self.namedMax)) "
+        let start = "\(self.region): \(NameListFormatter.format(self.names, max: Self.namedMax)) "
         guard self.isLost else {
             let time = self.silentMilliseconds.map {
                 " for at least \(DisplayFormat.duration($0 * 1_000_000))"
@@ -95,7 +97,7 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
         }
         let disks =
             (self.lostDisks.count == 1 ? "disk of " : "disks of ")
-            + NameList.format(self.lostDisks, max: Self.namedMax)
+            + NameListFormatter.format(self.lostDisks, max: Self.namedMax)
             + (self.lostDisks.count == 1 ? " was" : " were")
         // Only the catalog knew which tables there were.
         let lost =
@@ -129,11 +131,12 @@ public struct LeaderlessGroupSummary: Equatable, Sendable {
             + "aws dynamodb update-table \(target) --global-secondary-index-updates "
             + "'Delete={IndexName=\(parts[1])}'"
             + (others.isEmpty
-                ? "" : "; repeat for \(NameList.format(Array(others), max: Self.namedMax))")
+                ? ""
+                : "; repeat for \(NameListFormatter.format(Array(others), max: Self.namedMax))")
     }
 
-    public func status(resetCommands: String) -> LeaderlessStatus {
-        LeaderlessStatus {
+    public func status(resetCommands: String) -> LeaderlessPartitions {
+        LeaderlessPartitions {
             ($0.region, $0.count) = (self.region, self.names.count)
             ($0.partitions, $0.forMs) = (Array(self.names.prefix(1_000)), self.silentMilliseconds)
             ($0.lost, $0.lostDisks) = (self.isLost, self.lostDisks)

@@ -10,7 +10,7 @@ import Primitives
     /// The nodes by ID, including removed ones.
     public var nodes: [NodeProcess]
     /// Polls every running node, and returns the responses by node index.
-    private let poll: @MainLoop (NodeAPI.CopiesRequest) async -> [NodeAPI.Copies?]
+    private let poll: @MainLoop (NodeAPI.ReplicaHealthRequest) async -> [NodeAPI.ReplicaHealth?]
     private var dead: Set<String> = []
     private var deadCheckedAt: UInt64 = 0
 
@@ -24,23 +24,26 @@ import Primitives
     init(
         _ nodes: [NodeProcess],
         on loop: EventLoop,
-        poll: @escaping @MainLoop (NodeAPI.CopiesRequest) async -> [NodeAPI.Copies?]
+        poll: @escaping @MainLoop (NodeAPI.ReplicaHealthRequest) async -> [NodeAPI.ReplicaHealth?]
     ) {
         self.nodes = nodes
         self.loop = loop
         self.poll = poll
     }
 
-    public func fetchReport() async -> ReplicaHealthReport { await self.fetchReport(NodeAPI.CopiesRequest()) }
+    public func fetchReport() async -> ReplicaHealthReport {
+        await self.fetchReport(NodeAPI.ReplicaHealthRequest())
+    }
 
-    private func fetchReport(_ request: NodeAPI.CopiesRequest) async -> ReplicaHealthReport {
+    private func fetchReport(_ request: NodeAPI.ReplicaHealthRequest) async -> ReplicaHealthReport {
         var report = ReplicaHealthReport(
             members: self.nodes.filter { !$0.isGone }.map { ($0.name, $0.region) }
         )
         self.mergeResponses(await self.poll(request), into: &report)
         report.erased = self.erased
         // Group IDs are per region, so each node reports on its own region's groups with these IDs.
-        let uncertain = Set(report.regions.flatMap { report.groupsWithUncertainLeader(in: $0) }).sorted()
+        let uncertain = Set(report.regions.flatMap { report.groupsWithUncertainLeader(in: $0) })
+            .sorted()
         for start in stride(from: 0, to: uncertain.count, by: Self.groupsPerRequestMax) {
             let ids = uncertain[start..<min(start + Self.groupsPerRequestMax, uncertain.count)]
             let list = ids.map { "\($0)" }.joined(separator: ",")
@@ -53,7 +56,10 @@ import Primitives
 
     private var erased: Set<String> { Set(self.nodes.filter(\.isErased).map(\.name)) }
 
-    private func mergeResponses(_ responses: [NodeAPI.Copies?], into report: inout ReplicaHealthReport) {
+    private func mergeResponses(
+        _ responses: [NodeAPI.ReplicaHealth?],
+        into report: inout ReplicaHealthReport
+    ) {
         for (node, response) in zip(self.nodes, responses) {
             if let response { report.mergeResponse(response, of: node.name) }
         }
@@ -66,9 +72,13 @@ import Primitives
         let regions = Set(nodes.map { self.nodes[$0].region })
         let deadline = self.loop.now + Self.timeout
         while true {
-            let incarnations = await self.fetchReport().liveIncarnations(in: regions).joined(separator: ",")
+            let incarnations = await self.fetchReport().liveIncarnations(in: regions).joined(
+                separator: ","
+            )
             let losing = names.joined(separator: ",")
-            let request = NodeAPI.CopiesRequest { ($0.losing, $0.alive) = (losing, incarnations) }
+            let request = NodeAPI.ReplicaHealthRequest {
+                ($0.losing, $0.alive) = (losing, incarnations)
+            }
             let losses = await self.fetchReport(request).impactOfErasing(disksOf: names)
             if losses.isEmpty || self.loop.now > deadline { return losses }
             await self.loop.sleep(milliseconds: 100)
@@ -92,9 +102,12 @@ import Primitives
 
     /// Waits for recovery, and describes the groups and replicas that are still unhealthy.
     ///
-    /// `regionResetCommandLine` returns the commands that reset a region. Replicas that are only cut off or
+    /// `resetCommands` returns the commands that reset a region. Replicas that are only cut off or
     /// behind are listed only with `includingLagging`.
-    public func findUnhealthyReplicas(includingLagging withLate: Bool = false, resetCommands: @MainLoop (String) -> String) async
+    public func findUnhealthyReplicas(
+        includingLagging withLate: Bool = false,
+        resetCommands: @MainLoop (String) -> String
+    ) async
         -> [String]
     {
         let start = self.loop.now
@@ -112,7 +125,8 @@ import Primitives
             }
             return LeaderlessGroupSummary.summarize(groups).map { summary in
                 summary.isLost
-                    ? "\(summary.text)\n  \(summary.recoveryHint(resetCommands(summary.region)))" : summary.text
+                    ? "\(summary.text)\n  \(summary.recoveryHint(resetCommands(summary.region)))"
+                    : summary.text
             }
                 + partial.compactMap { node in
                     guard let progress = report.rebuildProgress(of: node.name) else { return nil }

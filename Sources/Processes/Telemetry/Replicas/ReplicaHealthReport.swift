@@ -6,9 +6,9 @@ public import ControlAPI
 /// the cause may be an election, a hung node or lost disks.
 public struct ReplicaHealthReport: Sendable {
     private let members: [(node: String, region: String)]
-    private var responses: [String: NodeAPI.Copies] = [:]
+    private var responses: [String: NodeAPI.ReplicaHealth] = [:]
     /// Each node's view of the groups whose leadership is uncertain.
-    private var groupViews: [String: [UInt64: NodeAPI.Copies.Account]] = [:]
+    private var groupViews: [String: [UInt64: NodeAPI.ReplicaHealth.GroupLeaderStatus]] = [:]
     /// The dead nodes whose disks were erased, so that their replicas are certainly gone.
     public var erased: Set<String> = []
 
@@ -16,7 +16,7 @@ public struct ReplicaHealthReport: Sendable {
     public init(members: [(node: String, region: String)]) { self.members = members }
 
     /// Merges a node's response; later responses from it only add group views.
-    public mutating func mergeResponse(_ copies: NodeAPI.Copies, of node: String) {
+    public mutating func mergeResponse(_ copies: NodeAPI.ReplicaHealth, of node: String) {
         guard self.members.contains(where: { $0.node == node }) else { return }
         if self.responses[node] == nil { self.responses[node] = copies }
         for view in copies.accounts ?? [] {
@@ -39,7 +39,7 @@ public struct ReplicaHealthReport: Sendable {
         }
     }
 
-    private func responses(in region: String) -> [NodeAPI.Copies] {
+    private func nodeResponses(in region: String) -> [NodeAPI.ReplicaHealth] {
         self.members.filter { $0.region == region }.compactMap { self.responses[$0.node] }
     }
 
@@ -57,7 +57,7 @@ public struct ReplicaHealthReport: Sendable {
         else { return nil }
         var progress = RebuildProgress()
         var sealed = 0
-        for response in self.responses(in: region) {
+        for response in self.nodeResponses(in: region) {
             guard let rebuild = response.refills.last(where: { $0.node == node }) else { continue }
             progress.placed = max(progress.placed, rebuild.placed)
             sealed += rebuild.sealed
@@ -80,7 +80,9 @@ public struct ReplicaHealthReport: Sendable {
     /// Returns the groups in a region's newest catalog that have no responding leader.
     public func leaderlessGroupIDs(in region: String) -> [UInt64] {
         guard
-            let latest = self.responses(in: region).max(by: { $0.catalogVersion < $1.catalogVersion })
+            let latest = self.nodeResponses(in: region).max(by: {
+                $0.catalogVersion < $1.catalogVersion
+            })
         else {
             // Without any response, the catalog is the only group known to exist.
             return self.allNodesAccountedFor(in: region) ? [0] : []
@@ -122,16 +124,19 @@ public struct ReplicaHealthReport: Sendable {
             $0.region == region
                 && (self.erased.contains($0.node) || self.responses[$0.node]?.incarnation == 0)
         }
-        return self.leaderlessGroupIDs(in: region) + (lacksDisk ? self.responses(in: region).flatMap(\.led) : [])
+        return self.leaderlessGroupIDs(in: region)
+            + (lacksDisk ? self.nodeResponses(in: region).flatMap(\.led) : [])
     }
 
-    private func canReachQuorum(_ view: NodeAPI.Copies.Account) -> Bool {
+    private func canReachQuorum(_ view: NodeAPI.ReplicaHealth.GroupLeaderStatus) -> Bool {
         !view.held || self.quorumMargin(of: view).spare >= 0
     }
 
     /// Returns the voters whose disks were lost, and how many more the group could lose and keep a
     /// majority.
-    private func quorumMargin(of view: NodeAPI.Copies.Account) -> (spare: Int, lost: [String]) {
+    private func quorumMargin(of view: NodeAPI.ReplicaHealth.GroupLeaderStatus) -> (
+        spare: Int, lost: [String]
+    ) {
         let lost = view.voters.filter { voter in
             self.responses[voter.node].map { $0.incarnation != voter.incarnation }
                 ?? self.erased.contains(voter.node)
@@ -189,7 +194,7 @@ public struct ReplicaHealthReport: Sendable {
         var losses = DiskLossImpact()
         let concerned = Set(self.members.filter { nodes.contains($0.node) }.map(\.region))
         for region in self.regions where concerned.contains(region) {
-            let responses = self.responses(in: region)
+            let responses = self.nodeResponses(in: region)
             guard !responses.isEmpty else {
                 losses.addGroup(AtRiskRaftGroup(silentRegion: region))
                 continue

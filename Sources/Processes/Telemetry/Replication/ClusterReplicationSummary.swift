@@ -36,15 +36,20 @@ public struct ClusterReplicationSummary: Sendable {
     /// Records one poll of all nodes, with nil for those that did not respond.
     ///
     /// A poll that a later one has overtaken is ignored.
-    public mutating func recordPoll(_ responses: [NodeAPI.Changes?], polledAt askedAt: UInt64, receivedAt heardAt: UInt64) {
-        guard askedAt >= self.polledAt else { return }
-        self.polledAt = askedAt
+    public mutating func recordPoll(
+        _ responses: [NodeAPI.ReplicationProgress?],
+        polledAt requestedAt: UInt64,
+        receivedAt heardAt: UInt64
+    ) {
+        guard requestedAt >= self.polledAt else { return }
+        self.polledAt = requestedAt
         for (node, response) in responses.enumerated() {
             self.present[node] = response != nil
             guard let response else { continue }
             var nodeReport = NodeReplicationReport(response, of: node, receivedAt: heardAt)
             // A node that lost its disk has forgotten the tables, so keep its previous catalog.
-            if let former = self.reports[node], former.report.catalogVersion > response.catalogVersion
+            if let former = self.reports[node],
+                former.report.catalogVersion > response.catalogVersion
             {
                 nodeReport.report.catalogVersion = former.report.catalogVersion
                 nodeReport.tables = former.tables
@@ -74,7 +79,9 @@ public struct ClusterReplicationSummary: Sendable {
         self.regionStates.first { $0.name == region }
     }
 
-    public func isResponding(_ region: String) -> Bool { self.regionState(of: region)?.isResponding ?? false }
+    public func isResponding(_ region: String) -> Bool {
+        self.regionState(of: region)?.isResponding ?? false
+    }
 
     /// Returns the tables that a region last reported.
     public func tableNames(in region: String) -> [String] {
@@ -93,7 +100,9 @@ public struct ClusterReplicationSummary: Sendable {
         let nodeReports = self.regions.indices.compactMap { node -> MRSCTableReport.NodeReport? in
             guard let region = self.regions[node], let nodeReport = self.currentReport(of: node)
             else { return nil }
-            let (version, tables) = (nodeReport.report.catalogVersion, nodeReport.report.strongTables ?? [])
+            let (version, tables) = (
+                nodeReport.report.catalogVersion, nodeReport.report.strongTables ?? []
+            )
             return .init(region: region, catalogVersion: version, tables: tables)
         }
         return MRSCTableReport.collectTables(from: nodeReports)
@@ -107,7 +116,9 @@ public struct ClusterReplicationSummary: Sendable {
     /// The state of the triggers; progress on unresponsive nodes is unknown.
     public var triggers: ClusterTriggerSummary {
         var summary = ClusterTriggerSummary()
-        for regionState in self.regionStates { summary.add(definitions: regionState.triggers, of: regionState.name) }
+        for regionState in self.regionStates {
+            summary.add(definitions: regionState.triggers, of: regionState.name)
+        }
         for node in self.regions.indices {
             summary.add(readers: self.currentReport(of: node)?.report.triggers?.readers ?? [])
         }
@@ -147,21 +158,27 @@ public struct ClusterReplicationSummary: Sendable {
                     for sender in source.sourcePartitions(of: name)
                     where source.partitions[sender.id]?.leader == nil {
                         let backlog = link.partitionBacklog(of: sender, in: name, now: now)
-                        nearest[sender.id] = Self.smallerBacklog(nearest[sender.id] ?? backlog, backlog)
+                        nearest[sender.id] = Self.smallerBacklog(
+                            nearest[sender.id] ?? backlog,
+                            backlog
+                        )
                     }
                 }
             }
             // A retired partition whose changes have all been replicated strands nothing.
             let stranded =
                 nearest.values.filter { $0 != .none }
-                + unheard.map { _ in ReplicationBacklog.unknown(lastResponseAt: source.lastResponseAt) }
+                + unheard.map { _ in
+                    ReplicationBacklog.unknown(lastResponseAt: source.lastResponseAt)
+                }
             let ownTables = source.isResponding ? [] : self.singleRegionTables(of: source)
             guard !stranded.isEmpty || !ownTables.isEmpty else { return nil }
             return UnreplicatedRegionData(
                 region: source.name,
                 isPresent: source.isResponding,
                 hasGlobalTables: !stranded.isEmpty,
-                backlog: stranded.isEmpty ? .unresponsiveSource(since: source.lastResponseAt) : .sum(stranded),
+                backlog: stranded.isEmpty
+                    ? .unresponsiveSource(since: source.lastResponseAt) : .sum(stranded),
                 singleRegionTables: ownTables
             )
         }
@@ -176,13 +193,16 @@ public struct ClusterReplicationSummary: Sendable {
             table.regions.keys.allSatisfy { $0 == source.name }
                 || others.allSatisfy {
                     $0.tables[name] == nil
-                        && !RegionPairBacklog(source: source, destination: $0).replicates(table: name)
+                        && !RegionPairBacklog(source: source, destination: $0)
+                            .replicatesAsynchronously(table: name)
                 }
         }.keys.sorted()
     }
 
     /// Returns the smaller of two backlogs, preferring a known one to an unknown one.
-    private static func smallerBacklog(_ one: ReplicationBacklog, _ other: ReplicationBacklog) -> ReplicationBacklog {
+    private static func smallerBacklog(_ one: ReplicationBacklog, _ other: ReplicationBacklog)
+        -> ReplicationBacklog
+    {
         guard let left = one.changes.lowerBound, let right = other.changes.lowerBound else {
             return one.changes.lowerBound == nil ? other : one
         }

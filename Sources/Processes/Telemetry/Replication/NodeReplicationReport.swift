@@ -5,7 +5,7 @@ public import ControlAPI
 public struct NodeReplicationReport: Sendable {
     public struct Partition: Sendable {
         public var id: UInt64
-        public var span: KeySpan
+        public var span: HexKeyRange
         /// Whether child partitions have replaced it; it may still have changes to send.
         var isRetired = false
         /// Whether its region knows that all other regions have all of its changes.
@@ -27,7 +27,7 @@ public struct NodeReplicationReport: Sendable {
         public var isLost = false
 
         /// Returns the serving partitions that overlap a key range.
-        public func partitions(overlapping span: KeySpan) -> ArraySlice<Partition> {
+        public func partitions(overlapping span: HexKeyRange) -> ArraySlice<Partition> {
             var (low, high) = (0, self.serving.count)
             while low < high {
                 let middle = (low + high) / 2
@@ -50,14 +50,16 @@ public struct NodeReplicationReport: Sendable {
     public struct Leader: Sendable {
         /// The node's position in the topology.
         public var node: Int
-        var report: NodeAPI.Changes.Lead
+        var report: NodeAPI.ReplicationProgress.LeaderProgress
 
         /// The number of conflicts that the partition has decided.
         public var conflicts: UInt64 { self.report.conflicts }
         /// The number of its oldest conflicts that it has discarded.
         var conflictsDiscarded: UInt64 { self.conflicts - self.report.conflictsKept }
 
-        func replicationProgress(to region: String) -> NodeAPI.Changes.Way? {
+        func replicationProgress(to region: String) -> NodeAPI.ReplicationProgress
+            .DestinationProgress?
+        {
             self.report.ways.first { $0.destination == region }
         }
     }
@@ -65,19 +67,24 @@ public struct NodeReplicationReport: Sendable {
     let node: Int
     public var receivedAt: UInt64
     /// The node's response, without its tables.
-    public var report: NodeAPI.Changes
+    public var report: NodeAPI.ReplicationProgress
     public var tables: [String: Table] = [:]
 
-    init(_ report: NodeAPI.Changes, of node: Int, receivedAt: UInt64) {
+    init(_ report: NodeAPI.ReplicationProgress, of node: Int, receivedAt: UInt64) {
         (self.node, self.receivedAt, self.report) = (node, receivedAt, report)
         self.report.tables = []
         for entry in report.tables {
             var table = Table(voters: entry.voters ?? [], isLost: entry.lost == true)
-            table.serving = zip(entry.partitions, KeySpan.all.split(at: entry.cuts))
+            table.serving = zip(entry.partitions, HexKeyRange.all.split(at: entry.cuts))
                 .map { Partition(id: $0, span: $1) }
             table.retired = entry.retired.map {
-                let span = KeySpan(from: $0.from, to: $0.to)
-                return Partition(id: $0.id, span: span, isRetired: true, isFullyReplicated: !$0.owes)
+                let span = HexKeyRange(from: $0.from, to: $0.to)
+                return Partition(
+                    id: $0.id,
+                    span: span,
+                    isRetired: true,
+                    isFullyReplicated: !$0.owes
+                )
             }
             for region in entry.regions { table.regions[region.region] = region.joining }
             self.tables[entry.name] = table

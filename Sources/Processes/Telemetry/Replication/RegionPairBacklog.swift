@@ -11,12 +11,14 @@ struct RegionPairBacklog {
     let destination: RegionReplicationState
 
     /// The tables that replicate asynchronously between the two regions.
-    var replicatedTables: [String] { self.authority.tables.keys.filter(self.replicates) }
+    var replicatedTables: [String] {
+        self.authority.tables.keys.filter(self.replicatesAsynchronously)
+    }
 
     /// Whether the two regions replicate this table asynchronously.
     ///
     /// MRSC tables do not count: their acknowledged writes never exist in only one region.
-    func replicates(table name: String) -> Bool {
+    func replicatesAsynchronously(table name: String) -> Bool {
         guard let table = self.authority.tables[name], table.voters.isEmpty else { return false }
         return table.regions[self.source.name] != nil && table.regions[self.destination.name] != nil
     }
@@ -33,12 +35,14 @@ struct RegionPairBacklog {
         return .sum(senders.map { self.partitionBacklog(of: $0, in: table, now: now) })
     }
 
-    func partitionBacklog(of sender: NodeReplicationReport.Partition, in table: String, now: UInt64) -> ReplicationBacklog {
+    func partitionBacklog(of sender: NodeReplicationReport.Partition, in table: String, now: UInt64)
+        -> ReplicationBacklog
+    {
         guard !sender.isFullyReplicated else { return .none }
         guard let counted = self.source.partitions[sender.id] else {
             return .unknown(lastResponseAt: self.source.lastResponseAt)
         }
-        let arrived = self.appliedChangeBounds(of: sender, in: table)
+        let arrived = self.appliedChangeCountRange(of: sender, in: table)
         if let link = counted.leader?.replicationProgress(to: self.destination.name) {
             return Self.unacknowledgedBacklog(of: link, arrived: arrived, now: now)
         }
@@ -49,7 +53,9 @@ struct RegionPairBacklog {
             let known = max(arrived?.lowerBound ?? 0, former?.acknowledged ?? 0)
             if !isOwed || known >= counted.changes { return .none }
         }
-        guard let held = arrived?.upperBound else { return .unknown(lastResponseAt: counted.lastResponseAt) }
+        guard let held = arrived?.upperBound else {
+            return .unknown(lastResponseAt: counted.lastResponseAt)
+        }
         // The destination's count leaves out the changes that were delivered past a pause.
         let delivered = former.flatMap { link in link.early.map { link.acknowledged + $0 } } ?? 0
         let missing = counted.changes - min(counted.changes, max(held, delivered))
@@ -74,7 +80,9 @@ struct RegionPairBacklog {
     /// It has all changes up to the lower bound and none beyond the upper one; in between, only
     /// some of its partitions have theirs. Returns nil if one of those partitions is silent, or if
     /// the region is joining, because backfilled items are not counted as changes.
-    func appliedChangeBounds(of sender: NodeReplicationReport.Partition, in table: String) -> ClosedRange<UInt64>? {
+    func appliedChangeCountRange(of sender: NodeReplicationReport.Partition, in table: String)
+        -> ClosedRange<UInt64>?
+    {
         let destination = self.destination
         guard let table = destination.tables[table], table.regions[destination.name] == false
         else { return nil }
@@ -94,7 +102,7 @@ struct RegionPairBacklog {
 
     /// Returns a leader's unacknowledged changes, minus those known to have arrived anyway.
     private static func unacknowledgedBacklog(
-        of link: NodeAPI.Changes.Way,
+        of link: NodeAPI.ReplicationProgress.DestinationProgress,
         arrived: ClosedRange<UInt64>?,
         now: UInt64
     ) -> ReplicationBacklog {

@@ -27,7 +27,7 @@ public struct RegionReplicationState: Sendable {
     public private(set) var lastResponseAt: UInt64?
     public private(set) var tables: [String: NodeReplicationReport.Table] = [:]
     public private(set) var triggers: [NodeAPI.Trigger] = []
-    private(set) var repartitions: [NodeAPI.Succession] = []
+    private(set) var repartitions: [NodeAPI.RepartitionStatus] = []
     public private(set) var partitions: [UInt64: Partition] = [:]
     /// The source of `tables`: whether that node responds, and its catalog version.
     private var tablesFrom: (present: Bool, version: UInt64)?
@@ -39,7 +39,11 @@ public struct RegionReplicationState: Sendable {
         self.lastResponseAt = max(self.lastResponseAt ?? 0, nodeReport.receivedAt)
         self.mergeTables(of: nodeReport, isResponding: isResponding)
         for replica in nodeReport.report.replicas {
-            self.partitions[replica.partition, default: Partition()].merge(replica, from: nodeReport, isResponding: isResponding)
+            self.partitions[replica.partition, default: Partition()].merge(
+                replica,
+                from: nodeReport,
+                isResponding: isResponding
+            )
         }
     }
 
@@ -61,12 +65,14 @@ public struct RegionReplicationState: Sendable {
 
 extension RegionReplicationState.Partition {
     fileprivate mutating func merge(
-        _ replica: NodeAPI.Changes.Replica,
+        _ replica: NodeAPI.ReplicationProgress.Replica,
         from nodeReport: NodeReplicationReport,
         isResponding: Bool
     ) {
         let heardAt = nodeReport.receivedAt
-        let lead = replica.lead.map { NodeReplicationReport.Leader(node: nodeReport.node, report: $0) }
+        let lead = replica.lead.map {
+            NodeReplicationReport.Leader(node: nodeReport.node, report: $0)
+        }
         self.changes = max(self.changes, replica.changes)
         self.isClosed = self.isClosed || replica.closed
         self.lastResponseAt = max(self.lastResponseAt, heardAt)
@@ -79,7 +85,10 @@ extension RegionReplicationState.Partition {
         }
         self.isResponding = true
         for cursor in replica.inbound {
-            let origin = NodeReplicationReport.SourcePartition(region: cursor.source, partition: cursor.partition)
+            let origin = NodeReplicationReport.SourcePartition(
+                region: cursor.source,
+                partition: cursor.partition
+            )
             let known = self.applied[origin] ?? 0...0
             // After a merge, some keys have come as far as `partlyUpTo`.
             let most = max(known.upperBound, cursor.upTo, cursor.partlyUpTo)

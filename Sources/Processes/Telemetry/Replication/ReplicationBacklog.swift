@@ -10,22 +10,41 @@ public struct ReplicationBacklog: Equatable, Sendable {
     /// When an unresponsive source last responded; nil if it responds now or has never done so.
     public var lastResponseAt: UInt64?
 
-    public init(changes: BoundedMetric, bytes: BoundedMetric, age: BoundedMetric, lastResponseAt: UInt64? = nil) {
+    public init(
+        changes: BoundedMetric,
+        bytes: BoundedMetric,
+        age: BoundedMetric,
+        lastResponseAt: UInt64? = nil
+    ) {
         self.changes = changes
         self.bytes = bytes
         self.age = age
         self.lastResponseAt = lastResponseAt
     }
 
-    public static let none = ReplicationBacklog(changes: .exact(0), bytes: .exact(0), age: .exact(0))
+    public static let none = ReplicationBacklog(
+        changes: .exact(0),
+        bytes: .exact(0),
+        age: .exact(0)
+    )
 
     public static func unknown(lastResponseAt heardAt: UInt64?) -> ReplicationBacklog {
-        ReplicationBacklog(changes: .unknown, bytes: .unknown, age: .unknown, lastResponseAt: heardAt)
+        ReplicationBacklog(
+            changes: .unknown,
+            bytes: .unknown,
+            age: .unknown,
+            lastResponseAt: heardAt
+        )
     }
 
     /// Returns the backlog of a source that had nothing pending when it last responded.
     static func unresponsiveSource(since time: UInt64?) -> ReplicationBacklog {
-        ReplicationBacklog(changes: .atLeast(0), bytes: .unknown, age: .unknown, lastResponseAt: time)
+        ReplicationBacklog(
+            changes: .atLeast(0),
+            bytes: .unknown,
+            age: .unknown,
+            lastResponseAt: time
+        )
     }
 
     /// Combines two partitions: counts add, and the greater age and the longer silence apply.
@@ -43,7 +62,7 @@ public struct ReplicationBacklog: Equatable, Sendable {
         parts.dropFirst().reduce(parts.first ?? .none, +)
     }
 
-    public func encodeBounds(now: UInt64) -> SupervisorAPI.BacklogBounds {
+    public func makeBacklogBounds(now: UInt64) -> SupervisorAPI.BacklogBounds {
         let (changes, bytes, age) = (self.changes, self.bytes, self.age)
         let silence = self.lastResponseAt.map { (now - min(now, $0)) / 1_000_000 }
         return SupervisorAPI.BacklogBounds {
@@ -74,10 +93,12 @@ public struct UnreplicatedRegionData: Equatable, Sendable {
     public func makeReport(now: UInt64) -> SupervisorAPI.Stranded {
         let region = SupervisorAPI.StrandedRegion {
             ($0.region, $0.answers) = (self.region, self.isPresent)
-            ($0.hasGlobalTables, $0.ownTableCount) = (self.hasGlobalTables, self.singleRegionTables.count)
+            ($0.hasGlobalTables, $0.ownTableCount) = (
+                self.hasGlobalTables, self.singleRegionTables.count
+            )
             $0.ownTables = Array(self.singleRegionTables.prefix(Self.namedMax))
         }
-        return .init(region, self.backlog.encodeBounds(now: now))
+        return .init(region, self.backlog.makeBacklogBounds(now: now))
     }
 }
 

@@ -48,20 +48,24 @@ public enum ReplicationPollInterval {
     public func poll() async -> UInt64 {
         let polledAt = self.loop.now
         let polled = self.nodes.filter(\.shouldRespond)
-        var pages = [NodeAPI.Changes?](repeating: nil, count: self.nodes.count)
+        var pages = [NodeAPI.ReplicationProgress?](repeating: nil, count: self.nodes.count)
         let results = await self.http.sendAll(
             polled.map { NodeAPI.changes.makeRequest(port: $0.port, timeoutMilliseconds: 1_000) }
         )
         var slowest: UInt64 = 0
         for (node, result) in zip(polled, results) {
-            guard var page = self.responses.decodeResponse(result, port: node.port) else { continue }
+            guard var page = self.responses.decodeResponse(result, port: node.port) else {
+                continue
+            }
             node.convertToSupervisorClock(&page)
             pages[node.index] = page
             slowest = max(slowest, (try? result.get().elapsed) ?? 0)
         }
         self.summary.recordPoll(pages, polledAt: polledAt, receivedAt: self.loop.now)
         for region in self.summary.regionStates where region.lastResponseAt != nil {
-            for text in self.repartitionEvents.newEvents(in: region.repartitions, of: region.name) { self.onRepartition(text) }
+            for text in self.repartitionEvents.newEvents(in: region.repartitions, of: region.name) {
+                self.onRepartition(text)
+            }
         }
         return slowest
     }
@@ -69,7 +73,7 @@ public enum ReplicationPollInterval {
 
 extension NodeProcess {
     /// Converts the monotonic times of a node on another host to the supervisor's clock.
-    fileprivate func convertToSupervisorClock(_ page: inout NodeAPI.Changes) {
+    fileprivate func convertToSupervisorClock(_ page: inout NodeAPI.ReplicationProgress) {
         guard self.agent != nil else { return }
         for (replicaIndex, replica) in page.replicas.enumerated() {
             for (index, link) in (replica.lead?.ways ?? []).enumerated() {

@@ -32,12 +32,14 @@ public struct LagReport: Equatable, Sendable {
         /// Returns a quantile, capped at the exact maximum because a bucket's midpoint may exceed
         /// it; nil if nothing arrived.
         public func quantile(perMille: UInt64) -> UInt64? {
-            self.cappedMicroseconds(from: self.histogram.quantile(perMille: perMille))
+            self.microsecondsCappedAtMax(from: self.histogram.quantile(perMille: perMille))
         }
 
-        var untilSentMedian: UInt64? { self.cappedMicroseconds(from: self.untilSent.quantile(perMille: 500)) }
+        var untilSentMedian: UInt64? {
+            self.microsecondsCappedAtMax(from: self.untilSent.quantile(perMille: 500))
+        }
 
-        private func cappedMicroseconds(from nanoseconds: UInt64?) -> UInt64? {
+        private func microsecondsCappedAtMax(from nanoseconds: UInt64?) -> UInt64? {
             nanoseconds.map { min($0 / 1_000, self.max) }
         }
     }
@@ -56,10 +58,12 @@ public struct LagReport: Equatable, Sendable {
         self.silent = silent
     }
 
-    public var routes: [TableRegionPair] { Set(self.windows.keys).union(self.backlogs.keys).sorted() }
+    public var routes: [TableRegionPair] {
+        Set(self.windows.keys).union(self.backlogs.keys).sorted()
+    }
 
     /// Merges one node's arrivals into the counts, maxima and histograms.
-    public mutating func addInboundLag(_ entries: [NodeAPI.Lag.Inbound]) {
+    public mutating func addInboundLag(_ entries: [NodeAPI.ReplicationLagReport.InboundLagStats]) {
         for entry in entries {
             let route = TableRegionPair(
                 table: entry.table,
@@ -78,7 +82,7 @@ public struct LagReport: Equatable, Sendable {
     }
 
     /// Adds the unsent changes that one node reports.
-    public mutating func addBacklogs(_ entries: [NodeAPI.Lag.Outbound]) {
+    public mutating func addBacklogs(_ entries: [NodeAPI.ReplicationLagReport.OutboundBacklog]) {
         for entry in entries {
             let route = TableRegionPair(
                 table: entry.table,
@@ -99,7 +103,8 @@ public struct LagReport: Equatable, Sendable {
 
     private func backlog(of route: TableRegionPair) -> ReplicationBacklog? {
         guard let backlog = self.backlogs[route] else { return nil }
-        return self.unreportedPartitions[route] ?? 0 > 0 ? backlog + .unknown(lastResponseAt: nil) : backlog
+        return self.unreportedPartitions[route] ?? 0 > 0
+            ? backlog + .unknown(lastResponseAt: nil) : backlog
     }
 
     /// The window, in seconds, that a route without arrivals stands for.
@@ -108,7 +113,8 @@ public struct LagReport: Equatable, Sendable {
     /// Whether all that arrived within a window is counted.
     private func hasAllSamples(in window: Window, route: TableRegionPair, now: UInt64) -> Bool {
         let seconds = UInt64(window.seconds > 0 ? window.seconds : Self.longestSeconds)
-        return self.incompleteUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now } ?? true
+        return self.incompleteUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now }
+            ?? true
     }
 
     /// Returns one entry per route and window; a route without arrivals has one, with a zero count.
@@ -118,20 +124,22 @@ public struct LagReport: Equatable, Sendable {
             let isResponding = !self.silent.contains(route.destination)
             // If both ends respond, a route without a backlog has been removed.
             let isOver = isResponding && !self.silent.contains(route.source)
-            let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(lastResponseAt: nil))
+            let backlog =
+                self.backlog(of: route) ?? (isOver ? .none : .unknown(lastResponseAt: nil))
             for window in self.windows[route] ?? [Window(seconds: 0)] {
-                let arrivals = SupervisorAPI.LagWindow {
+                let arrivals = SupervisorAPI.LagWindowStats {
                     ($0.table, $0.source) = (route.table, route.source)
                     ($0.destination, $0.window) = (route.destination, window.seconds)
                     $0.count = isResponding ? window.count : nil
-                    $0.isWhole = isResponding && self.hasAllSamples(in: window, route: route, now: now)
+                    $0.isWhole =
+                        isResponding && self.hasAllSamples(in: window, route: route, now: now)
                     $0.p50Us = window.quantile(perMille: 500)
                     $0.p90Us = window.quantile(perMille: 900)
                     $0.p99Us = window.quantile(perMille: 990)
                     $0.maxUs = window.count > 0 ? window.max : nil
                     $0.untilSentP50Us = window.untilSentMedian
                 }
-                entries.append(.init(arrivals, backlog.encodeBounds(now: now)))
+                entries.append(.init(arrivals, backlog.makeBacklogBounds(now: now)))
             }
         }
         return entries

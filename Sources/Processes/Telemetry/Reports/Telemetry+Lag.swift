@@ -7,7 +7,7 @@ import Topology
 
 /// Reports replication lag between regions, and from tables to their indexes.
 extension Telemetry {
-    public func replicationLag() async -> SupervisorAPI.Lag {
+    public func replicationLag() async -> SupervisorAPI.ReplicationLagReport {
         await self.replication.poll()
         let summary = self.replication.summary
         let now = self.cluster.loop.now
@@ -17,7 +17,7 @@ extension Telemetry {
         )
         let responses = await self.processes.pollNodes(NodeAPI.lag)
         for case let response? in responses { report.addInboundLag(response.inbound) }
-        report.incompleteUntil = self.missingSampleEndTimes(responses)
+        report.incompleteUntil = self.lagSampleGapEndTimes(responses)
         let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
         var entries = report.makeEntries(now: now)
         for (index, entry) in entries.enumerated() where hosts != nil {
@@ -25,7 +25,7 @@ extension Telemetry {
             entries[index].base.clockOffsetNs = .some(offset?.nanoseconds)
             entries[index].base.clockErrorNs = .some(offset?.error)
         }
-        return SupervisorAPI.Lag {
+        return SupervisorAPI.ReplicationLagReport {
             ($0.lag, $0.stranded) = (entries, self.unreplicatedData())
             $0.hosts = hosts?.hostStatuses(of: nodes) ?? []
             $0.strong = Set(summary.strongTables.map(\.name)).sorted()
@@ -33,7 +33,9 @@ extension Telemetry {
     }
 
     /// Returns, by region, the time until which the nodes' lag samples may be missing.
-    private func missingSampleEndTimes(_ responses: [NodeAPI.Lag?]) -> [String: UInt64] {
+    private func lagSampleGapEndTimes(_ responses: [NodeAPI.ReplicationLagReport?]) -> [String:
+        UInt64]
+    {
         let earlier =
             self.cluster.options.startupPlan.startsFresh || self.processes.hosts != nil
             ? nil : self.cluster.startedAt
@@ -58,13 +60,16 @@ extension Telemetry {
     public func indexLag() async -> SupervisorAPI.IndexLag {
         var report = LagReport()
         let responses = await self.processes.pollNodes(NodeAPI.lag)
-        report.incompleteUntil = self.missingSampleEndTimes(responses)
+        report.incompleteUntil = self.lagSampleGapEndTimes(responses)
         for case let response? in responses {
             report.addInboundLag(response.indexes.inbound)
             report.addBacklogs(response.indexes.outbound)
         }
         return SupervisorAPI.IndexLag {
-            ($0.lag, $0.silent) = (report.makeEntries(now: self.cluster.loop.now), self.unresponsiveRegions(in: responses))
+            ($0.lag, $0.silent) = (
+                report.makeEntries(now: self.cluster.loop.now),
+                self.unresponsiveRegions(in: responses)
+            )
         }
     }
 

@@ -11,8 +11,11 @@ struct ParsedRequest {
     private let part: RequestSummary.ItemOperation?
 
     /// Parses a request; returns nil if it does not use `table`.
-    init?(_ request: LoggedRequest, _ raw: GatewayAPI.RawBody, table: String?) {
-        let body = Self.parseTruncatedBody(head: Array(raw.head.utf8), tail: raw.tail.map { Array($0.utf8) })
+    init?(_ request: LoggedRequest, _ raw: GatewayAPI.RequestBodyExcerpt, table: String?) {
+        let body = Self.parseTruncatedBody(
+            head: Array(raw.head.utf8),
+            tail: raw.tail.map { Array($0.utf8) }
+        )
         let summary = RequestSummary(operation: request.operation, body: body)
         guard table.map(summary.tables.contains) ?? true else { return nil }
         self.part = summary.parts.first { table ?? $0.table == $0.table }
@@ -34,7 +37,7 @@ struct ParsedRequest {
     var needsKeyNames: Bool { self.part?.kind == .put && self.keyNames == nil }
 
     /// Returns the request with its key as a ``KeyPattern``.
-    func requestWithKey(fallbackKeyNames: [String: [String]]) -> LoggedRequest {
+    func requestWithKeyPattern(fallbackKeyNames: [String: [String]]) -> LoggedRequest {
         guard let part = self.part else { return self.request }
         let names =
             part.kind == .put
@@ -62,7 +65,9 @@ struct ParsedRequest {
     private static func parseTruncatedBody(head: [UInt8], tail: [UInt8]?) -> JSONValue {
         func parseJSON(_ bytes: [UInt8]) -> JSONValue { (try? JSONValue(parsing: bytes)) ?? [:] }
         guard let tail else { return parseJSON(head) }
-        return parseJSON(self.repairJSONPrefix(head)).addingMembers(parseJSON(self.repairJSONSuffix(tail)))
+        return parseJSON(self.repairJSONPrefix(head)).addingMembers(
+            parseJSON(self.repairJSONSuffix(tail))
+        )
     }
 
     /// Cuts the start of a JSON text at its last comma, and closes the brackets that are open.
@@ -95,7 +100,9 @@ struct ParsedRequest {
     }
 
     /// Returns the indexes that are outside strings, given that the first one is.
-    private static func indexesOutsideStrings(of bytes: [UInt8], among indexes: some Sequence<Int>) -> [Int] {
+    private static func indexesOutsideStrings(of bytes: [UInt8], among indexes: some Sequence<Int>)
+        -> [Int]
+    {
         var isInString = false
         return indexes.filter { index in
             guard bytes[index] == Self.quote else { return !isInString }

@@ -20,7 +20,7 @@ extension Telemetry {
                 "\"last\" must be from 1 to \(RequestMetricsQuery.secondsMax) seconds"
             )
         }
-        return try await self.callGateway(GatewayAPI.requestMetrics, query)
+        return try await self.sendGatewayRequest(GatewayAPI.requestMetrics, query)
     }
 
     public func fetchRequestLog(_ query: RequestLogQuery) async throws(APIError) -> RequestLogPage {
@@ -28,7 +28,7 @@ extension Telemetry {
             throw APIError(400, "the limit must be from 1 to \(RequestLogQuery.limitMax)")
         }
         if let region = query.region { try self.cluster.validateRegions([region]) }
-        let raw = try await self.callGateway(GatewayAPI.requests, query)
+        let raw = try await self.sendGatewayRequest(GatewayAPI.requests, query)
         var requests = zip(raw.page.requests, raw.bodies).compactMap {
             ParsedRequest($0, $1, table: query.table)
         }
@@ -42,7 +42,7 @@ extension Telemetry {
         }
         names.merge(await self.fetchKeyAttributeNames(for: requests.filter(\.needsKeyNames))) { $1 }
         var page = raw.page
-        page.requests = requests.map { $0.requestWithKey(fallbackKeyNames: names) }
+        page.requests = requests.map { $0.requestWithKeyPattern(fallbackKeyNames: names) }
         return page
     }
 
@@ -70,7 +70,7 @@ extension Telemetry {
         return names
     }
 
-    private func callGateway<Request, Response>(
+    private func sendGatewayRequest<Request, Response>(
         _ route: Route<Request, Response>,
         _ request: Request
     )

@@ -22,7 +22,7 @@ public struct ClusterStreamSummary: Sendable {
         var retiredCount = 0
         var catalogVersion: UInt64 = 0
         /// The reports of the responding leaders, by partition.
-        var parts: [UInt64: NodeAPI.Streams.Partition] = [:]
+        var parts: [UInt64: NodeAPI.StreamList.Partition] = [:]
 
         var isFullyReported: Bool { self.parts.count >= self.partitionCount + self.retiredCount }
         var openCount: Int { self.parts.values.count { $0.open != nil } }
@@ -40,12 +40,12 @@ public struct ClusterStreamSummary: Sendable {
             let parents = self.parts.filter { $1.closed && $1.keptSinceNs != nil }
             return self.parts.filter { id, part in
                 guard part.followsParent else { return true }
-                let keys = KeySpan(from: part.range.from, to: part.range.to)
+                let keys = HexKeyRange(from: part.range.from, to: part.range.to)
                 // A merged partition has two parents.
                 let spans = parents.filter { $0.key < id }.map {
-                    KeySpan(from: $1.range.from, to: $1.range.to)
+                    HexKeyRange(from: $1.range.from, to: $1.range.to)
                 }
-                return !KeySpan.mergeOverlapping(spans).contains { $0.contains(keys) }
+                return !HexKeyRange.mergeOverlapping(spans).contains { $0.contains(keys) }
             }.compactMap { $1.keptSinceNs }.max()
         }
 
@@ -65,7 +65,7 @@ public struct ClusterStreamSummary: Sendable {
     public var silent: [String] { self.hasResponded.filter { !$0.value }.keys.sorted() }
 
     /// Merges a node's response, which is nil if it did not respond.
-    public mutating func merge(_ response: NodeAPI.Streams?, of region: String) {
+    public mutating func merge(_ response: NodeAPI.StreamList?, of region: String) {
         self.hasResponded[region] = self.hasResponded[region] == true || response != nil
         guard let response else { return }
         for entry in response.streams {
@@ -98,15 +98,17 @@ public struct ClusterStreamSummary: Sendable {
     }
 
     /// Reports all streams, or those of one table.
-    public func makeReport(of table: String?) -> SupervisorAPI.Streams {
+    public func makeReport(of table: String?) -> SupervisorAPI.StreamList {
         let streams = self.describeStreams { name, _ in table == nil || name.table == table }
-        return SupervisorAPI.Streams { ($0.streams, $0.silent) = (streams, self.silent) }
+        return SupervisorAPI.StreamList { ($0.streams, $0.silent) = (streams, self.silent) }
     }
 
     /// The streams that the size limit trims before their retention expires.
     public var shortStreams: [SupervisorAPI.Stream] { self.describeStreams { $1.limit == "size" } }
 
-    private func describeStreams(where isWanted: (StreamIdentity, Stream) -> Bool) -> [SupervisorAPI.Stream] {
+    private func describeStreams(where isWanted: (StreamIdentity, Stream) -> Bool) -> [SupervisorAPI
+        .Stream]
+    {
         self.streams.filter(isWanted).sorted { $0.key < $1.key }.map { name, stream in
             SupervisorAPI.Stream {
                 ($0.table, $0.region, $0.stream) = (name.table, name.region, name.label)

@@ -19,8 +19,8 @@ extension Telemetry {
     private static let rollTimeout: UInt64 = 10_000_000_000
 
     /// Closes the open shards of a table's stream, and waits until new ones replace them.
-    public func rollOverShards(_ request: SupervisorAPI.RollRequest) async throws(APIError)
-        -> SupervisorAPI.RolledShards
+    public func rollOverShards(_ request: SupervisorAPI.ShardRolloverRequest) async throws(APIError)
+        -> SupervisorAPI.ShardRolloverResult
     {
         let (table, region) = (request.table, request.region)
         if let region { try self.cluster.validateRegions([region]) }
@@ -51,15 +51,18 @@ extension Telemetry {
             }
             left[region] = shards
         }
-        try await self.rollOverUntilClosed(left, of: table)
+        try await self.rollOverShardsUntilClosed(left, of: table)
         let rolled = left.sorted { $0.key < $1.key }.map { region, shards in
-            SupervisorAPI.RolledShards.Region { ($0.region, $0.shards) = (region, shards.count) }
+            SupervisorAPI.ShardRolloverResult.Region {
+                ($0.region, $0.shards) = (region, shards.count)
+            }
         }
-        return SupervisorAPI.RolledShards { ($0.table, $0.rolled) = (table, rolled) }
+        return SupervisorAPI.ShardRolloverResult { ($0.table, $0.rolled) = (table, rolled) }
     }
 
     /// Repeats the rollover request until all of these shards are closed.
-    private func rollOverUntilClosed(_ shards: [String: [UInt64: UInt64]], of table: String) async throws(APIError)
+    private func rollOverShardsUntilClosed(_ shards: [String: [UInt64: UInt64]], of table: String)
+        async throws(APIError)
     {
         var left = shards
         let end = self.cluster.loop.now + Self.rollTimeout

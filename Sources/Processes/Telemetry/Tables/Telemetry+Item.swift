@@ -8,11 +8,13 @@ extension Telemetry {
     private static let itemConflictsMax = 20
 
     /// Reads one item from its leader in every region, and finds the conflicts on it.
-    public func inspectItem(_ request: ItemRequest) async throws(APIError) -> SupervisorAPI.ItemReport {
+    public func inspectItem(_ request: ItemRequest) async throws(APIError)
+        -> SupervisorAPI.ItemReport
+    {
         let regions = self.cluster.regionNames
         let reports = await self.pollNodesByRegion(NodeAPI.item, request: request)
         let found = regions.flatMap { reports[$0] ?? [] }.filter { !$0.replicas.isEmpty }
-        let name = Escape.terminal(request.table)
+        let name = TextEscaper.escapeForTerminal(request.table)
         guard let schema = found.first?.keySchema else {
             let unknown = regions.filter { reports[$0] == nil }.joined(separator: ", ")
             let scope = unknown.isEmpty ? "" : " in the regions that respond; unknown: \(unknown)"
@@ -26,7 +28,7 @@ extension Telemetry {
         guard let key = matching.first?.key else {
             throw APIError(
                 400,
-                "the key does not match the key schema of \(name): \(Escape.terminal(schema))",
+                "the key does not match the key schema of \(name): \(TextEscaper.escapeForTerminal(schema))",
                 hint:
                     "Pass only these, in DynamoDB JSON such as {\"pk\": {\"S\": \"a\"}}."
             )
@@ -40,8 +42,12 @@ extension Telemetry {
             }
         }
         let limit = Self.itemConflictsMax
-        report.conflicts = await self.conflicts.latestConflicts(max: limit, table: request.table, key: key)
-            .conflicts
+        report.conflicts = await self.conflicts.latestConflicts(
+            max: limit,
+            table: request.table,
+            key: key
+        )
+        .conflicts
         return report
     }
 }

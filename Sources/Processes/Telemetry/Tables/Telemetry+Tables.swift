@@ -51,7 +51,8 @@ extension Telemetry {
     }
 
     /// Calls a route on all running nodes; a region is absent if none of its nodes responds.
-    func pollNodesByRegion<Request, Response>(_ route: Route<Request, Response>, request: Request) async
+    func pollNodesByRegion<Request, Response>(_ route: Route<Request, Response>, request: Request)
+        async
         -> [String: [Response]]
     {
         var byRegion: [String: [Response]] = [:]
@@ -79,7 +80,9 @@ extension Telemetry {
                 ("vector", "VectorIndexes"),
             ]
             .flatMap { kind, member in
-                description.arrayMember(member).map { Self.summarizeIndex($0, kind: kind, of: description) }
+                description.arrayMember(member).map {
+                    Self.summarizeIndex($0, kind: kind, of: description)
+                }
             }
             $0.witnesses = description.arrayMember("GlobalTableWitnesses").compactMap {
                 $0["RegionName"]?.string
@@ -87,7 +90,9 @@ extension Telemetry {
             $0.replicas = description.arrayMember("Replicas").map { replica in
                 Summary.Replica {
                     $0.region = replica["RegionName"]?.string ?? ""
-                    if !unknownRegions.contains($0.region) { $0.status = replica["ReplicaStatus"]?.string }
+                    if !unknownRegions.contains($0.region) {
+                        $0.status = replica["ReplicaStatus"]?.string
+                    }
                 }
             }
         }

@@ -9,7 +9,7 @@ import EventLoop
 /// partitions with different leaders, and readers see a partial transaction until the last arrives.
 /// Measuring that interval takes the reports of all nodes of the destination.
 public struct ClusterTransactionSummary: Sendable {
-    public typealias Report = SupervisorAPI.Transactions
+    public typealias Report = SupervisorAPI.TransactionStats
 
     /// A directed pair of regions.
     public struct Route: Hashable, Comparable, Sendable {
@@ -31,8 +31,8 @@ public struct ClusterTransactionSummary: Sendable {
         var reads: [UInt64] = []
     }
 
-    private var tables: [String: NodeAPI.Transactions.Table] = [:]
-    private var held: [Report.Held] = []
+    private var tables: [String: NodeAPI.TransactionStats.Table] = [:]
+    private var held: [Report.PendingIntents] = []
     private var arrivals: [Route: [String: ReplicatedTransaction]] = [:]
     /// By region, the time since which responding nodes saw all arrivals; nil if a node does not
     /// respond.
@@ -63,7 +63,7 @@ public struct ClusterTransactionSummary: Sendable {
     }
 
     /// Merges a node's response, which is nil if it did not respond.
-    public mutating func merge(_ response: NodeAPI.Transactions?, of region: String) {
+    public mutating func merge(_ response: NodeAPI.TransactionStats?, of region: String) {
         guard let response else {
             self.completeSince[region] = .some(nil)
             return
@@ -86,7 +86,7 @@ public struct ClusterTransactionSummary: Sendable {
             self.tables[entry.table] = entry
         }
         self.held += response.held.map { entry in
-            Report.Held {
+            Report.PendingIntents {
                 ($0.region, $0.partition, $0.waitsFor) = (region, entry.partition, entry.waitsFor)
                 ($0.items, $0.ageNs) = (entry.items, entry.ageNs)
             }
@@ -116,7 +116,9 @@ public struct ClusterTransactionSummary: Sendable {
         return report
     }
 
-    private func summarizeRoute(_ pair: Route, arrivals: [String: ReplicatedTransaction]) -> Report.Way {
+    private func summarizeRoute(_ pair: Route, arrivals: [String: ReplicatedTransaction])
+        -> Report.PartialVisibilityStats
+    {
         let complete = self.completeSince[pair.destination] ?? nil
         var spans: [UInt64] = []
         var reads = 0
@@ -141,7 +143,7 @@ public struct ClusterTransactionSummary: Sendable {
         let quantile = { (perMille: Int) -> UInt64? in
             spans.isEmpty ? nil : spans[(spans.count * perMille + 999) / 1_000 - 1] / 1_000
         }
-        return Report.Way {
+        return Report.PartialVisibilityStats {
             ($0.source, $0.destination, $0.count) = (pair.source, pair.destination, spans.count)
             ($0.p50Us, $0.p99Us, $0.maxUs) = (quantile(500), quantile(990), quantile(1_000))
             ($0.reads, $0.apart, $0.untold) = (reads, partial, unknown)
@@ -151,7 +153,7 @@ public struct ClusterTransactionSummary: Sendable {
 }
 
 extension Telemetry {
-    public func reportTransactions() async -> SupervisorAPI.Transactions {
+    public func reportTransactions() async -> SupervisorAPI.TransactionStats {
         let responses = await self.processes.pollNodes(NodeAPI.transactions)
         let countedAt = self.cluster.loop.now
         await self.replication.poll()

@@ -11,7 +11,7 @@ public struct ClusterTriggerSummary {
         public var region: String
         public var definition: NodeAPI.Trigger
         /// The progress in each partition, by ID.
-        public var readers: [UInt64: NodeAPI.TriggerReader] = [:]
+        public var readers: [UInt64: NodeAPI.TriggerReaderProgress] = [:]
 
         /// Whether the trigger is disabled or every partition has reported.
         public var isComplete: Bool {
@@ -22,7 +22,8 @@ public struct ClusterTriggerSummary {
         var partitionsRead: Int { self.readers.values.count(where: \.isCurrent) }
 
         /// Sums a counter; nil without readers, as for a disabled trigger.
-        public func sumOverPartitions(_ count: (NodeAPI.TriggerReader) -> UInt64) -> UInt64? {
+        public func sumOverPartitions(_ count: (NodeAPI.TriggerReaderProgress) -> UInt64) -> UInt64?
+        {
             self.readers.isEmpty ? nil : self.readers.values.reduce(0) { $0 + count($1) }
         }
 
@@ -48,8 +49,12 @@ public struct ClusterTriggerSummary {
             entry.behind = readers.contains(where: \.isBehind)
             entry.missed = readers.contains(where: \.hasMissed)
             entry.waiting = self.sumOverPartitions { UInt64(clamping: $0.waiting) }
-            (entry.taken, entry.abandoned) = (self.sumOverPartitions(\.taken), self.sumOverPartitions(\.abandoned))
-            (entry.skipped, entry.failedCalls) = (self.sumOverPartitions(\.skipped), self.sumOverPartitions(\.failedCalls))
+            (entry.taken, entry.abandoned) = (
+                self.sumOverPartitions(\.taken), self.sumOverPartitions(\.abandoned)
+            )
+            (entry.skipped, entry.failedCalls) = (
+                self.sumOverPartitions(\.skipped), self.sumOverPartitions(\.failedCalls)
+            )
             (entry.lastError, entry.warnings) = (self.lastError, own.warnings)
             entry.reportError = readers.compactMap(\.reportError).min()
             return entry
@@ -66,7 +71,7 @@ public struct ClusterTriggerSummary {
     }
 
     /// Adds the progress of known triggers in some partitions.
-    public mutating func add(readers: [NodeAPI.TriggerReader]) {
+    public mutating func add(readers: [NodeAPI.TriggerReaderProgress]) {
         // A leader that is cut off still reports its old state.
         for reader in readers
         where self.triggers[reader.id]?.readers[reader.partition]?.isCurrent != true {
@@ -85,15 +90,16 @@ public struct ClusterTriggerSummary {
 }
 
 extension Telemetry {
-    public func reportTriggers() async -> SupervisorAPI.Triggers {
+    public func reportTriggers() async -> SupervisorAPI.TriggerList {
         let responses = await self.processes.pollNodes(NodeAPI.triggers)
-        var (summary, report) = (ClusterTriggerSummary(), SupervisorAPI.Triggers())
+        var (summary, report) = (ClusterTriggerSummary(), SupervisorAPI.TriggerList())
         let responders = zip(self.processes.nodes, responses).compactMap { node, response in
             response.map { (region: node.region, response: $0, version: $0.catalogVersion) }
         }
         // Only the latest catalog counts, because a node that is cut off still lists removed ones.
         for node in responders
-        where !responders.contains(where: { $0.region == node.region && $0.version > node.version }) {
+        where !responders.contains(where: { $0.region == node.region && $0.version > node.version })
+        {
             summary.add(definitions: node.response.triggers, of: node.region)
         }
         for node in responders {

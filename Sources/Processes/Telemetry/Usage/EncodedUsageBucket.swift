@@ -50,7 +50,11 @@ struct EncodedUsageBucket {
                 throw DecodingError(offset: reader.offset)
             }
             let name = try reader.readOptionalString()
-            let ranking = UsagePollResult.HotKeyRankingID(subject: subject, rule: rule, insightRule: name)
+            let ranking = UsagePollResult.HotKeyRankingID(
+                subject: subject,
+                rule: rule,
+                insightRule: name
+            )
             slice.keys[ranking] = try HotKeys(decoding: &reader)
         }
         return slice
@@ -118,7 +122,10 @@ extension ByteReader {
     }
 
     private mutating func readConsumption() throws(DecodingError) -> CapacityConsumption {
-        var consumption = CapacityConsumption(reads: try self.readVarint(), writes: try self.readVarint())
+        var consumption = CapacityConsumption(
+            reads: try self.readVarint(),
+            writes: try self.readVarint()
+        )
         guard try self.readBool() else { return consumption }
         for reason in ThrottleReason.all where try self.readBool() {
             consumption.throttles[reason] = try self.readVarint()

@@ -49,7 +49,7 @@ public struct HotKeys: Equatable, Sendable {
     public init() {}
 
     /// Converts a node's ranking.
-    public init(_ list: NodeAPI.Usage.Ranking, _ rule: RankingKind) {
+    public init(_ list: NodeAPI.UsageMetrics.TopKeysReport, _ rule: RankingKind) {
         self.total = list.total
         self.othersMax = list.othersMax
         self.keyCount = list.keyCount
@@ -115,7 +115,9 @@ extension HotKeys {
             if let partition = key.partition {
                 writer.writeVarint(UInt64(truncatingIfNeeded: partition))
             }
-            for number in [key.reads, key.writes, key.minWeight, key.error] { writer.writeVarint(number) }
+            for number in [key.reads, key.writes, key.minWeight, key.error] {
+                writer.writeVarint(number)
+            }
         }
     }
 
@@ -126,7 +128,9 @@ extension HotKeys {
         self.keyCount = try reader.readVarint()
         for _ in 0..<(try reader.readCount()) {
             var key = Key(text: try reader.readString())
-            if try reader.readBool() { key.partition = Int(truncatingIfNeeded: try reader.readVarint()) }
+            if try reader.readBool() {
+                key.partition = Int(truncatingIfNeeded: try reader.readVarint())
+            }
             (key.reads, key.writes) = (try reader.readVarint(), try reader.readVarint())
             (key.minWeight, key.error) = (try reader.readVarint(), try reader.readVarint())
             self.keys[key.text] = key

@@ -20,8 +20,8 @@ public struct PrometheusScrape {
     public let resources: [TableOrIndexCapacity]
     /// Nodes whose counts are missing.
     public let silent: [String]
-    public let scale: CapacityScale?
-    public let caches: [DaxCacheMonitor.Observation]
+    public let scale: CapacityScaleFactor?
+    public let caches: [DaxCacheMonitor.CachePollResult]
 
     private typealias UsageByResource = [(subject: TableOrIndexID, counts: UsageCounts)]
 
@@ -40,13 +40,16 @@ public struct PrometheusScrape {
         self.writeCapacityMetrics(of: subjects, to: &page)
         self.writeRequestMetrics(of: subjects, to: &page)
         self.writeReplicationMetrics(of: subjects, to: &page)
-        CacheMetrics(reports: self.status.dax ?? [], observations: self.caches).writeMetrics(to: &page)
+        CacheMetrics(reports: self.status.dax ?? [], observations: self.caches).writeMetrics(
+            to: &page
+        )
         return page.text
     }
 
     private func writeNodeMetrics(to page: inout PrometheusWriter) {
         let nodes = self.status.regions.flatMap { region in
-            region.nodes.map { node -> (labels: PrometheusWriter.Labels, node: ClusterStatus.Node) in
+            region.nodes.map {
+                node -> (labels: PrometheusWriter.Labels, node: ClusterStatus.Node) in
                 ([("region", region.name), ("zone", node.zone), ("node", node.name)], node)
             }
         }
@@ -59,7 +62,8 @@ public struct PrometheusScrape {
             page.beginMetric(name, kind: kind, help: help)
             for (labels, node) in nodes { page.writeSample(labels, value: value(node)) }
         }
-        writePerNodeMetric("node_ready", .gauge, "1 if the node's state in atoll status is ready.") {
+        writePerNodeMetric("node_ready", .gauge, "1 if the node's state in atoll status is ready.")
+        {
             $0.state == "ready" ? 1 : 0
         }
         writePerNodeMetric(
@@ -69,10 +73,15 @@ public struct PrometheusScrape {
         ) {
             self.silent.contains($0.name) ? 1 : 0
         }
-        writePerNodeMetric("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.") {
+        writePerNodeMetric("node_resident_bytes", .gauge, "Resident memory of the node, in bytes.")
+        {
             $0.report.map { .integer($0.residentBytes) }
         }
-        writePerNodeMetric("node_cpu_seconds_total", .counter, "CPU time used by the node, in seconds.") {
+        writePerNodeMetric(
+            "node_cpu_seconds_total",
+            .counter,
+            "CPU time used by the node, in seconds."
+        ) {
             $0.report.map { .decimal($0.cpuMicroseconds, places: 6) }
         }
         writePerNodeMetric(
@@ -86,7 +95,12 @@ public struct PrometheusScrape {
 
     private func writeHostMetrics(to page: inout PrometheusWriter) {
         guard let hosts = self.status.hosts, !hosts.isEmpty else { return }
-        func writeSecondsGauge(_ name: String, places: Int, _ help: String, _ value: (HostStatus) -> Int64?) {
+        func writeSecondsGauge(
+            _ name: String,
+            places: Int,
+            _ help: String,
+            _ value: (HostStatus) -> Int64?
+        ) {
             page.beginMetric("host_\(name)_seconds", kind: .gauge, help: help)
             for host in hosts {
                 guard let value = value(host) else { continue }
@@ -102,7 +116,8 @@ public struct PrometheusScrape {
             places: 9,
             "Wall-clock offset of the host from the supervisor, in seconds."
         ) { $0.clockOffsetNs }
-        writeSecondsGauge("clock_error", places: 9, "Error bound of the clock offset, in seconds.") {
+        writeSecondsGauge("clock_error", places: 9, "Error bound of the clock offset, in seconds.")
+        {
             $0.clockErrorNs.flatMap { Int64(exactly: $0) }
         }
         writeSecondsGauge(
@@ -110,7 +125,11 @@ public struct PrometheusScrape {
             places: 6,
             "Round-trip time from the supervisor to the host, in seconds."
         ) { $0.roundTripUs.flatMap { Int64(exactly: $0) } }
-        page.beginMetric("agent_heard", kind: .gauge, help: "1 if the node's agent responds and accepts commands.")
+        page.beginMetric(
+            "agent_heard",
+            kind: .gauge,
+            help: "1 if the node's agent responds and accepts commands."
+        )
         for host in hosts {
             for agent in host.agents {
                 page.writeSample(
@@ -138,18 +157,25 @@ public struct PrometheusScrape {
             help: "1 if a fault makes the region's endpoint fail some requests."
         )
         for (region, text) in outages {
-            page.writeSample([("region", region)], value: text == DegradedEndpointText.failsSome ? 1 : 0)
+            page.writeSample(
+                [("region", region)],
+                value: text == DegradedEndpointText.failsSome ? 1 : 0
+            )
         }
         let faults = self.status.faults
         page.beginMetric("faults", kind: .gauge, help: "Number of active faults.")
         page.writeSample([], value: .integer(faults.count))
         page.beginMetric("fault_info", kind: .gauge, help: "One series per active fault; always 1.")
         for fault in faults {
-            page.writeSample([("id", fault.id), ("kind", fault.kind), ("title", fault.title)], value: 1)
+            page.writeSample(
+                [("id", fault.id), ("kind", fault.kind), ("title", fault.title)],
+                value: 1
+            )
         }
     }
 
-    private func writeCapacityMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter) {
+    private func writeCapacityMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter)
+    {
         let millionths = UInt64((self.scale ?? .real).millionths)
         page.beginMetric(
             "capacity_scale",
@@ -160,18 +186,26 @@ public struct PrometheusScrape {
         page.beginMetric(
             "capacity_limit_units",
             kind: .gauge,
-            help: "Scaled limit in capacity units per second; for on-demand tables, the initial limit."
+            help:
+                "Scaled limit in capacity units per second; for on-demand tables, the initial limit."
         )
         for resource in self.resources {
             for use in CapacityKind.allCases {
                 let mode = resource.isOnDemand ? "on_demand" : "provisioned"
                 page.writeSample(
                     resource.subject.labels + [("use", "\(use)"), ("mode", mode)],
-                    value: .decimal(resource.capacityLimit(for: use).unitsPerSecond * millionths, places: 6)
+                    value: .decimal(
+                        resource.capacityLimit(for: use).unitsPerSecond * millionths,
+                        places: 6
+                    )
                 )
             }
         }
-        page.beginMetric("consumed_units_total", kind: .counter, help: "Capacity units consumed, unscaled.")
+        page.beginMetric(
+            "consumed_units_total",
+            kind: .counter,
+            help: "Capacity units consumed, unscaled."
+        )
         for (subject, counts) in subjects {
             let tallies = [
                 ("read", "local", counts.reads), ("write", "local", counts.writes),
@@ -182,7 +216,11 @@ public struct PrometheusScrape {
                 page.writeSample(labels, value: .capacityUnits(halfUnits: tally.sum))
             }
         }
-        page.beginMetric("throttle_events_total", kind: .counter, help: "Throttled reads and writes.")
+        page.beginMetric(
+            "throttle_events_total",
+            kind: .counter,
+            help: "Throttled reads and writes."
+        )
         for (subject, counts) in subjects {
             for reason in ThrottleReason.all {
                 page.writeSample(
@@ -193,14 +231,19 @@ public struct PrometheusScrape {
         }
     }
 
-    private func writeRequestMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter) {
+    private func writeRequestMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter)
+    {
         let tables = subjects.filter { $0.subject.index == nil }
         let rows = tables.flatMap { subject, counts in
             counts.operations.sorted { $0.key < $1.key }.map {
                 (labels: subject.labels + [("operation", $0.key)], counts: $0.value)
             }
         }
-        page.beginMetric("requests_total", kind: .counter, help: "Requests, counted once per table that they access.")
+        page.beginMetric(
+            "requests_total",
+            kind: .counter,
+            help: "Requests, counted once per table that they access."
+        )
         for (labels, counts) in rows {
             let outcomes = [
                 ("success", counts.latencies.tally.count), ("throttled", counts.throttled),
@@ -217,21 +260,38 @@ public struct PrometheusScrape {
             help: "Latency of successful requests, measured in the node, in seconds."
         )
         for (labels, counts) in rows { page.writeHistogram(labels, durations: counts.latencies) }
-        page.beginMetric("user_errors_total", kind: .counter, help: "Requests rejected because of a client error.")
+        page.beginMetric(
+            "user_errors_total",
+            kind: .counter,
+            help: "Requests rejected because of a client error."
+        )
         for region in self.regions {
             page.writeSample([("region", region)], count: self.totals.userErrors[region] ?? 0)
         }
-        page.beginMetric("expired_items_total", kind: .counter, help: "Items deleted by Time to Live (TTL).")
+        page.beginMetric(
+            "expired_items_total",
+            kind: .counter,
+            help: "Items deleted by Time to Live (TTL)."
+        )
         for (subject, counts) in tables { page.writeSample(subject.labels, count: counts.expired) }
-        page.beginMetric("stream_records_total", kind: .counter, help: "Stream records returned by GetRecords.")
-        for (subject, counts) in tables { page.writeSample(subject.labels, count: counts.records.sum) }
+        page.beginMetric(
+            "stream_records_total",
+            kind: .counter,
+            help: "Stream records returned by GetRecords."
+        )
+        for (subject, counts) in tables {
+            page.writeSample(subject.labels, count: counts.records.sum)
+        }
     }
 
-    private func writeReplicationMetrics(of subjects: UsageByResource, to page: inout PrometheusWriter) {
-        var arrivals: [LagReport.TableRegionPair: (lags: DurationStats, bytes: UInt64)] = self.backlogs.mapValues
-        {
-            _ in (DurationStats(), 0)
-        }
+    private func writeReplicationMetrics(
+        of subjects: UsageByResource,
+        to page: inout PrometheusWriter
+    ) {
+        var arrivals: [LagReport.TableRegionPair: (lags: DurationStats, bytes: UInt64)] = self
+            .backlogs.mapValues {
+                _ in (DurationStats(), 0)
+            }
         let regions = self.regions
         for (subject, counts) in subjects {
             for (source, lags) in counts.lags where regions.contains(source) {
@@ -249,7 +309,9 @@ public struct PrometheusScrape {
             kind: .writeHistogram,
             help: "Replication lag of changes received from another region, in seconds."
         )
-        for (route, arrived) in routes { page.writeHistogram(route.labels, durations: arrived.lags) }
+        for (route, arrived) in routes {
+            page.writeHistogram(route.labels, durations: arrived.lags)
+        }
         page.beginMetric(
             "replication_bytes_total",
             kind: .counter,
@@ -299,7 +361,9 @@ extension Telemetry {
             status: status,
             backlogs: self.replication.summary.backlogs(now: self.cluster.loop.now),
             totals: self.usage.totals,
-            resources: self.cluster.regionNames.flatMap { self.usage.tablesAndIndexes(in: $0) ?? [] },
+            resources: self.cluster.regionNames.flatMap {
+                self.usage.tablesAndIndexes(in: $0) ?? []
+            },
             silent: self.usage.unresponsiveNodes,
             scale: self.cluster.topology.tables.capacity,
             caches: self.caches.latest

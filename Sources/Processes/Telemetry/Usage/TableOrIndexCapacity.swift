@@ -11,7 +11,7 @@ public struct TableOrIndexCapacity: Equatable {
         var warm: UInt64
         public var maximum: UInt64?
 
-        fileprivate init(_ capacity: NodeAPI.Resource.Capacity) {
+        fileprivate init(_ capacity: NodeAPI.TableOrIndexInfo.Capacity) {
             (self.provisioned, self.warm) = (capacity.provisioned, capacity.warm)
             // A negative maximum means none.
             self.maximum = capacity.maximum.flatMap { UInt64(exactly: $0) }
@@ -31,7 +31,7 @@ public struct TableOrIndexCapacity: Equatable {
     var sortKey: [String]
     public var insightRules: [String]
 
-    init(_ entry: NodeAPI.Resource, in region: String) {
+    init(_ entry: NodeAPI.TableOrIndexInfo, in region: String) {
         self.subject = TableOrIndexID(region: region, table: entry.table, index: entry.index)
         (self.status, self.isOnDemand) = (entry.status, entry.isOnDemand)
         (self.reads, self.writes) = (Settings(entry.reads), Settings(entry.writes))
@@ -54,7 +54,7 @@ public struct TableOrIndexCapacity: Equatable {
     }
 }
 
-extension CapacityScale {
+extension CapacityScaleFactor {
     /// The units that CloudWatch counts per half unit; at scale, one request stands for many.
     public var unitsPerHalfUnit: Double { Double(self.microunitsPerHalfUnit) / 1e6 }
 }

@@ -30,13 +30,15 @@ struct ThrottleAdvice {
                 + "this is the account's per-table quota: on AWS, request a quota increase"
         case .keyRange:
             let throttles = { (key: HotKeys.Key) in use == .read ? key.reads : key.writes }
-            let hot = throttledKeys.hottest.first { 2 * throttles($0) >= consumption.throttledCount(use) }
+            let hot = throttledKeys.hottest.first {
+                2 * throttles($0) >= consumption.throttledCount(use)
+            }
             guard let hot else {
                 return pressure + "a partition is at its limit, or traffic has more than doubled: "
                     + "spread the keys more evenly, or raise the warm throughput beforehand"
             }
             return pressure
-                + "more capacity does not help the key \(Escape.terminal(hot.text, max: 60)): "
+                + "more capacity does not help the key \(TextEscaper.escapeForTerminal(hot.text, max: 60)): "
                 + (use == .read
                     ? "cache it, use eventually consistent reads, or keep copies under several "
                         + "keys"

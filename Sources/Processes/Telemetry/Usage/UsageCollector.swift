@@ -11,7 +11,7 @@ import HTTPClient
 @MainLoop
 public final class UsageCollector {
     /// The last page received from one node process.
-    private struct Cursor {
+    private struct NodePollCursor {
         /// When the supervisor started the process.
         var startedAt: UInt64
         /// The boot ID that the process reports.
@@ -47,7 +47,7 @@ public final class UsageCollector {
     private let nodes: () -> [NodeProcess]
     private let gatewayPort: UInt16
     private var gatewayErrors = GatewayErrorTracker()
-    private var cursors: [Int: Cursor] = [:]
+    private var cursors: [Int: NodePollCursor] = [:]
     private var listings: [String: RegionTableList] = [:]
     private var observers: [@MainLoop (UsagePollResult) -> Void] = []
     private var roundAt: UInt64
@@ -93,8 +93,8 @@ public final class UsageCollector {
     ///
     /// Hot keys are expensive to send and store. Without `withKeys` they accumulate until their
     /// ten-second period ends.
-    public func collect(withKeys: Bool = true) async {
-        await self.pollNodes(withKeys: withKeys, isAwaited: true)
+    public func collectUsageNow(includingHotKeys: Bool = true) async {
+        await self.pollNodes(withKeys: includingHotKeys, isAwaited: true)
     }
 
     /// Polls every second until the cluster stops.
@@ -126,13 +126,17 @@ public final class UsageCollector {
                     )
                 ]
         )
-        var responses: [Int: NodeAPI.Usage] = [:]
+        var responses: [Int: NodeAPI.UsageMetrics] = [:]
         for (query, result) in zip(polled, results)
         where query.node.startedAt == query.startedAt {
             let node = query.node
             responses[node.index] = self.nodeResponses.decodeResponse(result, port: node.port)
         }
-        let changed = await self.refreshTableLists(nodes: nodes, responses: responses, isAwaited: isAwaited)
+        let changed = await self.refreshTableLists(
+            nodes: nodes,
+            responses: responses,
+            isAwaited: isAwaited
+        )
 
         // No suspension from here on, so that overlapping rounds are each delivered atomically.
         var round = UsagePollResult(at: at, span: self.loop.now - self.roundAt)
@@ -145,29 +149,40 @@ public final class UsageCollector {
         if let result = results.last,
             let errors = self.gatewayResponses.decodeResponse(result, port: self.gatewayPort)
         {
-            self.gatewayErrors.addIncrements(from: errors, to: &round)
+            self.gatewayErrors.addNewErrorCounts(from: errors, to: &round)
         }
-        (self.unresponsiveNodes, self.respondingRegions) = (round.unresponsiveNodes, round.respondingRegions)
+        (self.unresponsiveNodes, self.respondingRegions) = (
+            round.unresponsiveNodes, round.respondingRegions
+        )
         self.log.add(round)
-        self.totals.add(round) { self.capacitySettings(of: $0) != nil }
+        self.totals.addPollResult(round) { self.capacitySettings(of: $0) != nil }
         for hook in self.observers { hook(round) }
     }
 
     private func usageRequest(for node: NodeProcess, withKeys: Bool) -> HTTPClient.Request {
         let cursor = self.cursors[node.index]
-        let request = NodeAPI.UsageRequest {
+        let request = NodeAPI.UsageMetricsRequest {
             ($0.keys, $0.boot, $0.through) = (withKeys, cursor?.boot, cursor?.through)
         }
-        return NodeAPI.usage.makeRequest(request, port: node.port, timeoutMilliseconds: Self.timeout)
+        return NodeAPI.usage.makeRequest(
+            request,
+            port: node.port,
+            timeoutMilliseconds: Self.timeout
+        )
     }
 
-    private func mergeResponse(_ response: NodeAPI.Usage?, of node: NodeProcess, into round: inout UsagePollResult)
-    {
+    private func mergeResponse(
+        _ response: NodeAPI.UsageMetrics?,
+        of node: NodeProcess,
+        into round: inout UsagePollResult
+    ) {
         var cursor = self.cursors[node.index]
         var hasLost = false
         defer {
             if hasLost { round.nodesWithLostCounts.append(node.name) }
-            if hasLost || round.unresponsiveNodes.last == node.name { round.incompleteRegions.insert(node.region) }
+            if hasLost || round.unresponsiveNodes.last == node.name {
+                round.incompleteRegions.insert(node.region)
+            }
             self.cursors[node.index] = cursor
         }
         guard let response else {
@@ -177,7 +192,8 @@ public final class UsageCollector {
                 hasLost = !node.isGone
             }
             // A node that does not listen yet has served no request.
-            let hasServed = node.pid != nil && (cursor?.hasEnded == false || node.condition == .ready)
+            let hasServed =
+                node.pid != nil && (cursor?.hasEnded == false || node.condition == .ready)
             if hasServed || node.isOutOfReach {
                 round.unresponsiveNodes.append(node.name)
             }
@@ -188,7 +204,7 @@ public final class UsageCollector {
         guard boot >= cursor?.boot ?? 0 else { return }
         if cursor?.boot != boot {
             hasLost = cursor?.hasEnded == false
-            cursor = Cursor(startedAt: node.startedAt, boot: boot)
+            cursor = NodePollCursor(startedAt: node.startedAt, boot: boot)
         }
         round.respondingRegions.insert(node.region)
         round.add(backfills: response.backfills, of: node.region)
@@ -203,7 +219,7 @@ public final class UsageCollector {
     /// newest one.
     private func refreshTableLists(
         nodes: [NodeProcess],
-        responses: [Int: NodeAPI.Usage],
+        responses: [Int: NodeAPI.UsageMetrics],
         isAwaited: Bool
     )
         async -> Set<String>

@@ -38,7 +38,7 @@ public struct DurationStats: Equatable {
     public private(set) var tally = SummaryStats()
     public private(set) var histogram = LagHistogram()
 
-    public mutating func add(_ durations: NodeAPI.Usage.Durations?) {
+    public mutating func add(_ durations: NodeAPI.UsageMetrics.DurationHistogram?) {
         guard let durations else { return }
         self.tally.add(durations.tally)
         self.histogram.merge(LagHistogram(durations.buckets))
@@ -95,7 +95,7 @@ public struct RequestCounts: Equatable {
     public private(set) var systemErrors: UInt64 = 0
     public private(set) var conflicts: UInt64 = 0
 
-    public mutating func add(_ row: NodeAPI.Usage.Requests) {
+    public mutating func add(_ row: NodeAPI.UsageMetrics.OperationMetrics) {
         self.latencies.add(row.latencies)
         self.items.add(row.items)
         self.throttled &+= row.throttled ?? 0
@@ -152,7 +152,7 @@ public struct UsageCounts: Equatable {
     }
 
     /// Adds a node's counts for one partition, or for the whole table or index.
-    public mutating func add(partitionUsage: NodeAPI.Usage.Cell) {
+    public mutating func add(partitionUsage: NodeAPI.UsageMetrics.PartitionMetrics) {
         var own = UsageCounts()
         own.reads.add(partitionUsage.reads)
         own.writes.add(partitionUsage.writes)
@@ -175,7 +175,7 @@ public struct UsageCounts: Equatable {
         self.partitions[position, default: CapacityConsumption()].merge(own.consumption)
     }
 
-    public mutating func add(requests row: NodeAPI.Usage.Requests) {
+    public mutating func add(requests row: NodeAPI.UsageMetrics.OperationMetrics) {
         let kind = RequestCounts.Kind(operation: row.operation, verb: row.verb)
         self.requests[kind, default: RequestCounts()].add(row)
     }

@@ -78,7 +78,9 @@ public struct UsageLog {
     public mutating func add(_ round: UsagePollResult) {
         var slice = TimeBucket(
             start: round.at - round.at % Self.sliceLength,
-            entries: round.counts.mapValues(Entry.init).filter { $0.value.total != CapacityConsumption() },
+            entries: round.counts.mapValues(Entry.init).filter {
+                $0.value.total != CapacityConsumption()
+            },
             keys: round.keys,
             lost: Set(round.nodesWithLostCounts)
         )
@@ -95,7 +97,7 @@ public struct UsageLog {
         guard !slice.entries.isEmpty || !slice.keys.isEmpty || !slice.lost.isEmpty else { return }
         if self.current.map({ $0.start < slice.start }) ?? true {
             if let current = self.current { self.recent.append(EncodedUsageBucket(current)) }
-            self.compact(now: round.at)
+            self.downsampleOldBuckets(now: round.at)
             self.current = TimeBucket(start: slice.start)
         }
         self.current?.merge(slice, keysMax: Self.keysMax.recent)
@@ -112,7 +114,7 @@ public struct UsageLog {
         }
     }
 
-    private mutating func compact(now: UInt64) {
+    private mutating func downsampleOldBuckets(now: UInt64) {
         while let slice = self.recent.first, slice.start + 15 * Self.minute < now {
             let start = self.recent.removeFirst().start / Self.minute * Self.minute
             let isBegun = self.minutes.last?.start == start
@@ -145,7 +147,7 @@ public struct UsageLog {
     /// Merges the last `span` nanoseconds, rounded out to slice boundaries, into one slice.
     ///
     /// Hot keys are combined across Contributor Insights rule names.
-    public func summarize(last span: UInt64, now: UInt64) -> TimeBucket {
+    public func mergedBucket(forLast span: UInt64, now: UInt64) -> TimeBucket {
         let from = now - min(now, span)
         let length = span > 15 * Self.minute ? Self.minute : Self.sliceLength
         var summary = TimeBucket(start: max(from - from % length, self.since))
@@ -153,7 +155,10 @@ public struct UsageLog {
             summary.merge(slice, keysMax: Self.keysMax.recent)
         }
         for (ranking, keys) in summary.keys where ranking.insightRule != nil {
-            let plain = UsagePollResult.HotKeyRankingID(subject: ranking.subject, rule: ranking.rule)
+            let plain = UsagePollResult.HotKeyRankingID(
+                subject: ranking.subject,
+                rule: ranking.rule
+            )
             summary.keys[ranking] = nil
             summary.keys[plain, default: HotKeys()].merge(keys)
         }

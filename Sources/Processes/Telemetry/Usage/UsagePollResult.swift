@@ -8,7 +8,8 @@ public struct UsagePollResult {
         /// The Contributor Insights rule that was active while the keys were counted.
         var insightRule: String?
 
-        public init(subject: TableOrIndexID, rule: HotKeys.RankingKind, insightRule: String? = nil) {
+        public init(subject: TableOrIndexID, rule: HotKeys.RankingKind, insightRule: String? = nil)
+        {
             (self.subject, self.rule, self.insightRule) = (subject, rule, insightRule)
         }
     }
@@ -42,7 +43,7 @@ public struct UsagePollResult {
     }
 
     /// Adds the counts of one node between two polls.
-    public mutating func add(page: NodeAPI.Usage.Page, of region: String) {
+    public mutating func add(page: NodeAPI.UsageMetrics.Page, of region: String) {
         if page.userErrors > 0 { self.userErrors[region, default: 0] &+= page.userErrors }
         for cell in page.cells {
             let subject = TableOrIndexID(region: region, table: cell.table, index: cell.index)
@@ -54,16 +55,24 @@ public struct UsagePollResult {
         for list in page.rankings {
             guard let rule = HotKeys.RankingKind(rawValue: list.rule) else { continue }
             let subject = TableOrIndexID(region: region, table: list.table, index: list.index)
-            let ranking = HotKeyRankingID(subject: subject, rule: rule, insightRule: list.insightRule)
+            let ranking = HotKeyRankingID(
+                subject: subject,
+                rule: rule,
+                insightRule: list.insightRule
+            )
             self.keys[ranking, default: HotKeys()].merge(HotKeys(list, rule))
         }
     }
 
-    public mutating func add(requests row: NodeAPI.Usage.Requests, of table: TableOrIndexID) {
+    public mutating func add(
+        requests row: NodeAPI.UsageMetrics.OperationMetrics,
+        of table: TableOrIndexID
+    ) {
         self.counts[table, default: UsageCounts()].add(requests: row)
     }
 
-    public mutating func add(backfills: [NodeAPI.Usage.Backfill], of region: String) {
+    public mutating func add(backfills: [NodeAPI.UsageMetrics.BackfillProgress], of region: String)
+    {
         for share in backfills {
             let subject = TableOrIndexID(region: region, table: share.table, index: share.index)
             self.backfills[subject, default: 0] &+= share.millionths

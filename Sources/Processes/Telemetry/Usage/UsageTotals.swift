@@ -9,7 +9,10 @@ public struct UsageTotals {
     private var absent: Set<TableOrIndexID> = []
     private var sweptMinute: UInt64 = 0
 
-    public mutating func add(_ round: UsagePollResult, exists: (TableOrIndexID) -> Bool) {
+    public mutating func addPollResult(
+        _ round: UsagePollResult,
+        tableExists: (TableOrIndexID) -> Bool
+    ) {
         for (subject, counts) in round.counts {
             self.counts[subject, default: UsageCounts()].merge(counts)
         }
@@ -17,7 +20,7 @@ public struct UsageTotals {
         let minute = round.at / 60_000_000_000
         guard minute != self.sweptMinute else { return }
         self.sweptMinute = minute
-        let absent = Set(self.counts.keys.filter { !exists($0) })
+        let absent = Set(self.counts.keys.filter { !tableExists($0) })
         for subject in absent.intersection(self.absent) { self.counts[subject] = nil }
         self.absent = absent
     }

@@ -17,7 +17,8 @@ public struct AcknowledgedWrites {
         for row in history.operations[key] {
             let operation = history.operationAtRow(row)
             guard operation.kind.isWrite, operation.outcome == .ok else { continue }
-            if let timestamp = history.timestamp(of: operation), claimed.insert(timestamp).inserted {
+            if let timestamp = history.timestamp(of: operation), claimed.insert(timestamp).inserted
+            {
                 self.known.append((row, timestamp))
             } else if operation.timestamp == nil {
                 open.append(row)

@@ -35,7 +35,7 @@ struct ConflictCheck {
     }
 
     mutating func run() -> CheckResult {
-        for key in 0..<self.history.keyCount { self.checkKey(key) }
+        for key in 0..<self.history.keyCount { self.findConflicts(forKey: key) }
         self.result.metrics = [
             CheckMetric("true conflicts", self.found.count { !$0.isSkew }),
             CheckMetric("skew inversions", self.found.count(where: \.isSkew)),
@@ -64,14 +64,14 @@ struct ConflictCheck {
         var known: Set<Int> = []
     }
 
-    private mutating func checkKey(_ key: Int) {
+    private mutating func findConflicts(forKey key: Int) {
         let rows = self.history.applied[key]
         guard let first = rows.first else { return }
         let region = self.history.appliedRecord(first).region
         self.result.checkedCount += 1
         // In an MRSC table each version follows all earlier ones, whichever region reports it
         // first.
-        if self.history.isStrongTable(key: key) { return }
+        if self.history.isInMRSCTable(key: key) { return }
         let isLocal = rows.allSatisfy {
             let record = self.history.evidence.applied[Int($0)]
             return record.region == region && record.timestamp.region == region
@@ -92,7 +92,11 @@ struct ConflictCheck {
                 version = versions.count
                 byTimestamp[record.timestamp] = versions.count
                 versions.append(
-                    Version(timestamp: record.timestamp, write: record.write, clock: states[here].clock)
+                    Version(
+                        timestamp: record.timestamp,
+                        write: record.write,
+                        clock: states[here].clock
+                    )
                 )
             }
             guard let version else {
@@ -104,7 +108,12 @@ struct ConflictCheck {
                 if record.time ?? .max >= self.since,
                     counted.insert([min(version, holds), max(version, holds)]).inserted
                 {
-                    self.recordConflict(key: key, between: versions[version], and: versions[holds], at: record.time ?? 0)
+                    self.recordConflict(
+                        key: key,
+                        between: versions[version],
+                        and: versions[holds],
+                        at: record.time ?? 0
+                    )
                 }
                 if versions[holds].timestamp < versions[version].timestamp {
                     states[here].currentVersion = version

@@ -31,9 +31,11 @@ struct ConvergenceCheck {
     var results: [CheckResult] { [self.convergence, self.winner, self.lost, self.resurrection] }
 
     mutating func run() {
-        for key in 0..<self.history.keyCount { self.checkKey(key) }
+        for key in 0..<self.history.keyCount { self.checkFinalStates(ofKey: key) }
         self.lost.metrics = [CheckMetric("acknowledged without a stamp", self.missingTimestamps)]
-        self.winner.metrics = [CheckMetric("conditions that the final order breaks", self.anomalies)]
+        self.winner.metrics = [
+            CheckMetric("conditions that the final order breaks", self.anomalies)
+        ]
     }
 
     /// A version that a client wrote or a replica received.
@@ -46,15 +48,22 @@ struct ConvergenceCheck {
         var isAcknowledged = false
     }
 
-    private mutating func checkKey(_ key: Int) {
-        let finals = self.history.finalStates[key].map { self.history.evidence.finalStates[Int($0)] }
+    private mutating func checkFinalStates(ofKey key: Int) {
+        let finals = self.history.finalStates[key].map {
+            self.history.evidence.finalStates[Int($0)]
+        }
         let versions = self.collectVersions(of: key)
-        self.countConditionAnomalies(versions)
+        self.countStaleConditionChecks(versions)
         guard !finals.isEmpty || !versions.isEmpty else { return }
         let table = Int(self.history.names.tableNumber(of: InternedKey(UInt32(key))))
         guard table < self.regions.count, !self.regions[table].isEmpty else { return }
         guard let groups = self.history.replicationGroups(of: key) else {
-            return self.checkKey(key, versions: versions, finals: finals, in: self.regions[table])
+            return self.checkReplicationGroup(
+                key: key,
+                versions: versions,
+                finals: finals,
+                in: self.regions[table]
+            )
         }
         for members in groups.members {
             let regions = self.regions[table].filter(members.contains)
@@ -70,13 +79,13 @@ struct ConvergenceCheck {
                 guard let write = version.row.map(self.history.operationAtRow) else { return false }
                 return groups.mustReplicate(to: region, from: write.region, at: write.returnedAt)
             }
-            self.checkKey(key, versions: owed, finals: own, in: regions)
+            self.checkReplicationGroup(key: key, versions: owed, finals: own, in: regions)
         }
     }
 
     /// Checks one key in regions that replicate to each other.
-    private mutating func checkKey(
-        _ key: Int,
+    private mutating func checkReplicationGroup(
+        key: Int,
         versions: [Version],
         finals: [FinalReplicaState],
         in regions: [RegionRank]
@@ -139,13 +148,18 @@ struct ConvergenceCheck {
         guard let first = finals.first else { return false }
         var lines: [String] = []
         if let other = finals.first(where: { !self.finalStatesMatch($0, first) }) {
-            lines = [self.history.describeFinalState(first), self.history.describeFinalState(other)]
+            lines = [
+                self.history.describeFinalState(first), self.history.describeFinalState(other),
+            ]
         } else if let region = absent.first, first.isLive {
             let name = self.history.names.displayName(region: region)
             lines = [self.history.describeFinalState(first), "no replica of \(name) has it"]
         }
         guard !lines.isEmpty else { return true }
-        self.convergence.recordViolation("\(self.history.formatKey(key)): replicas diverged", details: lines)
+        self.convergence.recordViolation(
+            "\(self.history.formatKey(key)): replicas diverged",
+            details: lines
+        )
         return false
     }
 
@@ -189,12 +203,19 @@ struct ConvergenceCheck {
             details: lines
         )
         if greatest.isDelete, state.isLive {
-            self.resurrection.recordViolation("\(name): an older version outlived a delete", details: lines)
+            self.resurrection.recordViolation(
+                "\(name): an older version outlived a delete",
+                details: lines
+            )
         }
     }
 
     /// Whether the state is the newest version, or comes from a write with no recorded timestamp.
-    private func isValidWinner(_ held: HistoryTimestamp, state: FinalReplicaState, newest greatest: Version) -> Bool {
+    private func isValidWinner(
+        _ held: HistoryTimestamp,
+        state: FinalReplicaState,
+        newest greatest: Version
+    ) -> Bool {
         if held == greatest.timestamp {
             guard let write = state.write.name, let winner = greatest.write else { return true }
             return state.isDelete == greatest.isDelete && (write == winner || state.isDelete)
@@ -220,18 +241,27 @@ struct ConvergenceCheck {
         for state in finals {
             if let held = self.timestamp(of: state) {
                 if held >= greatest.timestamp { continue }
-            } else if state.isLive || greatest.isDelete || self.mayBeDeleted(key: key) {
+            } else if state.isLive || greatest.isDelete || self.lastWriteMayBeDelete(key: key) {
                 continue
             }
-            self.reportLostWrite(key: key, version: greatest, state: self.history.describeFinalState(state))
+            self.reportLostWrite(
+                key: key,
+                version: greatest,
+                state: self.history.describeFinalState(state)
+            )
             return
         }
-        guard let region = absent.first, !greatest.isDelete, !self.mayBeDeleted(key: key) else { return }
-        self.reportLostWrite(key: key, version: greatest, state: "\(self.history.names.displayName(region: region)) has nothing")
+        guard let region = absent.first, !greatest.isDelete, !self.lastWriteMayBeDelete(key: key)
+        else { return }
+        self.reportLostWrite(
+            key: key,
+            version: greatest,
+            state: "\(self.history.names.displayName(region: region)) has nothing"
+        )
     }
 
     /// Whether a delete with an unknown timestamp may have been the last write.
-    private func mayBeDeleted(key: Int) -> Bool {
+    private func lastWriteMayBeDelete(key: Int) -> Bool {
         self.history.operations[key].contains { row in
             let operation = self.history.operationAtRow(row)
             return operation.kind == .delete && operation.mayHaveWritten
@@ -250,7 +280,8 @@ struct ConvergenceCheck {
     private func describeVersion(_ version: Version) -> String {
         if let row = version.row {
             return self.history.describeOperation(self.history.operationAtRow(row))
-                + (version.isAcknowledged ? "" : ", timestamp \(self.history.formatTimestamp(version.timestamp))")
+                + (version.isAcknowledged
+                    ? "" : ", timestamp \(self.history.formatTimestamp(version.timestamp))")
         }
         let what = version.write.map { self.history.names.displayName($0) } ?? "a version"
         return "\(what), timestamp \(self.history.formatTimestamp(version.timestamp)), was applied"
@@ -260,7 +291,7 @@ struct ConvergenceCheck {
 
     /// Counts conditional writes that saw a version other than their predecessor in timestamp
     /// order.
-    private mutating func countConditionAnomalies(_ versions: [Version]) {
+    private mutating func countStaleConditionChecks(_ versions: [Version]) {
         for (before, version) in zip(versions, versions.dropFirst()) {
             guard let row = version.row else { continue }
             let operation = self.history.operationAtRow(row)

@@ -25,7 +25,7 @@ struct ReplicaApplyCheck {
         for key in 0..<self.history.keyCount {
             let rows = self.history.applied[key]
             guard !rows.isEmpty else { continue }
-            self.checkHistory(of: key, rows: rows)
+            self.checkApplyHistory(of: key, rows: rows)
             self.compareReplicas(key: key, rows: rows)
         }
         self.monotone.metrics = [CheckMetric("repeated after restarts", self.replays)]
@@ -43,7 +43,7 @@ struct ReplicaApplyCheck {
         var deleted: UInt32?
     }
 
-    private mutating func checkHistory(of key: Int, rows: ArraySlice<UInt32>) {
+    private mutating func checkApplyHistory(of key: Int, rows: ArraySlice<UInt32>) {
         var pasts: [KeyHistory] = []
         var deletes = false
         for row in rows {
@@ -53,13 +53,19 @@ struct ReplicaApplyCheck {
             let known = pasts.firstIndex {
                 $0.node == record.node && $0.partition == record.partition
             }
-            if known == nil { pasts.append(KeyHistory(node: record.node, partition: record.partition)) }
+            if known == nil {
+                pasts.append(KeyHistory(node: record.node, partition: record.partition))
+            }
             self.checkApplyOrder(&pasts[known ?? pasts.count - 1], row: row, record: record)
         }
         if deletes { self.resurrection.checkedCount += 1 }
     }
 
-    private mutating func checkApplyOrder(_ past: inout KeyHistory, row: UInt32, record: AppliedRecord) {
+    private mutating func checkApplyOrder(
+        _ past: inout KeyHistory,
+        row: UInt32,
+        record: ReplicaApplyRecord
+    ) {
         self.monotone.checkedCount += 1
         if let last = past.rows.last, record.sequence <= self.history.appliedRecord(last).sequence {
             // A replica that lost its disk may replay log entries that it first received in a
@@ -70,8 +76,14 @@ struct ReplicaApplyCheck {
         }
         past.rows.append(row)
         guard record.decision == .applied else { return }
-        if let holds = past.currentRow, record.timestamp <= self.history.appliedRecord(holds).timestamp {
-            self.recordViolation(in: \.monotone, "a replica went back to an older version", rows: [holds, row])
+        if let holds = past.currentRow,
+            record.timestamp <= self.history.appliedRecord(holds).timestamp
+        {
+            self.recordViolation(
+                in: \.monotone,
+                "a replica went back to an older version",
+                rows: [holds, row]
+            )
         }
         if let deleted = past.deleted, !record.isDelete,
             record.timestamp < self.history.appliedRecord(deleted).timestamp
@@ -87,14 +99,18 @@ struct ReplicaApplyCheck {
     }
 
     /// Whether the replica made the same decision at this position before, or nil if it made none.
-    private mutating func matchesEarlierRecord(in past: KeyHistory, _ record: AppliedRecord) -> Bool? {
+    private mutating func matchesEarlierRecord(in past: KeyHistory, _ record: ReplicaApplyRecord)
+        -> Bool?
+    {
         var index = past.rows.count - 1
         var earlierRow: UInt32?
         while index >= 0 {
             let known = self.history.appliedRecord(past.rows[index])
             if known.sequence < record.sequence { break }
             if known.sequence == record.sequence {
-                if known.timestamp == record.timestamp, known.decision == record.decision { return true }
+                if known.timestamp == record.timestamp, known.decision == record.decision {
+                    return true
+                }
                 earlierRow = past.rows[index]
             }
             index -= 1
@@ -110,7 +126,7 @@ struct ReplicaApplyCheck {
 
     // MARK: Decisions
 
-    private mutating func checkApplyDecision(row: UInt32, record: AppliedRecord) {
+    private mutating func checkApplyDecision(row: UInt32, record: ReplicaApplyRecord) {
         self.decisions.checkedCount += 1
         guard let against = record.comparedWith else { return }
         let right: ApplyDecision =
@@ -119,11 +135,19 @@ struct ReplicaApplyCheck {
         if record.timestamp.time == against.time, record.timestamp.region != against.region {
             self.ties.checkedCount += 1
             if !isRight {
-                self.recordViolation(in: \.ties, "the lower-ranked region won a timestamp tie", rows: [row])
+                self.recordViolation(
+                    in: \.ties,
+                    "the lower-ranked region won a timestamp tie",
+                    rows: [row]
+                )
             }
         }
         guard !isRight else { return }
-        self.recordViolation(in: \.decisions, "the timestamps require \"\(right.rawValue)\"", rows: [row])
+        self.recordViolation(
+            in: \.decisions,
+            "the timestamps require \"\(right.rawValue)\"",
+            rows: [row]
+        )
     }
 
     // MARK: Replicas among themselves
@@ -140,13 +164,15 @@ struct ReplicaApplyCheck {
         while start < sorted.count {
             let first = applied[Int(sorted[start])]
             var end = start + 1
-            while end < sorted.count, applied[Int(sorted[end])].hasSameLogPosition(as: first) { end += 1 }
-            self.compareLogPosition(sorted[start..<end])
+            while end < sorted.count, applied[Int(sorted[end])].hasSameLogPosition(as: first) {
+                end += 1
+            }
+            self.compareRecordsAtLogPosition(sorted[start..<end])
             start = end
         }
     }
 
-    private mutating func compareLogPosition(_ rows: ArraySlice<UInt32>) {
+    private mutating func compareRecordsAtLogPosition(_ rows: ArraySlice<UInt32>) {
         self.agreement.checkedCount += rows.count
         guard let first = rows.first, rows.count > 1 else { return }
         let all = rows.map(self.history.appliedRecord)
@@ -171,16 +197,19 @@ struct ReplicaApplyCheck {
         in result: WritableKeyPath<Self, CheckResult>,
         _ summary: String,
         rows: [UInt32],
-        last: AppliedRecord? = nil
+        last: ReplicaApplyRecord? = nil
     ) {
         let records = rows.map(self.history.appliedRecord) + (last.map { [$0] } ?? [])
         let key = records.first.map { self.history.names.displayName($0.key) } ?? ""
-        self[keyPath: result].recordViolation("\(key): \(summary)", details: records.map { self.history.describeApply($0) })
+        self[keyPath: result].recordViolation(
+            "\(key): \(summary)",
+            details: records.map { self.history.describeApply($0) }
+        )
     }
 }
 
-extension AppliedRecord {
-    fileprivate func hasSameLogPosition(as other: AppliedRecord) -> Bool {
+extension ReplicaApplyRecord {
+    fileprivate func hasSameLogPosition(as other: ReplicaApplyRecord) -> Bool {
         self.region == other.region && self.partition == other.partition
             && self.sequence == other.sequence
     }

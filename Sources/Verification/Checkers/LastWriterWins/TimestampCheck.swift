@@ -46,7 +46,9 @@ struct TimestampCheck {
         let name = self.history.names.displayName(write)
         let summary =
             "\(name) has two timestamps: \(self.history.formatTimestamp(known)) and \(self.history.formatTimestamp(timestamp))"
-        let writer = self.history.writerRow(of: write).map { [self.history.describeOperation(self.history.operationAtRow($0))] }
+        let writer = self.history.writerRow(of: write).map {
+            [self.history.describeOperation(self.history.operationAtRow($0))]
+        }
         self.result.recordViolation(summary, details: (writer ?? []) + [text(self.history)])
     }
 }

@@ -23,7 +23,7 @@ public struct LostWrite: Equatable, Sendable {
 }
 
 /// The writes that are missing from the final state.
-public struct WriteLosses: Sendable {
+public struct LostWriteSummary: Sendable {
     /// In the order of their acknowledgement.
     public var writes: [LostWrite] = []
     /// The creation times of lost versions that match no recorded request.
@@ -66,7 +66,7 @@ struct VersionLineage {
     private var held: [Int?] = []
 
     /// Follows the decisions about one key, in the order in which they were seen.
-    init(_ records: some Sequence<AppliedRecord>, regions: Int, wipes: [RegionWipe]) {
+    init(_ records: some Sequence<ReplicaApplyRecord>, regions: Int, wipes: [RegionWipe]) {
         var wipes = wipes
         var held = [Int?](repeating: nil, count: regions)
         // Other replicas of a region, and those that restart, repeat what it has decided.
@@ -101,7 +101,7 @@ struct VersionLineage {
     }
 
     /// The versions of a key in a strong table, each of which was built upon the one before it.
-    init(totallyOrdered records: some Sequence<AppliedRecord>) {
+    init(totallyOrdered records: some Sequence<ReplicaApplyRecord>) {
         for record in records.sorted(by: { $0.timestamp < $1.timestamp })
         where self.byTimestamp[record.timestamp] == nil {
             let (depth, base) = (self.versions.count, self.versions.indices.last)
@@ -120,7 +120,7 @@ struct VersionLineage {
     }
 
     /// Returns the index of the record's version, adding the version if it is new.
-    private mutating func versionIndex(for record: AppliedRecord, base held: Int?) -> Int {
+    private mutating func versionIndex(for record: ReplicaApplyRecord, base held: Int?) -> Int {
         if let known = self.byTimestamp[record.timestamp] { return known }
         // The region that wrote a version reports it first.
         let base = record.timestamp.region == record.region ? held : nil
@@ -136,7 +136,11 @@ struct VersionLineage {
     private mutating func markOverwritten(_ loser: Int, by winner: Int, at time: HistoryTime?) {
         let parting = self.commonAncestor(loser, winner)
         let version = self.versions[winner]
-        let mark = LostWrite.WinningWrite(write: version.write, region: version.timestamp.region, time: time)
+        let mark = LostWrite.WinningWrite(
+            write: version.write,
+            region: version.timestamp.region,
+            time: time
+        )
         var next: Int? = loser
         while let current = next, current != parting, self.versions[current].winner == nil {
             self.versions[current].winner = mark
@@ -185,14 +189,14 @@ extension HistoryIndex {
     /// Returns every acknowledged write whose effect is gone.
     ///
     /// Finds nothing in a history without apply records.
-    public func findLostWrites(after wipes: [RegionWipe] = []) -> WriteLosses {
-        var found = WriteLosses()
+    public func findLostWrites(after wipes: [RegionWipe] = []) -> LostWriteSummary {
+        var found = LostWriteSummary()
         for key in 0..<self.keyCount {
             let rows = self.applied[key]
             guard let first = rows.first else { continue }
             let records = rows.lazy.map(self.appliedRecord)
             let lineage =
-                self.isStrongTable(key: key)
+                self.isInMRSCTable(key: key)
                 ? VersionLineage(totallyOrdered: records)
                 : VersionLineage(records, regions: self.names.regions.count, wipes: wipes)
             let writes = AcknowledgedWrites(key, self).known
@@ -202,15 +206,24 @@ extension HistoryIndex {
                 let kind = makers[timestamp].map { self.operationAtRow($0).kind }
                 return kind == .put || kind == .delete
             }
-            var lost = lineage.lostVersions(survivor: finals.compactMap(\.timestamp).max(), replaces: replaces)
+            var lost = lineage.lostVersions(
+                survivor: finals.compactMap(\.timestamp).max(),
+                replaces: replaces
+            )
             // After a disassociation, a write is lost only if none of the tables keeps its effect.
             for regions in self.replicationGroups(of: key)?.members ?? [] {
-                let held = finals.filter { regions.contains($0.region) }.compactMap(\.timestamp).max()
+                let held = finals.filter { regions.contains($0.region) }.compactMap(\.timestamp)
+                    .max()
                 guard let newest = held ?? lineage.newestTimestamp(in: regions) else { continue }
-                let gone = Set(lineage.lostVersions(survivor: newest, replaces: replaces).map(\.timestamp))
+                let gone = Set(
+                    lineage.lostVersions(survivor: newest, replaces: replaces).map(\.timestamp)
+                )
                 lost.removeAll { !gone.contains($0.timestamp) }
             }
-            found.unattributed += self.unmatchedVersionTimes(of: lost.map(\.timestamp).filter { makers[$0] == nil }, key: key)
+            found.unattributed += self.unattributedVersionTimes(
+                of: lost.map(\.timestamp).filter { makers[$0] == nil },
+                key: key
+            )
             for version in lost {
                 guard let row = makers[version.timestamp] else { continue }
                 let operation = self.operationAtRow(row)
@@ -234,7 +247,9 @@ extension HistoryIndex {
     ///
     /// Excludes a table's initial items, and versions that TTL or a write with an unknown outcome
     /// may have created.
-    private func unmatchedVersionTimes(of timestamps: [HistoryTimestamp], key: Int) -> [HistoryTime] {
+    private func unattributedVersionTimes(of timestamps: [HistoryTimestamp], key: Int)
+        -> [HistoryTime]
+    {
         guard !timestamps.isEmpty else { return [] }
         var firstOpen: [RegionRank: HistoryTime] = [:]
         for operation in self.operations[key].lazy.map(self.operationAtRow)
@@ -246,7 +261,9 @@ extension HistoryIndex {
         var unseen = Set(timestamps)
         if self.preloadedTables.contains(InternedKey(UInt32(key)), names: self.names) {
             // Only replicas that were added later report the initial items.
-            unseen.formIntersection(records.filter { $0.region == $0.timestamp.region }.map(\.timestamp))
+            unseen.formIntersection(
+                records.filter { $0.region == $0.timestamp.region }.map(\.timestamp)
+            )
         }
         return records.compactMap { record in
             guard unseen.remove(record.timestamp) != nil, !record.isDelete, let time = record.time

@@ -21,13 +21,13 @@ struct CounterexampleShrinker {
     var isStartTrimmed: Bool { self.start == .anything }
 
     mutating func run() {
-        self.trimEnd()
-        self.trimStart()
+        self.shrinkToFailingPrefix()
+        self.shrinkToFailingSuffix()
         if self.steps.count <= 256 { while self.dropOneStep() {} }
         self.steps.sort { $0.call < $1.call }
     }
 
-    private func isViolation(_ steps: [RegisterStep], from start: RegisterState) -> Bool {
+    private func isNonLinearizable(_ steps: [RegisterStep], from start: RegisterState) -> Bool {
         var search = LinearizationSearch(steps)
         let response = search.run(
             from: start,
@@ -38,13 +38,16 @@ struct CounterexampleShrinker {
     }
 
     /// Bisects to the shortest failing prefix, since any prefix of a valid history is valid.
-    private mutating func trimEnd() {
+    private mutating func shrinkToFailingPrefix() {
         let ends = self.steps.filter(\.isRequired).map(\.end).sorted()
         var low = 0
         var high = ends.count - 1
         while low < high {
             let middle = (low + high) / 2
-            if self.isViolation(Self.historyPrefix(self.steps, until: ends[middle]), from: self.start) {
+            if self.isNonLinearizable(
+                Self.historyPrefix(self.steps, until: ends[middle]),
+                from: self.start
+            ) {
                 high = middle
             } else {
                 low = middle + 1
@@ -52,10 +55,11 @@ struct CounterexampleShrinker {
         }
         guard low < ends.count else { return }
         let prefix = Self.historyPrefix(self.steps, until: ends[low])
-        if self.isViolation(prefix, from: self.start) { self.steps = prefix }
+        if self.isNonLinearizable(prefix, from: self.start) { self.steps = prefix }
     }
 
-    private static func historyPrefix(_ steps: [RegisterStep], until time: UInt32) -> [RegisterStep] {
+    private static func historyPrefix(_ steps: [RegisterStep], until time: UInt32) -> [RegisterStep]
+    {
         steps.compactMap { step in
             if step.end <= time { return step }
             guard step.call < time, step.effect != .keep else { return nil }
@@ -67,12 +71,12 @@ struct CounterexampleShrinker {
     }
 
     /// Keeps the shortest suffix, among doubling lengths, that fails from every initial state.
-    private mutating func trimStart() {
+    private mutating func shrinkToFailingSuffix() {
         let calls = self.steps.map(\.call).sorted()
         var length = 2
         while length < calls.count {
             let suffix = Self.historySuffix(self.steps, from: calls[calls.count - length])
-            if self.isViolation(suffix, from: .anything) {
+            if self.isNonLinearizable(suffix, from: .anything) {
                 self.steps = suffix
                 self.start = .anything
                 return
@@ -81,7 +85,8 @@ struct CounterexampleShrinker {
         }
     }
 
-    private static func historySuffix(_ steps: [RegisterStep], from time: UInt32) -> [RegisterStep] {
+    private static func historySuffix(_ steps: [RegisterStep], from time: UInt32) -> [RegisterStep]
+    {
         steps.compactMap { step in
             if step.call >= time { return step }
             guard step.end >= time, step.effect != .keep else { return nil }
@@ -97,7 +102,7 @@ struct CounterexampleShrinker {
         for index in self.steps.indices where self.canDropStep(at: index) {
             var rest = self.steps
             rest.remove(at: index)
-            if self.isViolation(rest, from: self.start) {
+            if self.isNonLinearizable(rest, from: self.start) {
                 self.steps = rest
                 return true
             }

@@ -17,18 +17,21 @@ struct CrossRegionOrderCheck {
         var result = CheckResult(.sameOrder)
         for key in 0..<self.history.keyCount
         where !self.history.applied[key].isEmpty
-            && (self.plan.treatsAllAsStrong || self.history.isStrongTable(key: key))
+            && (self.plan.treatsAllAsStrong || self.history.isInMRSCTable(key: key))
         {
             result.checkedCount += 1
             guard let (summary, records) = self.findViolation(key) else { continue }
-            result.recordViolation("\(self.history.formatKey(key)): \(summary)", details: records.map(self.history.describeApply))
+            result.recordViolation(
+                "\(self.history.formatKey(key)): \(summary)",
+                details: records.map(self.history.describeApply)
+            )
         }
         return result
     }
 
-    private func findViolation(_ key: Int) -> (summary: String, records: [AppliedRecord])? {
-        var byTimestamp: [HistoryTimestamp: AppliedRecord] = [:]
-        var byReplaced: [HistoryTimestamp: AppliedRecord] = [:]
+    private func findViolation(_ key: Int) -> (summary: String, records: [ReplicaApplyRecord])? {
+        var byTimestamp: [HistoryTimestamp: ReplicaApplyRecord] = [:]
+        var byReplaced: [HistoryTimestamp: ReplicaApplyRecord] = [:]
         for record in self.history.applied[key].lazy.map(self.history.appliedRecord) {
             if record.decision == .older { return ("a region skipped a version", [record]) }
             // No version is replaced after a tombstone is purged, and regions purge independently.

@@ -30,21 +30,40 @@ struct LinearizabilityCheck {
         var rows: [UInt32] = []
         for key in 0..<self.history.keyCount {
             if self.result.check == .acrossRegions {
-                guard self.plan.treatsAllAsStrong || self.history.isStrongTable(key: key) else { continue }
-                let incarnation = RegionIncarnation(partition: nil, rows: Array(self.history.operations[key]))
-                self.checkKey(key, in: nil, during: incarnation, hasRemoteWrites: false)
+                guard self.plan.treatsAllAsStrong || self.history.isInMRSCTable(key: key) else {
+                    continue
+                }
+                let incarnation = RegionIncarnation(
+                    partition: nil,
+                    rows: Array(self.history.operations[key])
+                )
+                self.checkKeyIsLinearizable(
+                    key,
+                    in: nil,
+                    during: incarnation,
+                    hasRemoteWrites: false
+                )
                 continue
             }
             // Linearizability across regions implies it within each region.
-            if self.history.isStrongTable(key: key) { continue }
-            let (regions, writers) = self.accessingRegions(of: key)
+            if self.history.isInMRSCTable(key: key) { continue }
+            let (regions, writers) = self.requestAndWriteRegions(of: key)
             for region in regions {
                 rows.removeAll(keepingCapacity: true)
                 for row in self.history.operations[key]
                 where self.history.operationAtRow(row).region == region { rows.append(row) }
                 let hasRemoteWrites = writers.contains { $0 != region }
-                for incarnation in self.incarnations.groupByIncarnation(key: key, in: region, rows: rows) {
-                    self.checkKey(key, in: region, during: incarnation, hasRemoteWrites: hasRemoteWrites)
+                for incarnation in self.incarnations.groupByIncarnation(
+                    key: key,
+                    in: region,
+                    rows: rows
+                ) {
+                    self.checkKeyIsLinearizable(
+                        key,
+                        in: region,
+                        during: incarnation,
+                        hasRemoteWrites: hasRemoteWrites
+                    )
                 }
             }
         }
@@ -63,7 +82,7 @@ struct LinearizabilityCheck {
     }
 
     /// Returns the regions that received requests for a key, and those that may have written it.
-    private func accessingRegions(of key: Int) -> (asked: [RegionRank], wrote: [RegionRank]) {
+    private func requestAndWriteRegions(of key: Int) -> (asked: [RegionRank], wrote: [RegionRank]) {
         var asked: [RegionRank] = []
         var wrote: [RegionRank] = []
         for row in self.history.operations[key] {
@@ -80,9 +99,19 @@ struct LinearizabilityCheck {
         return (asked.sorted(), wrote)
     }
 
-    private mutating func checkKey(_ key: Int, in region: RegionRank?, during incarnation: RegionIncarnation, hasRemoteWrites: Bool) {
+    private mutating func checkKeyIsLinearizable(
+        _ key: Int,
+        in region: RegionRank?,
+        during incarnation: RegionIncarnation,
+        hasRemoteWrites: Bool
+    ) {
         do throws(RegisterBuildError) {
-            try self.builder.build(key: key, region: region, incarnation, hasRemoteWrites: hasRemoteWrites)
+            try self.builder.build(
+                key: key,
+                region: region,
+                incarnation,
+                hasRemoteWrites: hasRemoteWrites
+            )
         } catch {
             switch error {
             case .foreign: self.foreign += 1
@@ -136,7 +165,9 @@ struct LinearizabilityCheck {
             var shrinking = CounterexampleShrinker(steps, self.plan)
             shrinking.run()
             var lines = shrinking.steps.map { self.history.describeStep($0) }
-            if shrinking.isStartTrimmed { lines.insert("(earlier operations do not matter)", at: 0) }
+            if shrinking.isStartTrimmed {
+                lines.insert("(earlier operations do not matter)", at: 0)
+            }
             let summary = "these operations are not linearizable"
             self.recordViolation(key: key, region: region, Counterexample(summary, lines))
         }
@@ -144,14 +175,19 @@ struct LinearizabilityCheck {
 
     private mutating func recordInconclusive(key: Int, region: RegionRank?, reason why: String) {
         self.undecided += 1
-        self.firstUnknown = self.firstUnknown ?? "\(self.formatKeyAndRegion(key: key, region: region)): \(why)"
+        self.firstUnknown =
+            self.firstUnknown ?? "\(self.formatKeyAndRegion(key: key, region: region)): \(why)"
     }
 
     private mutating func recordViolation(key: Int, region: RegionRank?, _ found: Counterexample) {
-        self.result.recordViolation("\(self.formatKeyAndRegion(key: key, region: region)): \(found.summary)", details: found.lines)
+        self.result.recordViolation(
+            "\(self.formatKeyAndRegion(key: key, region: region)): \(found.summary)",
+            details: found.lines
+        )
     }
 
     private func formatKeyAndRegion(key: Int, region: RegionRank?) -> String {
-        self.history.formatKey(key) + (region.map { " in \(self.history.names.displayName(region: $0))" } ?? "")
+        self.history.formatKey(key)
+            + (region.map { " in \(self.history.names.displayName(region: $0))" } ?? "")
     }
 }

@@ -5,7 +5,7 @@ import History
 /// Wing & Gong's search (*Testing and Verifying Concurrent Objects*, JPDC 17, 1993) over a list of
 /// calls and ends, with Lowe's caching (*Testing for Linearizability*, 2017): a configuration
 /// (which steps were taken, and the state) is tried once. Configurations are remembered by 128-bit
-/// hashes, updated with each step, instead of bit sets. Steps that nobody knows to have happened
+/// hashes, updated with each step, instead of bit sets. Steps with an unknown outcome
 /// have no end in the list and may be left out.
 struct LinearizationSearch {
     enum SearchResult: Equatable {
@@ -15,7 +15,7 @@ struct LinearizationSearch {
     }
 
     /// A choice, with the point at which to resume after backtracking.
-    private struct ChoicePoint {
+    private struct BacktrackPoint {
         var step: Int32
         var state: RegisterState
         /// For an optional step, the end event that blocked the search; otherwise zero.
@@ -45,7 +45,7 @@ struct LinearizationSearch {
     private let hasExclusions: Bool
     /// For each step, whether it can be taken greedily wherever it changes nothing.
     private let canBeNoOp: [Bool]
-    private let blocks: WriteChainBlocks
+    private let blocks: StepsByWriteChain
     private var isTaken: [Bool]
 
     init(_ steps: [RegisterStep]) {
@@ -65,7 +65,7 @@ struct LinearizationSearch {
             $0.isRequired
                 && ($0.effect == .keep || $0.requirement == .nothing && $0.effect == .clear)
         }
-        self.blocks = WriteChainBlocks(steps)
+        self.blocks = StepsByWriteChain(steps)
         self.hasExclusions = hasExclusions
         var events: [(rank: UInt32, node: Int32)] = []
         events.reserveCapacity(steps.count * 2)
@@ -112,9 +112,9 @@ struct LinearizationSearch {
         var state = start
         var seen = VisitedStateSet()
         var hash = SearchStateHash()
-        var stack: [ChoicePoint] = []
+        var stack: [BacktrackPoint] = []
         var tried = 0
-        self.linearizeNoOps(in: state, hash: &hash, stack: &stack, tried: &tried)
+        self.linearizeReadOnlySteps(in: state, hash: &hash, stack: &stack, tried: &tried)
         var node = self.next[0]
         var alternative = 0
         while self.required > 0 {
@@ -122,9 +122,11 @@ struct LinearizationSearch {
             guard tried <= stepsMax else {
                 return .unknown("the search reached its limit of \(stepsMax) steps")
             }
-            var choice: ChoicePoint?
+            var choice: BacktrackPoint?
             if node & 1 == 1 {
-                if self.canStartBlock(at: node) { choice = ChoicePoint(step: node >> 1, state: state) }
+                if self.canStartWriteChain(at: node) {
+                    choice = BacktrackPoint(step: node >> 1, state: state)
+                }
             } else {
                 choice = self.nextOptionalStep(in: state, blocked: node, alternative: alternative)
             }
@@ -140,7 +142,12 @@ struct LinearizationSearch {
                     state = after
                     hash = with
                     self.linearizeStep(Int(choice.step))
-                    self.linearizeNoOps(in: state, hash: &hash, stack: &stack, tried: &tried)
+                    self.linearizeReadOnlySteps(
+                        in: state,
+                        hash: &hash,
+                        stack: &stack,
+                        tried: &tried
+                    )
                     (node, alternative) = (self.next[0], 0)
                     continue
                 }
@@ -151,7 +158,9 @@ struct LinearizationSearch {
                 alternative = choice.alternative
             } else {
                 // No earlier step explains this end event, so the last choice was wrong.
-                guard let wrong = self.backtrack(hash: &hash, stack: &stack) else { return .invalid }
+                guard let wrong = self.backtrack(hash: &hash, stack: &stack) else {
+                    return .invalid
+                }
                 state = wrong.state
                 node = wrong.blocked > 0 ? wrong.blocked : self.next[Int(wrong.step) * 2 + 1]
                 alternative = wrong.alternative
@@ -164,9 +173,9 @@ struct LinearizationSearch {
     ///
     /// Steps outside the block follow all of it, so none may end before the block's last step
     /// begins.
-    private func canStartBlock(at node: Int32) -> Bool {
+    private func canStartWriteChain(at node: Int32) -> Bool {
         let index = Int(node >> 1)
-        guard let begins = self.blocks.latestInvocation(inBlock: index) else { return true }
+        guard let begins = self.blocks.latestInvocation(inChain: index) else { return true }
         var other = self.next[Int(node)]
         var hops = 0
         while other >= 0, hops < 256 {
@@ -174,7 +183,7 @@ struct LinearizationSearch {
             if other & 1 == 0 {
                 let step = Int(other - 2) >> 1
                 guard self.steps[step].end < begins else { return true }
-                if self.blocks.isStep(step, outsideBlock: index) { return false }
+                if self.blocks.isStep(step, outsideChain: index) { return false }
             }
             other = self.next[Int(other)]
         }
@@ -184,10 +193,10 @@ struct LinearizationSearch {
     /// Takes all steps that may come now and change nothing, such as reads of what is there.
     ///
     /// That is never wrong: in any order in which one comes later, it may come now instead.
-    private mutating func linearizeNoOps(
+    private mutating func linearizeReadOnlySteps(
         in state: RegisterState,
         hash: inout SearchStateHash,
-        stack: inout [ChoicePoint],
+        stack: inout [BacktrackPoint],
         tried: inout Int
     ) {
         var node = self.next[0]
@@ -196,7 +205,7 @@ struct LinearizationSearch {
             let index = Int(node >> 1)
             let following = self.next[Int(node)]
             if self.canBeNoOp[index], state.applying(self.steps[index]) == state {
-                stack.append(ChoicePoint(step: Int32(index), state: state, isNoOp: true))
+                stack.append(BacktrackPoint(step: Int32(index), state: state, isNoOp: true))
                 hash = hash.togglingStep(index)
                 self.linearizeStep(index)
                 // The removed end may have blocked other steps, so continue the scan past it.
@@ -210,8 +219,8 @@ struct LinearizationSearch {
     /// Undoes the last choice and the no-op steps that followed it.
     private mutating func backtrack(
         hash: inout SearchStateHash,
-        stack: inout [ChoicePoint]
-    ) -> ChoicePoint? {
+        stack: inout [BacktrackPoint]
+    ) -> BacktrackPoint? {
         while let choice = stack.popLast() {
             hash = hash.togglingStep(Int(choice.step))
             self.revertStep(Int(choice.step))
@@ -225,9 +234,9 @@ struct LinearizationSearch {
         in state: RegisterState,
         blocked node: Int32,
         alternative: Int
-    ) -> ChoicePoint? {
+    ) -> BacktrackPoint? {
         let end = self.steps[Int(node - 2) >> 1].end
-        var choice = ChoicePoint(step: -1, state: state, blocked: node)
+        var choice = BacktrackPoint(step: -1, state: state, blocked: node)
         let mayDelete = state != .nothing
         if alternative == 0, mayDelete, self.deletesTaken < self.deletes.count {
             choice.step = self.deletes[self.deletesTaken]

@@ -27,14 +27,14 @@ struct RegionIncarnations {
         var last: UInt32
         var sequence: UInt64
 
-        init(_ record: AppliedRecord) {
+        init(_ record: ReplicaApplyRecord) {
             self.partition = record.partition
             self.first = record.rank
             self.last = record.rank
             self.sequence = record.sequence
         }
 
-        func isAfter(_ other: PartitionLifetime) -> Bool {
+        func startsAfterEnd(of other: PartitionLifetime) -> Bool {
             self.partition > other.partition && self.first > other.last
         }
     }
@@ -50,7 +50,9 @@ struct RegionIncarnations {
     /// A write belongs to the incarnation of its apply record, and any other operation to the span
     /// that contains it. Operations between two incarnations, or after the last one that has the
     /// key, cannot be attributed and are omitted.
-    mutating func groupByIncarnation(key: Int, in region: RegionRank, rows: [UInt32]) -> [RegionIncarnation] {
+    mutating func groupByIncarnation(key: Int, in region: RegionRank, rows: [UInt32])
+        -> [RegionIncarnation]
+    {
         let known = self.spans ?? self.computeLifetimes()
         self.spans = known
         let table = self.history.names.tableNumber(of: InternedKey(UInt32(key)))
@@ -62,12 +64,20 @@ struct RegionIncarnations {
             guard !spans.contains(where: { $0.partition == partition }) else { continue }
             spans += all.filter { $0.partition == partition }
         }
-        let isOver = spans.last.map { end in all.contains { $0.isAfter(end) } } ?? false
-        guard isOver || spans.count > 1 else { return [RegionIncarnation(partition: nil, rows: rows)] }
-        return self.assignOperations(rows, key: key, region: region, to: spans, isOver: isOver)
+        let isOver = spans.last.map { end in all.contains { $0.startsAfterEnd(of: end) } } ?? false
+        guard isOver || spans.count > 1 else {
+            return [RegionIncarnation(partition: nil, rows: rows)]
+        }
+        return self.assignRowsToIncarnations(
+            rows,
+            key: key,
+            region: region,
+            to: spans,
+            isOver: isOver
+        )
     }
 
-    private func assignOperations(
+    private func assignRowsToIncarnations(
         _ rows: [UInt32],
         key: Int,
         region: RegionRank,
@@ -136,7 +146,7 @@ struct RegionIncarnations {
         return found
     }
 
-    private func tableReplica(of record: AppliedRecord) -> TableReplica {
+    private func tableReplica(of record: ReplicaApplyRecord) -> TableReplica {
         TableReplica(region: record.region, table: self.history.names.tableNumber(of: record.key))
     }
 }

@@ -8,7 +8,7 @@ enum RegisterPrecondition: Equatable {
 }
 
 /// The change that a step makes to the register.
-enum RegisterEffect: Equatable {
+enum RegisterMutation: Equatable {
     case keep, clear
     case set(InternedWriteID)
 
@@ -32,7 +32,7 @@ struct RegisterStep {
     /// The end position, or `UInt32.max` if the step is not known to have happened.
     var end: UInt32
     var requirement: RegisterPrecondition
-    var effect: RegisterEffect
+    var effect: RegisterMutation
     var source: Source
     /// It certainly happened; otherwise it may be left out.
     var isRequired: Bool

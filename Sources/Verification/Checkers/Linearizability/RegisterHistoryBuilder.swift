@@ -30,7 +30,9 @@ struct RegisterHistoryBuilder {
         for step in self.register.steps { self.setStepIndex(of: step, to: HistoryIndex.none) }
         self.register = RegisterHistory(key: key, region: region)
         for row in incarnation.rows { try self.addOperation(row, hasRemoteWrites: hasRemoteWrites) }
-        if hasRemoteWrites || incarnation.partition != nil { try self.addReplicatedWrites(partition: incarnation.partition) }
+        if hasRemoteWrites || incarnation.partition != nil {
+            try self.addReplicatedWrites(partition: incarnation.partition)
+        }
         try self.resolveObservedWrites()
         if self.mayDependOnUnnamedItem { throw .foreign }
         self.dropUnobservedWrites()
@@ -40,7 +42,10 @@ struct RegisterHistoryBuilder {
     /// satisfy it.
     private var mayDependOnUnnamedItem: Bool {
         let steps = self.register.steps
-        return self.history.preloadedTables.contains(InternedKey(UInt32(self.register.key)), names: self.history.names)
+        return self.history.preloadedTables.contains(
+            InternedKey(UInt32(self.register.key)),
+            names: self.history.names
+        )
             && steps.contains { $0.requirement == .exists }
             && !steps.contains { $0.source.isPreexisting }
     }
@@ -56,7 +61,9 @@ struct RegisterHistoryBuilder {
 
     // MARK: Operations
 
-    private mutating func addOperation(_ row: UInt32, hasRemoteWrites: Bool) throws(RegisterBuildError) {
+    private mutating func addOperation(_ row: UInt32, hasRemoteWrites: Bool)
+        throws(RegisterBuildError)
+    {
         let operation = self.history.operationAtRow(row)
         if let write = operation.write, self.history.isWriteIDReused(write) {
             throw .unknown("two operations write \(self.history.names.displayName(write))")
@@ -68,7 +75,7 @@ struct RegisterHistoryBuilder {
             guard hasResponse, operation.isConsistent else { return }
         }
         let requirement = try self.makePrecondition(for: operation)
-        var effect = RegisterEffect.keep
+        var effect = RegisterMutation.keep
         if let write = operation.write, operation.outcome != .conditionFailed {
             effect = operation.kind == .delete ? .clear : .set(write)
         }
@@ -92,7 +99,9 @@ struct RegisterHistoryBuilder {
         self.appendStep(step)
     }
 
-    private func makePrecondition(for operation: HistoryOperation) throws(RegisterBuildError) -> RegisterPrecondition {
+    private func makePrecondition(for operation: HistoryOperation) throws(RegisterBuildError)
+        -> RegisterPrecondition
+    {
         let seen: RegisterPrecondition? =
             switch operation.seen {
             case .unknown: nil
@@ -117,7 +126,9 @@ struct RegisterHistoryBuilder {
                 isRejected
                 ? "failed on an item that satisfies it"
                 : "passed on an item that does not satisfy it"
-            throw .contradiction(Counterexample("a condition \(what)", [self.history.describeOperation(operation)]))
+            throw .contradiction(
+                Counterexample("a condition \(what)", [self.history.describeOperation(operation)])
+            )
         }
         return seen ?? blind
     }
@@ -140,10 +151,12 @@ struct RegisterHistoryBuilder {
             return (left.partition, left.sequence, left.timestamp, left.rank)
                 < (right.partition, right.sequence, right.timestamp, right.rank)
         }
-        var before: AppliedRecord?
+        var before: ReplicaApplyRecord?
         for row in log {
             let record = applied[Int(row)]
-            if let before, before.partition == record.partition, before.timestamp == record.timestamp {
+            if let before, before.partition == record.partition,
+                before.timestamp == record.timestamp
+            {
                 continue
             }
             var isNext = before?.partition == record.partition
@@ -163,10 +176,10 @@ struct RegisterHistoryBuilder {
 
     private mutating func addReplicatedWrite(
         row: UInt32,
-        record: AppliedRecord,
-        after before: AppliedRecord?
+        record: ReplicaApplyRecord,
+        after before: ReplicaApplyRecord?
     ) throws(RegisterBuildError) {
-        var effect = RegisterEffect.clear
+        var effect = RegisterMutation.clear
         if !record.isDelete {
             guard let write = record.write.name else { throw .foreign }
             guard self.stepIndex(of: write) == nil else { return }
@@ -217,7 +230,8 @@ struct RegisterHistoryBuilder {
                 case .replicated(let row): applied[Int(row)].rank
                 case .preexisting: nil
                 }
-            guard step.effect != .keep, let position, step.call <= position, position <= step.end else {
+            guard step.effect != .keep, let position, step.call <= position, position <= step.end
+            else {
                 return step
             }
             step.call = position
@@ -337,7 +351,8 @@ extension HistoryIndex {
     func describeStep(_ step: RegisterStep) -> String {
         switch step.source {
         case .operation(let row): return self.describeOperation(self.operationAtRow(row))
-        case .replicated(let row): return "replicated: " + self.describeApply(self.appliedRecord(row))
+        case .replicated(let row):
+            return "replicated: " + self.describeApply(self.appliedRecord(row))
         case .preexisting(let write):
             return "\(self.names.displayName(write)) existed before the history began"
         }

@@ -25,11 +25,11 @@ struct WriteChainCheck {
     private var firstReaders: [Int32]
     private var nextReaders: [Int32]
     /// The blocks, each of which covers a range of `order`.
-    private var blocks: [StepBlock] = []
+    private var blocks: [WriteChainSpan] = []
     /// The steps of all blocks, end to end.
     private var order: [Int32] = []
 
-    private struct StepBlock {
+    private struct WriteChainSpan {
         var range: Range<Int>
         /// The step that ended first, and the one that began last.
         var first: Int32
@@ -55,7 +55,9 @@ struct WriteChainCheck {
     }
 
     mutating func run() -> Conclusion {
-        if let problem = self.linkStepsToWriters() ?? self.groupStepsIntoBlocks() ?? self.findOverlappingBlocks() {
+        if let problem = self.linkStepsToWriters() ?? self.groupStepsIntoChains()
+            ?? self.findOverlappingChains()
+        {
             return .invalid(problem)
         }
         return self.verifyOrder() ? .valid : .open
@@ -87,10 +89,10 @@ struct WriteChainCheck {
 
     /// Walks each chain from its head; within a block every step must be able to follow those
     /// before it.
-    private mutating func groupStepsIntoBlocks() -> Counterexample? {
+    private mutating func groupStepsIntoChains() -> Counterexample? {
         for index in self.steps.indices where self.steps[index].isRequired {
             if self.steps[index].requirement.item != nil { continue }
-            if let problem = self.makeBlock(from: index) { return problem }
+            if let problem = self.makeWriteChain(from: index) { return problem }
         }
         guard self.order.count < self.steps.count(where: \.isRequired) else { return nil }
         // Chains without a head: every write of them replaced another of them.
@@ -108,7 +110,7 @@ struct WriteChainCheck {
         return self.makeCounterexample("writes replaced one another in a cycle", steps: cycle)
     }
 
-    private mutating func makeBlock(from head: Int) -> Counterexample? {
+    private mutating func makeWriteChain(from head: Int) -> Counterexample? {
         let start = self.order.count
         var writer = Int32(head)
         /// The latest start among the preceding steps, and the step that has it.
@@ -125,7 +127,7 @@ struct WriteChainCheck {
             }
             writer = self.successors[Int(writer)]
         }
-        self.closeBlock(from: start)
+        self.finishWriteChain(from: start)
         return nil
     }
 
@@ -143,8 +145,8 @@ struct WriteChainCheck {
         return nil
     }
 
-    private mutating func closeBlock(from start: Int) {
-        var block = StepBlock(
+    private mutating func finishWriteChain(from start: Int) {
+        var block = WriteChainSpan(
             range: start..<self.order.count,
             first: self.order[start],
             last: self.order[start],
@@ -168,7 +170,8 @@ struct WriteChainCheck {
         var lines = [maker, early, late]
         let summary: String
         if before.effect == .keep {
-            summary = "stale read: it began after \(self.versionName(of: late)) had replaced what it saw"
+            summary =
+                "stale read: it began after \(self.versionName(of: late)) had replaced what it saw"
             lines += self.stepsInChain(from: maker, to: self.writerStep(of: late))
         } else if after.effect == .keep {
             summary = "a read saw \(self.versionName(of: early)) before that write began"
@@ -182,7 +185,7 @@ struct WriteChainCheck {
     // MARK: Zones
 
     /// Two blocks each of which has a step that ended before a step of the other began.
-    private func findOverlappingBlocks() -> Counterexample? {
+    private func findOverlappingChains() -> Counterexample? {
         let forward = self.blocks.indices.filter { self.blocks[$0].isForward }
             .sorted { self.blocks[$0].ends < self.blocks[$1].ends }
         for (left, right) in zip(forward, forward.dropFirst())
@@ -199,15 +202,23 @@ struct WriteChainCheck {
         return nil
     }
 
-    private func makeOverlapViolation(_ left: StepBlock, _ right: StepBlock) -> Counterexample {
+    private func makeOverlapViolation(_ left: WriteChainSpan, _ right: WriteChainSpan)
+        -> Counterexample
+    {
         let steps = [left.first, right.last, right.first, left.last]
         let (one, other) = (self.versionName(of: left.first), self.versionName(of: right.first))
         return self.makeCounterexample(
             "\(one) came before \(other), and \(other) before \(one): the values they "
                 + "read or replaced allow neither order",
             steps: steps + steps.map { self.writerStep(of: $0) }
-                + self.stepsInChain(from: self.writerStep(of: left.first), to: self.writerStep(of: left.last))
-                + self.stepsInChain(from: self.writerStep(of: right.first), to: self.writerStep(of: right.last))
+                + self.stepsInChain(
+                    from: self.writerStep(of: left.first),
+                    to: self.writerStep(of: left.last)
+                )
+                + self.stepsInChain(
+                    from: self.writerStep(of: right.first),
+                    to: self.writerStep(of: right.last)
+                )
         )
     }
 
@@ -280,6 +291,9 @@ struct WriteChainCheck {
     private func makeCounterexample(_ summary: String, steps: [Int32]) -> Counterexample {
         let unique = Set(steps).filter { $0 >= 0 }
             .sorted { (self.steps[Int($0)].call, $0) < (self.steps[Int($1)].call, $1) }
-        return Counterexample(summary, unique.map { self.history.describeStep(self.steps[Int($0)]) })
+        return Counterexample(
+            summary,
+            unique.map { self.history.describeStep(self.steps[Int($0)]) }
+        )
     }
 }

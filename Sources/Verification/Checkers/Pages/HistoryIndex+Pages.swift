@@ -7,7 +7,11 @@ extension CheckerInput {
 
     /// Adds a read for each row that names its write, and for each item that a complete, strongly
     /// consistent query or scan did not return.
-    mutating func addItemReads(of walks: [PaginatedRead], directory: TableKeyIndex, names: HistoryStringTable) {
+    mutating func addItemReads(
+        of walks: [PaginatedRead],
+        directory: TableKeyIndex,
+        names: HistoryStringTable
+    ) {
         var reads: [HistoryOperation] = []
         for page in self.pages.pages where page.isReceived {
             for row in self.pages.rows[page.rows] where row.write != .unknown {
@@ -80,10 +84,11 @@ extension HistoryIndex {
     /// Whether a paginated read began after the last change, with nothing in flight.
     ///
     /// Always false if the table had a disassociation, because its regions never converge.
-    func isQuiescent(_ walk: PaginatedRead) -> Bool {
+    func beganAfterAllWrites(_ walk: PaginatedRead) -> Bool {
         let table = self.evidence.pages.pages[walk.pages[0]].request.table
         guard self.groups[table.number] == nil else { return false }
-        guard let settled = self.evidence.pages.quiescentTimes.last(where: { $0.rank < walk.begins })
+        guard
+            let settled = self.evidence.pages.quiescentTimes.last(where: { $0.rank < walk.begins })
         else { return false }
         return self.lastChange < settled.rank
     }
@@ -119,7 +124,8 @@ extension HistoryIndex {
         }
         if rows.count > 8 { shown.append("… \(rows.count) rows") }
         if rows.isEmpty { shown.append("no rows") }
-        let end = page.lastEvaluatedKey.map { "more after \(self.names.displayName($0))" } ?? "the end"
+        let end =
+            page.lastEvaluatedKey.map { "more after \(self.names.displayName($0))" } ?? "the end"
         return shown.joined(separator: ", ") + "; " + end
     }
 }

@@ -92,7 +92,9 @@ struct PaginatedReadFinder {
             }
             pages.reverse()
             let isFirst = log.pages[pages[0]].request.after == nil
-            self.reads.append(PaginatedRead(pages, isComplete: isFirst && page.lastEvaluatedKey == nil, log))
+            self.reads.append(
+                PaginatedRead(pages, isComplete: isFirst && page.lastEvaluatedKey == nil, log)
+            )
         }
         self.joinScanSegments(log)
     }

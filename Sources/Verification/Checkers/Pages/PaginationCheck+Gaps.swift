@@ -5,7 +5,7 @@ extension PaginationCheck {
     /// Reports an item that existed throughout a paginated read but was not returned.
     mutating func findMissingItem(in read: PaginatedRead) {
         let request = self.log.pages[read.pages[0]].request
-        let isAtRest = self.history.isQuiescent(read)
+        let isAtRest = self.history.beganAfterAllWrites(read)
         guard request.index == nil, !request.isPartial, request.isConsistent || isAtRest else {
             return
         }
@@ -13,9 +13,15 @@ extension PaginationCheck {
         let bounds = self.keyBounds(of: request)
         let region = isAtRest ? nil : request.region
         guard let directory = self.history.directory else { return }
-        for key in directory.candidateKeys(for: request, names: self.history.names) where !shown.contains(key) {
+        for key in directory.candidateKeys(for: request, names: self.history.names)
+        where !shown.contains(key) {
             guard bounds.contains(directory.parsedKey(of: key)) == true,
-                let write = self.findVisibleWrite(throughout: read, key: key, region: region, filter: request.filter)
+                let write = self.findWriteProvingPresence(
+                    throughout: read,
+                    key: key,
+                    region: region,
+                    filter: request.filter
+                )
             else { continue }
             return self.recordViolation(
                 "\(self.history.names.displayName(key)) is missing although it existed throughout",
@@ -29,7 +35,7 @@ extension PaginationCheck {
     ///
     /// This is the newest version that the region acknowledged before the read began. There is no
     /// proof if a possibly newer write that hides the item began before the read ended.
-    private func findVisibleWrite(
+    private func findWriteProvingPresence(
         throughout read: PaginatedRead,
         key: InternedKey,
         region: RegionRank?,
@@ -42,23 +48,29 @@ extension PaginationCheck {
             let operation = operations[Int(row)]
             guard operation.kind.isWrite, operation.outcome == .ok,
                 operation.returned < read.begins, region.map({ $0 == operation.region }) ?? true,
-                let timestamp = self.history.timestamp(of: operation), best.map({ $0.timestamp < timestamp }) ?? true
+                let timestamp = self.history.timestamp(of: operation),
+                best.map({ $0.timestamp < timestamp }) ?? true
             else { continue }
             best = (timestamp, row)
         }
-        guard let best, self.isVisible(operations[Int(best.row)], filter: filter) else { return nil }
+        guard let best, self.writtenItemPassesFilter(operations[Int(best.row)], filter: filter)
+        else { return nil }
         for row in rows {
             let operation = operations[Int(row)]
             guard operation.mayHaveWritten, operation.invoked < read.ends,
-                !self.isVisible(operation, filter: filter), !operation.isNoOpDelete
+                !self.writtenItemPassesFilter(operation, filter: filter), !operation.isNoOpDelete
             else { continue }
-            if self.history.timestamp(of: operation).map({ $0 > best.timestamp }) ?? true { return nil }
+            if self.history.timestamp(of: operation).map({ $0 > best.timestamp }) ?? true {
+                return nil
+            }
         }
         return best.row
     }
 
     /// Whether a query with this filter returns the item that a write leaves.
-    private func isVisible(_ operation: HistoryOperation, filter: InternedString?) -> Bool {
+    private func writtenItemPassesFilter(_ operation: HistoryOperation, filter: InternedString?)
+        -> Bool
+    {
         guard operation.kind != .delete, let write = operation.write else { return false }
         guard let filter else { return true }
         let part = self.history.names.displayName(filter)

@@ -32,7 +32,8 @@ struct PaginationCheck {
         }
         self.compareQuiescentReads()
         self.result.metrics = [
-            CheckMetric("rows", self.log.rows.count), CheckMetric("read to the end", self.completeCount),
+            CheckMetric("rows", self.log.rows.count),
+            CheckMetric("read to the end", self.completeCount),
             CheckMetric("compared at rest", self.compared),
         ]
         return self.result
@@ -51,7 +52,8 @@ struct PaginationCheck {
     /// Returns the key that determines a row's position.
     func orderingKey(of row: PageRow) -> ParsedItemKey {
         ParsedItemKey(
-            row.indexKey.map { self.history.names.bytes(of: $0) } ?? self.history.names.bytes(of: row.key)
+            row.indexKey.map { self.history.names.bytes(of: $0) }
+                ?? self.history.names.bytes(of: row.key)
         )
     }
 
@@ -70,14 +72,20 @@ struct PaginationCheck {
             let key = self.orderingKey(of: row)
             guard let isInside = bounds.contains(key) else { continue }
             guard isInside else {
-                return self.recordViolation("\(self.describeRow(row)) does not match the request", pages: [number])
+                return self.recordViolation(
+                    "\(self.describeRow(row)) does not match the request",
+                    pages: [number]
+                )
             }
             guard page.request.prefix != nil else { continue }
             if let former {
                 let order = bounds.compareSortKeys(former, key)
                 guard page.request.isBackward ? order >= 0 : order <= 0 else {
                     let pages = [self.history.readFinder.previous[number], number].compactMap { $0 }
-                    return self.recordViolation("\(self.describeRow(row)) is out of order", pages: pages)
+                    return self.recordViolation(
+                        "\(self.describeRow(row)) is out of order",
+                        pages: pages
+                    )
                 }
             }
             former = key
@@ -108,7 +116,10 @@ struct PaginationCheck {
                 let position = RowIdentity(key: row.key, position: row.indexKey)
                 if let before = seen.updateValue(number, forKey: position) {
                     let pages = before == number ? [number] : [before, number]
-                    return self.recordViolation("\(self.describeRow(row)) was returned twice", pages: pages)
+                    return self.recordViolation(
+                        "\(self.describeRow(row)) was returned twice",
+                        pages: pages
+                    )
                 }
             }
         }
@@ -120,7 +131,7 @@ struct PaginationCheck {
     private mutating func compareQuiescentReads() {
         var first: [PageRequest: (walk: PaginatedRead, rows: [RowIdentity: ObservedValue])] = [:]
         for walk in self.history.readFinder.reads where walk.isComplete && !walk.isSegment {
-            guard self.history.isQuiescent(walk) else { continue }
+            guard self.history.beganAfterAllWrites(walk) else { continue }
             let request = self.log.pages[walk.pages[0]].request
             guard !request.isPartial else { continue }
             var rows: [RowIdentity: ObservedValue] = [:]

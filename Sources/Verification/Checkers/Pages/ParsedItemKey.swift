@@ -98,7 +98,9 @@ struct KeyConditionBounds {
             return nil
         }
         for (index, value) in self.prefix.enumerated()
-        where ParsedItemKey.compareValues(value, key.values[index], as: self.types[index]) != 0 { return false }
+        where ParsedItemKey.compareValues(value, key.values[index], as: self.types[index]) != 0 {
+            return false
+        }
         guard let range = self.range else { return true }
         guard self.prefix.count < key.values.count else { return nil }
         let value = key.values[self.prefix.count]
@@ -109,7 +111,8 @@ struct KeyConditionBounds {
         case .atMost: return order <= 0
         case .more: return order > 0
         case .atLeast: return order >= 0
-        case .between: return order >= 0 && ParsedItemKey.compareValues(value, self.to, as: type) <= 0
+        case .between:
+            return order >= 0 && ParsedItemKey.compareValues(value, self.to, as: type) <= 0
         case .begins: return value.starts(with: self.from)
         }
     }
@@ -117,7 +120,11 @@ struct KeyConditionBounds {
     /// Compares two rows of one partition key by their remaining key attributes.
     func compareSortKeys(_ left: ParsedItemKey, _ right: ParsedItemKey) -> Int {
         for index in self.types.indices.dropFirst(self.prefix.count) {
-            let order = ParsedItemKey.compareValues(left.values[index], right.values[index], as: self.types[index])
+            let order = ParsedItemKey.compareValues(
+                left.values[index],
+                right.values[index],
+                as: self.types[index]
+            )
             if order != 0 { return order }
         }
         return 0

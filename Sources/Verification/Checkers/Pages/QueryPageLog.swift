@@ -2,7 +2,7 @@ import History
 
 /// The requests and responses of Query and Scan pages.
 struct QueryPageLog {
-    /// One page, whose rows are stored in ``PageLog/rows``.
+    /// One page, whose rows are stored in ``QueryPageLog/rows``.
     struct Page {
         var request: PageRequest
         /// Positions in the order of events.
@@ -22,7 +22,8 @@ struct QueryPageLog {
     var quiescentTimes: [(time: HistoryTime, rank: UInt32)] = []
     private var open: [UInt64: Int] = [:]
 
-    mutating func addRequest(_ request: PageRequest, at rank: UInt32) throws(MalformedHistoryError) {
+    mutating func addRequest(_ request: PageRequest, at rank: UInt32) throws(MalformedHistoryError)
+    {
         guard self.open.updateValue(self.pages.count, forKey: request.id) == nil else {
             throw MalformedHistoryError(message: "operation \(request.id) is invoked twice")
         }
@@ -31,7 +32,9 @@ struct QueryPageLog {
 
     mutating func addRow(_ row: PageRow) throws(MalformedHistoryError) {
         guard let page = self.open[row.id] else {
-            throw MalformedHistoryError(message: "a row belongs to page \(row.id), which is not in flight")
+            throw MalformedHistoryError(
+                message: "a row belongs to page \(row.id), which is not in flight"
+            )
         }
         let next = self.rows.count
         if self.pages[page].rows.isEmpty { self.pages[page].rows = next..<next }
@@ -42,9 +45,12 @@ struct QueryPageLog {
         self.pages[page].rows = self.pages[page].rows.lowerBound..<next + 1
     }
 
-    mutating func completePage(_ end: PageCompletion, at rank: UInt32) throws(MalformedHistoryError) {
+    mutating func completePage(_ end: PageCompletion, at rank: UInt32) throws(MalformedHistoryError)
+    {
         guard let page = self.open.removeValue(forKey: end.id) else {
-            throw MalformedHistoryError(message: "operation \(end.id) completes but is not in flight")
+            throw MalformedHistoryError(
+                message: "operation \(end.id) completes but is not in flight"
+            )
         }
         self.pages[page].responded = rank
         self.pages[page].respondedAt = end.time
@@ -57,16 +63,22 @@ struct QueryPageLog {
     /// - Returns: False if the id is not an open page request.
     mutating func abandonRequest(_ id: UInt64) -> Bool { self.open.removeValue(forKey: id) != nil }
 
-    func rows(of walk: PaginatedRead) -> [PageRow] { walk.pages.flatMap { self.rows[self.pages[$0].rows] } }
+    func rows(of walk: PaginatedRead) -> [PageRow] {
+        walk.pages.flatMap { self.rows[self.pages[$0].rows] }
+    }
 
     /// Gives the table of a page, and the keys of its rows, other names.
-    mutating func renameTableAndKeys(page: Int, table: InternedTable, _ name: (InternedKey) -> InternedKey) {
+    mutating func remapTableAndKeys(
+        page: Int,
+        table: InternedTable,
+        using name: (InternedKey) -> InternedKey
+    ) {
         self.pages[page].request.table = table
         for row in self.pages[page].rows { self.rows[row].key = name(self.rows[row].key) }
     }
 
     /// Gives the writes that rows show other names.
-    mutating func renameWrites(_ name: (ObservedValue, InternedKey) -> ObservedValue) {
+    mutating func remapWriteIDs(_ name: (ObservedValue, InternedKey) -> ObservedValue) {
         for (index, row) in self.rows.enumerated() {
             self.rows[index].write = name(row.write, row.key)
         }

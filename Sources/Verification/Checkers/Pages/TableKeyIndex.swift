@@ -19,7 +19,10 @@ struct TableKeyIndex {
             let table = InternedTable(names.tableNumber(of: key))
             self.tables[table, default: []].append(key)
             let bytes = names.bytes(of: key)
-            let collection = ItemCollectionKey(table: table, partition: Self.partitionKey(of: bytes))
+            let collection = ItemCollectionKey(
+                table: table,
+                partition: Self.partitionKey(of: bytes)
+            )
             self.partitions[collection, default: []].append(key)
             self.texts.append(ParsedItemKey(bytes))
         }

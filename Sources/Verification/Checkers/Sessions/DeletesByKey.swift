@@ -8,7 +8,7 @@ struct DeletesByKey {
         var greatest: HistoryTimestamp?
     }
 
-    private let grouping: GroupedRows
+    private let grouping: RowIndexesByGroup
     private let entries: [Entry]
 
     init(_ history: HistoryIndex) {
@@ -34,7 +34,7 @@ struct DeletesByKey {
             }
         }
         self.entries = entries
-        self.grouping = GroupedRows(rows: keys.count, groups: history.keyCount) { keys[$0] }
+        self.grouping = RowIndexesByGroup(rows: keys.count, groups: history.keyCount) { keys[$0] }
     }
 
     /// Whether a delete with a timestamp of at least `bound` may have preceded the read's end.

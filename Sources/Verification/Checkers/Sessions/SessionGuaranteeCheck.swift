@@ -36,15 +36,15 @@ struct SessionGuaranteeCheck {
     }
 
     /// The highest timestamp so far, and its operation.
-    private struct HighWaterMark {
+    private struct NewestTimestampSeen {
         var timestamp: HistoryTimestamp
         var row: UInt32
     }
 
     /// A client's newest read and write of a key, in one region or in all.
     private struct SessionState {
-        var written: HighWaterMark?
-        var read: HighWaterMark?
+        var written: NewestTimestampSeen?
+        var read: NewestTimestampSeen?
         /// The client's last acknowledged write.
         var last: UInt32?
     }
@@ -72,11 +72,16 @@ struct SessionGuaranteeCheck {
             numbers[operation.client] = number
             clients.append(number)
         }
-        let byClient = GroupedRows(rows: operations.count, groups: numbers.count) { clients[$0] }
+        let byClient = RowIndexesByGroup(rows: operations.count, groups: numbers.count) {
+            clients[$0]
+        }
         for client in 0..<numbers.count { self.checkSession(byClient[client]) }
         for guarantee in Guarantee.allCases {
             self.results[guarantee.rawValue].metrics = [
-                CheckMetric("where nothing is promised", self.permittedAnomalies[guarantee.rawValue])
+                CheckMetric(
+                    "where nothing is promised",
+                    self.permittedAnomalies[guarantee.rawValue]
+                )
             ]
         }
         self.results[Guarantee.readYourWrites.rawValue].metrics += [
@@ -105,11 +110,26 @@ struct SessionGuaranteeCheck {
             let here = RegionalKey(key: operation.key, region: UInt16(operation.region))
             let anywhere = RegionalKey(key: operation.key, region: 256)
             if event.rank == operation.invoked {
-                before[event.row] = (states[here] ?? SessionState(), states[anywhere] ?? SessionState())
+                before[event.row] = (
+                    states[here] ?? SessionState(), states[anywhere] ?? SessionState()
+                )
             } else if let known = before.removeValue(forKey: event.row) {
-                self.checkOperation(row: event.row, operation, local: known.here, global: known.anywhere)
-                self.updateSession(row: event.row, operation: operation, in: &states[here, default: SessionState()])
-                self.updateSession(row: event.row, operation: operation, in: &states[anywhere, default: SessionState()])
+                self.checkOperation(
+                    row: event.row,
+                    operation,
+                    local: known.here,
+                    global: known.anywhere
+                )
+                self.updateSession(
+                    row: event.row,
+                    operation: operation,
+                    in: &states[here, default: SessionState()]
+                )
+                self.updateSession(
+                    row: event.row,
+                    operation: operation,
+                    in: &states[anywhere, default: SessionState()]
+                )
             }
         }
     }
@@ -119,15 +139,21 @@ struct SessionGuaranteeCheck {
         return operation.seen.name.flatMap { self.history.timestamp(of: $0) }
     }
 
-    private func updateSession(row: UInt32, operation: HistoryOperation, in past: inout SessionState) {
-        if let timestamp = self.observedTimestamp(operation), past.read.map({ $0.timestamp < timestamp }) ?? true {
-            past.read = HighWaterMark(timestamp: timestamp, row: row)
+    private func updateSession(
+        row: UInt32,
+        operation: HistoryOperation,
+        in past: inout SessionState
+    ) {
+        if let timestamp = self.observedTimestamp(operation),
+            past.read.map({ $0.timestamp < timestamp }) ?? true
+        {
+            past.read = NewestTimestampSeen(timestamp: timestamp, row: row)
         }
         guard operation.kind.isWrite, operation.outcome == .ok else { return }
         past.last = row
         guard let timestamp = self.history.timestamp(of: operation) else { return }
         if past.written.map({ $0.timestamp < timestamp }) ?? true {
-            past.written = HighWaterMark(timestamp: timestamp, row: row)
+            past.written = NewestTimestampSeen(timestamp: timestamp, row: row)
         }
     }
 
@@ -142,11 +168,23 @@ struct SessionGuaranteeCheck {
         if operation.kind == .get || operation.outcome == .conditionFailed {
             guard operation.seen != .unknown else { return }
             let isStrong = operation.kind != .get || operation.isConsistent
-            self.checkRead(.readYourWrites, row: row, local: here.written, global: anywhere.written, isStrong: isStrong)
-            self.checkRead(.monotonicReads, row: row, local: here.read, global: anywhere.read, isStrong: isStrong)
-            self.countOverwrite(seenBy: operation, session: anywhere)
+            self.checkRead(
+                .readYourWrites,
+                row: row,
+                local: here.written,
+                global: anywhere.written,
+                isStrong: isStrong
+            )
+            self.checkRead(
+                .monotonicReads,
+                row: row,
+                local: here.read,
+                global: anywhere.read,
+                isStrong: isStrong
+            )
+            self.countOverwrittenOwnWrite(seenBy: operation, session: anywhere)
         } else if operation.outcome == .ok, let timestamp = self.history.timestamp(of: operation) {
-            let pairs: [(Guarantee, HighWaterMark?, HighWaterMark?)] = [
+            let pairs: [(Guarantee, NewestTimestampSeen?, NewestTimestampSeen?)] = [
                 (.monotonicWrites, here.written, anywhere.written),
                 (.writesFollowReads, here.read, anywhere.read),
             ]
@@ -164,8 +202,8 @@ struct SessionGuaranteeCheck {
     private mutating func checkRead(
         _ guarantee: Guarantee,
         row: UInt32,
-        local here: HighWaterMark?,
-        global anywhere: HighWaterMark?,
+        local here: NewestTimestampSeen?,
+        global anywhere: NewestTimestampSeen?,
         isStrong: Bool
     ) {
         self.results[guarantee.rawValue].checkedCount += 1
@@ -177,7 +215,7 @@ struct SessionGuaranteeCheck {
     }
 
     /// Whether a read returned a version older than the bound.
-    private mutating func isReadOlder(_ row: UInt32, than bound: HighWaterMark) -> Bool {
+    private mutating func isReadOlder(_ row: UInt32, than bound: NewestTimestampSeen) -> Bool {
         let operation = self.history.operationAtRow(row)
         if let timestamp = self.observedTimestamp(operation) { return timestamp < bound.timestamp }
         guard operation.seen == .nothing else {
@@ -188,7 +226,10 @@ struct SessionGuaranteeCheck {
         return !self.deletes.canExplainAbsence(in: operation, after: bound.timestamp)
     }
 
-    private mutating func countOverwrite(seenBy operation: HistoryOperation, session past: SessionState) {
+    private mutating func countOverwrittenOwnWrite(
+        seenBy operation: HistoryOperation,
+        session past: SessionState
+    ) {
         guard let last = past.last else { return }
         let own = self.history.operationAtRow(last)
         let isOwn: Bool =
@@ -197,12 +238,17 @@ struct SessionGuaranteeCheck {
             case .nothing: own.kind == .delete
             case .unknown: true
             }
-        guard !isOwn, let seen = self.observedTimestamp(operation), let mine = self.history.timestamp(of: own)
+        guard !isOwn, let seen = self.observedTimestamp(operation),
+            let mine = self.history.timestamp(of: own)
         else { return }
         if seen > mine { self.overwritten += 1 }
     }
 
-    private mutating func recordPermittedAnomaly(_ guarantee: Guarantee, row: UInt32, bound: HighWaterMark) {
+    private mutating func recordPermittedAnomaly(
+        _ guarantee: Guarantee,
+        row: UInt32,
+        bound: NewestTimestampSeen
+    ) {
         if self.isStrict {
             self.recordViolation(guarantee, row: row, bound: bound)
         } else {
@@ -210,7 +256,11 @@ struct SessionGuaranteeCheck {
         }
     }
 
-    private mutating func recordViolation(_ guarantee: Guarantee, row: UInt32, bound: HighWaterMark) {
+    private mutating func recordViolation(
+        _ guarantee: Guarantee,
+        row: UInt32,
+        bound: NewestTimestampSeen
+    ) {
         let history = self.history
         let operation = history.operationAtRow(row)
         let seen = self.observedTimestamp(operation) ?? operation.timestamp

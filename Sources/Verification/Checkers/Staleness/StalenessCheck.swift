@@ -36,7 +36,9 @@ struct StalenessCheck {
                 sorted[min(sorted.count - 1, (sorted.count * share + 99) / 100 - 1)]
             }
             let shares = [("p50", 50), ("p90", 90), ("p99", 99), ("max", 100)]
-            return [CheckMetric("\(name) reads", spans.count), CheckMetric("\(name) stale", self.stale)]
+            return [
+                CheckMetric("\(name) reads", spans.count), CheckMetric("\(name) stale", self.stale),
+            ]
                 + shares.map { CheckMetric("\(name) \($0)", nanoseconds: at(spans, $1)) }
                 + shares.map { CheckMetric("\(name) versions \($0)", Int(at(versions, $1))) }
         }
@@ -51,7 +53,9 @@ struct StalenessCheck {
     mutating func run() -> CheckResult {
         for key in 0..<self.history.keyCount { self.measureStaleness(ofKey: key) }
         self.result.checkedCount = self.strong.spans.count + self.eventual.spans.count
-        self.result.metrics = self.strong.makeMetrics(prefix: "strong") + self.eventual.makeMetrics(prefix: "eventual")
+        self.result.metrics =
+            self.strong.makeMetrics(prefix: "strong")
+            + self.eventual.makeMetrics(prefix: "eventual")
         if self.skipped > 0 {
             self.result.metrics.append(CheckMetric("reads of unknown versions", self.skipped))
         }
@@ -80,21 +84,28 @@ struct StalenessCheck {
         for event in events {
             let operation = operations[Int(event.row)]
             if event.isRead {
-                self.measureRead(row: event.row, operation, timestamps: timestamps, newer: newer)
+                self.measureReadStaleness(
+                    row: event.row,
+                    operation,
+                    timestamps: timestamps,
+                    newer: newer
+                )
             } else if let timestamp = self.history.timestamp(of: operation) {
                 newer.addWrite(event.row, at: timestamps.partitionPoint { $0 < timestamp })
             }
         }
     }
 
-    private mutating func measureRead(
+    private mutating func measureReadStaleness(
         row: UInt32,
         _ read: HistoryOperation,
         timestamps: [HistoryTimestamp],
         newer: NewerWriteCounter
     ) {
         var position = timestamps.count
-        if let timestamp = read.timestamp ?? read.seen.name.flatMap({ self.history.timestamp(of: $0) }) {
+        if let timestamp = read.timestamp
+            ?? read.seen.name.flatMap({ self.history.timestamp(of: $0) })
+        {
             position = timestamps.partitionPoint { $0 <= timestamp }
         } else if read.seen == .nothing {
             if let freshest = self.deletes.newestDeleteTimestamp(before: read) {
@@ -109,7 +120,7 @@ struct StalenessCheck {
         if count > 0 {
             let acknowledged = self.history.operationAtRow(first).returnedAt
             span = max(1, read.invokedAt - min(read.invokedAt, acknowledged))
-            self.checkLimit(row: row, staleness: span, write: first)
+            self.checkStalenessLimit(row: row, staleness: span, write: first)
         }
         if read.isConsistent {
             self.strong.addSample(staleness: span, versions: count)
@@ -119,7 +130,7 @@ struct StalenessCheck {
     }
 
     /// The stalest read is the counterexample.
-    private mutating func checkLimit(row: UInt32, staleness span: UInt64, write: UInt32) {
+    private mutating func checkStalenessLimit(row: UInt32, staleness span: UInt64, write: UInt32) {
         guard let limit = self.limit, span > limit else { return }
         self.result.violations += 1
         guard span > self.longest else { return }
@@ -129,7 +140,10 @@ struct StalenessCheck {
         self.result.verdict = .invalid(
             Counterexample(
                 "\(self.history.names.displayName(read.key)): a read is \(micros) µs behind",
-                [self.history.describeOperation(self.history.operationAtRow(write)), self.history.describeOperation(read)]
+                [
+                    self.history.describeOperation(self.history.operationAtRow(write)),
+                    self.history.describeOperation(read),
+                ]
             )
         )
     }

@@ -7,7 +7,12 @@ struct CycleExplanation {
     private let cycle: [Int]
     private let edges: [DependencyList.Edge]
 
-    init(_ history: HistoryIndex, _ transactions: RegionTransactions, _ cycle: [Int], _ edges: [DependencyList.Edge]) {
+    init(
+        _ history: HistoryIndex,
+        _ transactions: RegionTransactions,
+        _ cycle: [Int],
+        _ edges: [DependencyList.Edge]
+    ) {
         self.history = history
         self.transactions = transactions
         // Start with the transaction that began first.
@@ -32,13 +37,15 @@ struct CycleExplanation {
         }
         let before = self.edges[(index + self.edges.count - 1) % self.edges.count]
         let keys = [before, self.edges[index]].filter { $0.kind != .realTime }.map(\.key)
-        let parts = Set(keys).sorted().compactMap { self.findOperation(transaction: index, key: $0) }
+        let parts = Set(keys).sorted().compactMap {
+            self.findOperation(transaction: index, key: $0)
+        }
         let others = Int(transaction.partCount) - parts.count
         let rest = others > 0 ? "; and \(others) more" : ""
         let first = self.history.operationAtRow(transaction.row)
         let span = self.history.formatInterval(from: first.invokedAt, until: first.returnedAt)
         return "\(self.transactionLabel(at: index)) \(span) client \(first.client): "
-            + parts.map { self.history.describeWithoutTimes($0) }.joined(separator: "; ") + rest
+            + parts.map { self.history.describeTransactionItem($0) }.joined(separator: "; ") + rest
     }
 
     private func findOperation(transaction index: Int, key: Int) -> HistoryOperation? {
@@ -57,14 +64,17 @@ struct CycleExplanation {
         let why: String
         switch edge.kind {
         case .writeWrite:
-            why = "\(self.describeVersion(yours)) is a newer version of \(item) than \(self.describeVersion(mine))"
+            why =
+                "\(self.describeVersion(yours)) is a newer version of \(item) than \(self.describeVersion(mine))"
         case .writeRead:
             let isOwn = yours?.seen.name.map { $0 == mine?.write } ?? (mine?.kind == .delete)
             why =
                 "\(other) saw \(self.describeReadValue(of: yours)) in \(item), "
-                + (isOwn ? "as written by \(one)" : "which came after \(self.describeVersion(mine))")
+                + (isOwn
+                    ? "as written by \(one)" : "which came after \(self.describeVersion(mine))")
         case .readWrite:
-            why = "\(one) saw \(self.describeReadValue(of: mine)) in \(item), before \(other) changed it"
+            why =
+                "\(one) saw \(self.describeReadValue(of: mine)) in \(item), before \(other) changed it"
         case .realTime: why = "\(one) finished before \(other) began"
         }
         return "\(one) comes before \(other): \(why)"
@@ -86,12 +96,12 @@ struct CycleExplanation {
 
 extension HistoryIndex {
     /// A part of a transaction by its item, without its times.
-    func describeWithoutTimes(_ operation: HistoryOperation) -> String {
+    func describeTransactionItem(_ operation: HistoryOperation) -> String {
         "\(self.names.displayName(operation.key)) \(self.requestAndResponseText(operation))"
     }
 
     /// An operation with its item.
-    func describeWithKey(_ operation: HistoryOperation) -> String {
+    func describeOperationWithKey(_ operation: HistoryOperation) -> String {
         "\(self.names.displayName(operation.key)): \(self.describeOperation(operation))"
     }
 }

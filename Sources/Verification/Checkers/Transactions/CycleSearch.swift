@@ -32,8 +32,10 @@ struct CycleSearch {
     }
 
     /// Returns the components among some nodes, using edge kinds up to `limit`.
-    mutating func findStrongComponents(among nodes: [UInt32], upTo limit: DependencyKind) -> [[UInt32]] {
-        self.restrict(toNodes: nodes)
+    mutating func findStrongComponents(among nodes: [UInt32], upTo limit: DependencyKind)
+        -> [[UInt32]]
+    {
+        self.restrictSearch(toNodes: nodes)
         var found: [[UInt32]] = []
         var count: UInt32 = 0
         var stack: [UInt32] = []
@@ -49,7 +51,11 @@ struct CycleSearch {
                     calls.append((node, self.graph.edges(from: Int(node)).lowerBound))
                 }
                 guard let call = calls.last else { break }
-                entered = self.nextUnvisited(from: call.node, cursor: &calls[calls.count - 1].next, upTo: limit)
+                entered = self.nextUnvisited(
+                    from: call.node,
+                    cursor: &calls[calls.count - 1].next,
+                    upTo: limit
+                )
                 guard entered == nil else { continue }
                 calls.removeLast()
                 let node = Int(call.node)
@@ -65,7 +71,7 @@ struct CycleSearch {
     }
 
     /// Restricts the search to these nodes and marks them unvisited.
-    private mutating func restrict(toNodes nodes: [UInt32]) {
+    private mutating func restrictSearch(toNodes nodes: [UInt32]) {
         self.groupCount += 1
         for node in nodes {
             self.groups[Int(node)] = self.groupCount
@@ -74,7 +80,11 @@ struct CycleSearch {
     }
 
     /// The next node to enter from this one; nil when all of its edges are done.
-    private mutating func nextUnvisited(from node: UInt32, cursor next: inout Int, upTo limit: DependencyKind) -> UInt32? {
+    private mutating func nextUnvisited(
+        from node: UInt32,
+        cursor next: inout Int,
+        upTo limit: DependencyKind
+    ) -> UInt32? {
         let end = self.graph.edges(from: Int(node)).upperBound
         while next < end {
             let edge = self.graph.edges[next]
@@ -128,7 +138,7 @@ struct CycleSearch {
         upTo limit: DependencyKind,
         stepsMax: Int
     ) -> [CycleStep] {
-        self.restrict(toNodes: component)
+        self.restrictSearch(toNodes: component)
         if self.arrivals.isEmpty {
             let none = DependencyList.Edge(to: 0, .realTime, 0)
             self.arrivals = [DependencyList.Edge](repeating: none, count: self.graph.nodeCount)
@@ -138,7 +148,9 @@ struct CycleSearch {
         for start in component where Int(start) < self.graph.transactionCount {
             guard best.isEmpty || best.count > 2 && self.steps < end else { break }
             let lengthMax = best.isEmpty ? Int.max : best.count - 1
-            if let cycle = self.findCycle(from: start, upTo: limit, lengthMax: lengthMax) { best = cycle }
+            if let cycle = self.findCycle(from: start, upTo: limit, lengthMax: lengthMax) {
+                best = cycle
+            }
         }
         return best
     }
@@ -170,7 +182,7 @@ struct CycleSearch {
                     guard edge.kind <= limit, self.groups[target] == self.groupCount else {
                         continue
                     }
-                    let shorter = self.shortcutEdge(past: node, edge)
+                    let shorter = self.edgeBypassing(node: node, outgoingEdge: edge)
                     let before = shorter == nil ? node : self.lowLink[Int(node)]
                     let arrival = shorter ?? edge
                     if edge.target == start {
@@ -196,7 +208,9 @@ struct CycleSearch {
     }
 
     /// Returns an edge that bypasses this node, if both of its edges concern the same item.
-    private func shortcutEdge(past node: UInt32, _ edge: DependencyList.Edge) -> DependencyList.Edge? {
+    private func edgeBypassing(node: UInt32, outgoingEdge edge: DependencyList.Edge)
+        -> DependencyList.Edge?
+    {
         let arrival = self.arrivals[Int(node)]
         guard arrival.key == edge.key else { return nil }
         if arrival.kind == .writeWrite, edge.kind == .writeRead { return edge }
@@ -205,7 +219,11 @@ struct CycleSearch {
     }
 
     /// Returns the path from `start` to `end`, closed by an edge back to `start`.
-    private func reconstructCycle(from start: UInt32, to end: UInt32, closedBy last: DependencyList.Edge) -> [CycleStep] {
+    private func reconstructCycle(
+        from start: UInt32,
+        to end: UInt32,
+        closedBy last: DependencyList.Edge
+    ) -> [CycleStep] {
         var hops: [CycleStep] = []
         var node = end
         var outgoing = last

@@ -68,19 +68,34 @@ struct DependencyBuilder {
     }
 
     /// Adds one item's dependencies; set `hasRemoteWrites` if other regions may have written it.
-    mutating func addItemDependencies(_ key: Int, during incarnation: RegionIncarnation, hasRemoteWrites: Bool) {
+    mutating func addItemDependencies(
+        _ key: Int,
+        during incarnation: RegionIncarnation,
+        hasRemoteWrites: Bool
+    ) {
         self.steps += incarnation.rows.count
         for row in incarnation.rows {
-            guard let write = self.history.operationAtRow(row).write, self.history.isWriteIDReused(write) else {
+            guard let write = self.history.operationAtRow(row).write,
+                self.history.isWriteIDReused(write)
+            else {
                 continue
             }
-            return self.markInconclusive(key: key, reason: "two operations write \(self.history.names.displayName(write))")
+            return self.markInconclusive(
+                key: key,
+                reason: "two operations write \(self.history.names.displayName(write))"
+            )
         }
         self.key = key
         self.hasRemoteWrites = hasRemoteWrites || incarnation.partition != nil
         self.isOrderUndetermined = false
         self.absences = nil
-        self.order.build(key: key, region: self.region, incarnation: incarnation, hasRemoteWrites: self.hasRemoteWrites, transactions: &self.transactions)
+        self.order.build(
+            key: key,
+            region: self.region,
+            incarnation: incarnation,
+            hasRemoteWrites: self.hasRemoteWrites,
+            transactions: &self.transactions
+        )
         self.addVersionDependencies()
         let hasLines = self.history.applied[key].contains {
             self.history.appliedRecord($0).region == self.region
@@ -88,10 +103,16 @@ struct DependencyBuilder {
         for row in incarnation.rows {
             let operation = self.history.operationAtRow(row)
             guard let node = self.transactions[row] else {
-                if self.outcomes.mayHaveCommittedUnseen(operation) { self.isOrderUndetermined = true }
+                if self.outcomes.mayBeUnobservedCommit(operation) {
+                    self.isOrderUndetermined = true
+                }
                 continue
             }
-            self.addReadDependencies(for: node, observed: self.observedVersion(of: operation), operation: operation)
+            self.addReadDependencies(
+                for: node,
+                observed: self.observedVersion(of: operation),
+                operation: operation
+            )
             // A delete without a recorded version still took effect.
             guard operation.isInTransaction, self.isUnmatchedDelete(operation) else { continue }
             self.isOrderUndetermined = true
@@ -115,13 +136,18 @@ struct DependencyBuilder {
 
     private mutating func markPositionUnknown(of write: InternedWriteID?) {
         let name = write.map { self.history.names.displayName($0) } ?? "a version"
-        self.markInconclusive(key: self.key, reason: "the position of \(name) in the version order is unknown")
+        self.markInconclusive(
+            key: self.key,
+            reason: "the position of \(name) in the version order is unknown"
+        )
     }
 
-    private func writerTransaction(of version: Int) -> Int { self.order.versions[version].transaction }
+    private func writerTransaction(of version: Int) -> Int {
+        self.order.versions[version].transaction
+    }
 
     /// Returns the end of the chain, or of the ordered prefix, that contains a version.
-    private func chainEnd(containing version: Int) -> Int {
+    private func versionChainEnd(containing version: Int) -> Int {
         guard version >= self.order.orderedCount else { return self.order.orderedCount }
         let next = self.order.chains.partitionPoint { $0 <= version }
         return next < self.order.chains.count ? self.order.chains[next] : self.order.versions.count
@@ -130,8 +156,13 @@ struct DependencyBuilder {
     private mutating func addVersionDependencies() {
         self.steps += self.order.versions.count
         for version in self.order.versions.indices.dropLast()
-        where version + 1 < self.chainEnd(containing: version) {
-            self.dependencies.addEdge(from: self.writerTransaction(of: version), to: self.writerTransaction(of: version + 1), .writeWrite, key: self.key)
+        where version + 1 < self.versionChainEnd(containing: version) {
+            self.dependencies.addEdge(
+                from: self.writerTransaction(of: version),
+                to: self.writerTransaction(of: version + 1),
+                .writeWrite,
+                key: self.key
+            )
         }
     }
 
@@ -145,7 +176,7 @@ struct DependencyBuilder {
     /// observed.
     ///
     /// A leader may sweep a version that it has only proposed.
-    private func requiresUnseenVersion(_ operation: HistoryOperation) -> Bool {
+    private func isConditionOnUnseenVersion(_ operation: HistoryOperation) -> Bool {
         guard operation.outcome == .open, case .previous(let write) = operation.condition
         else { return false }
         return self.order.versionIndex(of: write) == nil && !self.outcomes.wasWriteObserved(write)
@@ -181,20 +212,41 @@ struct DependencyBuilder {
         return .unknown
     }
 
-    private mutating func addReadDependencies(for node: Int, observed observation: ObservedVersion, operation: HistoryOperation) {
+    private mutating func addReadDependencies(
+        for node: Int,
+        observed observation: ObservedVersion,
+        operation: HistoryOperation
+    ) {
         switch observation {
         case .unknown: break
         case .before(let next):
             guard next < self.order.orderedCount else { return }
-            self.dependencies.addEdge(from: node, to: self.writerTransaction(of: next), .readWrite, key: self.key)
+            self.dependencies.addEdge(
+                from: node,
+                to: self.writerTransaction(of: next),
+                .readWrite,
+                key: self.key
+            )
         case .version(let version):
             let next = version + 1
-            let hasNext = next < self.chainEnd(containing: version)
+            let hasNext = next < self.versionChainEnd(containing: version)
             // The writer of the next version already depends on this one.
             if !hasNext || self.writerTransaction(of: next) != node {
-                self.dependencies.addEdge(from: self.writerTransaction(of: version), to: node, .writeRead, key: self.key)
+                self.dependencies.addEdge(
+                    from: self.writerTransaction(of: version),
+                    to: node,
+                    .writeRead,
+                    key: self.key
+                )
             }
-            if hasNext { self.dependencies.addEdge(from: node, to: self.writerTransaction(of: next), .readWrite, key: self.key) }
+            if hasNext {
+                self.dependencies.addEdge(
+                    from: node,
+                    to: self.writerTransaction(of: next),
+                    .readWrite,
+                    key: self.key
+                )
+            }
         case .nothing:
             // Another region's delete may have come at any time.
             guard !self.hasRemoteWrites else { return }
@@ -206,35 +258,65 @@ struct DependencyBuilder {
     /// Adds dependencies for a transaction that saw no item and itself wrote version `own`.
     private mutating func addAbsenceDependencies(for node: Int, ownVersion: Int?) {
         let versions = self.order.versions
-        if let ownVersion, ownVersion < self.order.orderedCount, ownVersion == 0 || versions[ownVersion - 1].isDelete { return }
-        guard self.order.firstUnmatchedAt == .max || self.order.firstUnmatchedAt > self.transactions.all[node].ends else {
+        if let ownVersion, ownVersion < self.order.orderedCount,
+            ownVersion == 0 || versions[ownVersion - 1].isDelete
+        {
+            return
+        }
+        guard
+            self.order.firstUnmatchedAt == .max
+                || self.order.firstUnmatchedAt > self.transactions.all[node].ends
+        else {
             self.isOrderUndetermined = true
             return
         }
-        guard self.order.chains.isEmpty else { return self.orderBeforeFirstWrites(node) }
+        guard self.order.chains.isEmpty else { return self.orderAbsentReadBeforeWrites(node) }
         let absences = self.absences ?? ItemAbsenceIntervals(self.order, self.transactions)
         self.absences = absences
         var (first, last) = absences.possibleGaps(for: self.transactions.all[node])
-        if let ownVersion { last = min(last, absences.gaps.partitionPoint { $0.end <= ownVersion } - 1) }
+        if let ownVersion {
+            last = min(last, absences.gaps.partitionPoint { $0.end <= ownVersion } - 1)
+        }
         guard last >= 0 else { return }
         let end = absences.gaps[last].end
-        if end < self.order.orderedCount { self.dependencies.addEdge(from: node, to: self.writerTransaction(of: end), .readWrite, key: self.key) }
+        if end < self.order.orderedCount {
+            self.dependencies.addEdge(
+                from: node,
+                to: self.writerTransaction(of: end),
+                .readWrite,
+                key: self.key
+            )
+        }
         // If real time allows no gap, the edge added above has closed a cycle.
         first = min(first, last)
         let start = absences.gaps[first].start
-        if start >= 0 { self.dependencies.addEdge(from: self.writerTransaction(of: start), to: node, .writeRead, key: self.key) }
+        if start >= 0 {
+            self.dependencies.addEdge(
+                from: self.writerTransaction(of: start),
+                to: node,
+                .writeRead,
+                key: self.key
+            )
+        }
         if first < last { self.isOrderUndetermined = true }
     }
 
     /// Orders a read of an absent item before all versions, if the item was never deleted.
-    private mutating func orderBeforeFirstWrites(_ node: Int) {
+    private mutating func orderAbsentReadBeforeWrites(_ node: Int) {
         guard !self.order.hasDeletes else {
             self.isOrderUndetermined = true
             return
         }
         // Two are enough to show that both cannot have been first.
         let heads = (self.order.orderedCount > 0 ? [0] : []) + self.order.chains
-        for head in heads.prefix(2) { self.dependencies.addEdge(from: node, to: self.writerTransaction(of: head), .readWrite, key: self.key) }
+        for head in heads.prefix(2) {
+            self.dependencies.addEdge(
+                from: node,
+                to: self.writerTransaction(of: head),
+                .readWrite,
+                key: self.key
+            )
+        }
     }
 
     // MARK: Undetermined orders
@@ -252,11 +334,24 @@ struct DependencyBuilder {
             let own = operation.write.flatMap { self.order.versionIndex(of: $0) }
             let isVague = self.isUnmatchedDelete(operation)
             // Skip the delete: an order in which it never happened is also valid.
-            if isVague, !operation.isInTransaction, self.requiresUnseenVersion(operation) { continue }
-            let isOptional = isVague && !operation.isInTransaction || self.outcomes.mayHaveCommittedUnseen(operation)
-            guard let node = self.transactions[row] ?? (isOptional ? self.transactions.addOptionalTransaction(row: row, operation: operation) : nil)
+            if isVague, !operation.isInTransaction, self.isConditionOnUnseenVersion(operation) {
+                continue
+            }
+            let isOptional =
+                isVague && !operation.isInTransaction
+                || self.outcomes.mayBeUnobservedCommit(operation)
+            guard
+                let node = self.transactions[row]
+                    ?? (isOptional
+                        ? self.transactions.addOptionalTransaction(row: row, operation: operation)
+                        : nil)
             else { continue }
-            var access = TransactionItemAccess(transaction: UInt32(node), item: item, requiredState: .any, result: .any)
+            var access = TransactionItemAccess(
+                transaction: UInt32(node),
+                item: item,
+                requiredState: .any,
+                result: .any
+            )
             switch self.observedVersion(of: operation) {
             case .unknown, .before: access.waitsForReaders = operation.kind.isWrite
             case .version(let version): access.requiredState = left(self.order, version)

@@ -12,7 +12,7 @@ struct SerialOrderSearch {
     private let graph: SerializationGraph
     private let transactions: [TransactionNode]
     private let accesses: [TransactionItemAccess]
-    private let byTransaction: GroupedRows
+    private let byTransaction: RowIndexesByGroup
     private let stepsMax: Int
     private(set) var steps = 0
 
@@ -49,18 +49,27 @@ struct SerialOrderSearch {
     private var constrained: [UInt32: [UInt32]] = [:]
 
     /// With `mayHoldItems`, items may have been there before the history began.
-    init(_ graph: SerializationGraph, _ builder: DependencyBuilder, mayHoldItems: Bool, stepsMax: Int) {
+    init(
+        _ graph: SerializationGraph,
+        _ builder: DependencyBuilder,
+        mayHoldItems: Bool,
+        stepsMax: Int
+    ) {
         let accesses = builder.accesses
         let itemCount = builder.openItems.count
         self.graph = graph
         self.transactions = builder.transactions.all
         self.accesses = accesses
-        self.byTransaction = GroupedRows(rows: accesses.count, groups: graph.transactionCount) { Int(accesses[$0].transaction) }
+        self.byTransaction = RowIndexesByGroup(rows: accesses.count, groups: graph.transactionCount)
+        { Int(accesses[$0].transaction) }
         self.stepsMax = max(stepsMax, graph.edges.count * 4)
         self.pendingPredecessors = [UInt32](repeating: 0, count: graph.nodeCount)
         self.isDone = [Bool](repeating: false, count: graph.nodeCount)
         self.remaining = graph.nodeCount - builder.transactions.all.count { $0.isOptional }
-        self.states = [TransactionItemAccess.ItemState](repeating: mayHoldItems ? .any : .nothing, count: itemCount)
+        self.states = [TransactionItemAccess.ItemState](
+            repeating: mayHoldItems ? .any : .nothing,
+            count: itemCount
+        )
         self.changes = [[ItemUndoRecord]](repeating: [], count: itemCount)
         self.waiting = [[UInt32]](repeating: [], count: itemCount)
         self.pendingReaders = [Int32](repeating: 0, count: Int(builder.versionCount))
@@ -75,9 +84,13 @@ struct SerialOrderSearch {
         for (includingOptional, end) in [(false, self.stepsMax / 2), (true, self.stepsMax)] {
             self.tried = [[]]
             repeat {
-                while self.steps < end, let node = self.ready.dequeue() { self.executeTransaction(node) }
+                while self.steps < end, let node = self.ready.dequeue() {
+                    self.executeTransaction(node)
+                }
                 if self.remaining == 0 { return nil }
-            } while self.steps < end && (self.addConstraint(includingOptional: includingOptional) || self.dropLastConstraint())
+            } while self.steps < end
+                && (self.addConstraint(includingOptional: includingOptional)
+                    || self.dropLastConstraint())
             while self.dropLastConstraint() {}
         }
         return self.waiting.firstIndex { $0.contains { self.isReady($0) } } ?? 0
@@ -96,7 +109,11 @@ struct SerialOrderSearch {
                 self.accesses[Int($0)].result == .any
             }
             let transaction = self.transactions[Int(node)]
-            if transaction.isOptional { likely = .max } else if !leavesAll { likely = transaction.estimatedCommit }
+            if transaction.isOptional {
+                likely = .max
+            } else if !leavesAll {
+                likely = transaction.estimatedCommit
+            }
         }
         self.ready.enqueue(node, priority: likely)
     }
@@ -137,21 +154,30 @@ struct SerialOrderSearch {
     private func unsatisfiedAccess(_ node: UInt32) -> TransactionItemAccess? {
         for row in self.itemAccesses(of: node) {
             let access = self.accesses[Int(row)]
-            if !self.isState(self.states[Int(access.item)], validFor: access) { return access }
+            if !self.itemStateAllowsAccess(self.states[Int(access.item)], validFor: access) {
+                return access
+            }
         }
         return nil
     }
 
-    private func isState(_ state: TransactionItemAccess.ItemState, validFor: TransactionItemAccess) -> Bool {
+    private func itemStateAllowsAccess(
+        _ state: TransactionItemAccess.ItemState,
+        validFor: TransactionItemAccess
+    ) -> Bool {
         if validFor.waitsForReaders, case .version(let version) = state {
-            let isOwn = validFor.requiredState == state && !self.isOptionalTransaction(validFor.transaction)
+            let isOwn =
+                validFor.requiredState == state && !self.isOptionalTransaction(validFor.transaction)
             guard self.pendingReaders[Int(version)] <= (isOwn ? 1 : 0) else { return false }
         }
         return validFor.requiredState == .any || state == .any || state == validFor.requiredState
     }
 
-    private mutating func adjustPendingReaders(for access: TransactionItemAccess, by change: Int32) {
-        guard case .version(let version) = access.requiredState, !self.isOptionalTransaction(access.transaction) else { return }
+    private mutating func adjustPendingReaders(for access: TransactionItemAccess, by change: Int32)
+    {
+        guard case .version(let version) = access.requiredState,
+            !self.isOptionalTransaction(access.transaction)
+        else { return }
         self.pendingReaders[Int(version)] += change
     }
 
@@ -179,7 +205,7 @@ struct SerialOrderSearch {
     // MARK: Constraints
 
     /// Undoes everything that was executed from this position on.
-    private mutating func rewind(to position: Int) {
+    private mutating func undoTransactions(from position: Int) {
         let taken = self.executed[position...]
         for node in taken.reversed() {
             self.isDone[Int(node)] = false
@@ -188,14 +214,18 @@ struct SerialOrderSearch {
                 self.steps += 1
                 self.pendingPredecessors[Int(self.graph.edges[edge].target)] += 1
             }
-            for transaction in self.constrained[node] ?? [] { self.pendingPredecessors[Int(transaction)] += 1 }
+            for transaction in self.constrained[node] ?? [] {
+                self.pendingPredecessors[Int(transaction)] += 1
+            }
             for row in self.itemAccesses(of: node) {
                 self.adjustPendingReaders(for: self.accesses[Int(row)], by: 1)
             }
         }
         self.executed.removeSubrange(position...)
         for node in taken {
-            for row in self.itemAccesses(of: node) { self.undoItemChanges(Int(self.accesses[Int(row)].item)) }
+            for row in self.itemAccesses(of: node) {
+                self.undoItemChanges(Int(self.accesses[Int(row)].item))
+            }
         }
         for node in taken { self.enqueueIfReady(node) }
         for index in self.constraints.indices {
@@ -216,7 +246,9 @@ struct SerialOrderSearch {
         for isOptional in includingOptional ? [false, true] : [false] {
             for item in self.waiting.indices {
                 for transaction in self.waiting[item]
-                where self.isReady(transaction) && self.isOptionalTransaction(transaction) == isOptional {
+                where self.isReady(transaction)
+                    && self.isOptionalTransaction(transaction) == isOptional
+                {
                     if self.addConstraint(for: transaction) { return true }
                 }
             }
@@ -228,14 +260,17 @@ struct SerialOrderSearch {
         self.steps += 1
         guard let access = self.unsatisfiedAccess(transaction),
             let change = self.changes[Int(access.item)].last(where: {
-                self.isState($0.before, validFor: access)
+                self.itemStateAllowsAccess($0.before, validFor: access)
             })
         else { return false }
-        let constraint = OrderingConstraint(transaction: transaction, overwriter: self.executed[change.position])
+        let constraint = OrderingConstraint(
+            transaction: transaction,
+            overwriter: self.executed[change.position]
+        )
         guard !self.tried[self.constraints.count].contains(constraint) else { return false }
         self.tried[self.constraints.count].append(constraint)
         self.tried.append([])
-        self.rewind(to: change.position)
+        self.undoTransactions(from: change.position)
         self.constraints.append((constraint, change.position))
         self.constrained[transaction, default: []].append(constraint.overwriter)
         self.pendingPredecessors[Int(constraint.overwriter)] += 1
@@ -246,7 +281,7 @@ struct SerialOrderSearch {
     private mutating func dropLastConstraint() -> Bool {
         guard let (constraint, position) = self.constraints.popLast() else { return false }
         self.tried.removeLast()
-        self.rewind(to: position)
+        self.undoTransactions(from: position)
         self.constrained[constraint.transaction]?.removeAll { $0 == constraint.overwriter }
         self.releaseDependency(constraint.overwriter)
         return true

@@ -76,14 +76,19 @@ struct SerializationGraph {
     }
 
     /// Adds the time nodes and their edges, and returns the total number of nodes.
-    private static func addRealTimeEdges(_ transactions: [TransactionNode], to dependencies: inout DependencyList) -> Int {
+    private static func addRealTimeEdges(
+        _ transactions: [TransactionNode],
+        to dependencies: inout DependencyList
+    ) -> Int {
         // Each event packs a position, a transaction, and whether it ended there.
         var events: [UInt64] = []
         events.reserveCapacity(transactions.count * 2)
         for (number, transaction) in transactions.enumerated() {
             let number = UInt64(number) << 1
             if transaction.begins > 0 { events.append(UInt64(transaction.begins) << 32 | number) }
-            if transaction.ends != .max { events.append(UInt64(transaction.ends) << 32 | number | 1) }
+            if transaction.ends != .max {
+                events.append(UInt64(transaction.ends) << 32 | number | 1)
+            }
         }
         events.sort()
         var nodeCount = transactions.count
@@ -96,13 +101,19 @@ struct SerializationGraph {
                 continue
             }
             if !finished.isEmpty {
-                if let timeNode { dependencies.addEdge(from: timeNode, to: nodeCount, .realTime, key: 0) }
-                for transaction in finished { dependencies.addEdge(from: transaction, to: nodeCount, .realTime, key: 0) }
+                if let timeNode {
+                    dependencies.addEdge(from: timeNode, to: nodeCount, .realTime, key: 0)
+                }
+                for transaction in finished {
+                    dependencies.addEdge(from: transaction, to: nodeCount, .realTime, key: 0)
+                }
                 finished.removeAll(keepingCapacity: true)
                 timeNode = nodeCount
                 nodeCount += 1
             }
-            if let timeNode { dependencies.addEdge(from: timeNode, to: transaction, .realTime, key: 0) }
+            if let timeNode {
+                dependencies.addEdge(from: timeNode, to: transaction, .realTime, key: 0)
+            }
         }
         return nodeCount
     }

@@ -42,7 +42,9 @@ struct TransactionCheck {
             CheckMetric("cancelled", outcomes.statuses.count { $0 == .cancelled }),
             CheckMetric("single writes", self.writes), CheckMetric("steps", self.steps),
         ]
-        if let inconclusiveReason, self.result.verdict.isValid { self.result.verdict = .unknown(inconclusiveReason) }
+        if let inconclusiveReason, self.result.verdict.isValid {
+            self.result.verdict = .unknown(inconclusiveReason)
+        }
         return self.result
     }
 
@@ -54,7 +56,9 @@ struct TransactionCheck {
         var parts: [Int: [String]] = [:]
         for number in outcomes.torn { parts[number] = [] }
         for operation in self.history.evidence.operations where operation.isInTransaction {
-            parts[Int(operation.transaction)]?.append(self.history.describeWithKey(operation))
+            parts[Int(operation.transaction)]?.append(
+                self.history.describeOperationWithKey(operation)
+            )
         }
         for number in outcomes.torn {
             let text = "partial transaction: one part succeeded and another was rejected"
@@ -67,11 +71,21 @@ struct TransactionCheck {
         let history = self.history
         for reader in history.evidence.operations {
             guard let maker = self.findRejectedWrite(of: reader.seen) else { continue }
-            self.reportDirtyRead(of: reader.seen, writer: maker, witness: history.describeWithKey(reader))
+            self.reportDirtyRead(
+                of: reader.seen,
+                writer: maker,
+                witness: history.describeOperationWithKey(reader)
+            )
         }
         for record in history.evidence.applied where record.decision == .applied {
-            guard let maker = self.findRejectedWrite(of: record.write), maker.isInTransaction else { continue }
-            self.reportDirtyRead(of: record.write, writer: maker, witness: history.describeApply(record))
+            guard let maker = self.findRejectedWrite(of: record.write), maker.isInTransaction else {
+                continue
+            }
+            self.reportDirtyRead(
+                of: record.write,
+                writer: maker,
+                witness: history.describeApply(record)
+            )
         }
     }
 
@@ -83,11 +97,15 @@ struct TransactionCheck {
         return maker.isRejected ? maker : nil
     }
 
-    private mutating func reportDirtyRead(of seen: ObservedValue, writer maker: HistoryOperation, witness: String) {
+    private mutating func reportDirtyRead(
+        of seen: ObservedValue,
+        writer maker: HistoryOperation,
+        witness: String
+    ) {
         let what = maker.isInTransaction ? "its transaction was cancelled" : "it had failed"
         self.result.recordViolation(
             "dirty read: \(self.history.describeValue(seen)) was seen although \(what)",
-            details: [self.history.describeWithKey(maker), witness]
+            details: [self.history.describeOperationWithKey(maker), witness]
         )
     }
 
@@ -105,7 +123,12 @@ struct TransactionCheck {
         let components = search.findStrongComponents()
         for component in components.sorted(by: { $0.count < $1.count }).prefix(Self.reportedMax) {
             let cycle = search.findSimplestCycle(in: component, stepsMax: self.stepsMax)
-            self.reportCycle(cycle, graph: graph, transactions: builder.transactions, region: region)
+            self.reportCycle(
+                cycle,
+                graph: graph,
+                transactions: builder.transactions,
+                region: region
+            )
         }
         self.result.violations += max(0, components.count - Self.reportedMax)
         self.steps += builder.steps + search.steps
@@ -122,7 +145,8 @@ struct TransactionCheck {
             let key = self.history.formatKey(builder.openItems[item])
             let location = "\(key) in \(self.history.names.displayName(region: region))"
             self.inconclusiveReason =
-                self.inconclusiveReason ?? "\(location): the history allows too many version orders to check"
+                self.inconclusiveReason
+                ?? "\(location): the history allows too many version orders to check"
         }
         self.steps += orderSearch.steps
     }
@@ -132,7 +156,11 @@ struct TransactionCheck {
     }
 
     /// Adds a region's operations on an item, noting whether other regions wrote it.
-    private mutating func addItemDependencies(_ key: Int, in region: RegionRank, to builder: inout DependencyBuilder) {
+    private mutating func addItemDependencies(
+        _ key: Int,
+        in region: RegionRank,
+        to builder: inout DependencyBuilder
+    ) {
         var rows: [UInt32] = []
         var hasRemoteWrites = false
         for row in self.history.operations[key] {
@@ -164,9 +192,17 @@ struct TransactionCheck {
         region: RegionRank
     ) {
         let edges = graph.chooseEdgesToReport(for: cycle)
-        let explanation = CycleExplanation(self.history, transactions, cycle.map(\.transaction), edges)
+        let explanation = CycleExplanation(
+            self.history,
+            transactions,
+            cycle.map(\.transaction),
+            edges
+        )
         let location = self.history.names.displayName(region: region)
-        self.result.recordViolation("\(location): \(IsolationAnomaly(edges).text)", details: explanation.lines)
+        self.result.recordViolation(
+            "\(location): \(IsolationAnomaly(edges).text)",
+            details: explanation.lines
+        )
     }
 }
 
@@ -182,7 +218,8 @@ extension SerializationGraph {
         }
         if all.count == 2 {
             for edge in all[0] where edge.kind != .realTime {
-                guard let other = all[1].first(where: { $0.key == edge.key && $0.kind != .realTime })
+                guard
+                    let other = all[1].first(where: { $0.key == edge.key && $0.kind != .realTime })
                 else { continue }
                 return [edge, other]
             }

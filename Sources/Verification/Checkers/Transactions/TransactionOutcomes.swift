@@ -30,10 +30,15 @@ struct TransactionOutcomes {
         self.isTouched = [Bool](repeating: false, count: history.keyCount)
         self.seen = [Bool](repeating: false, count: history.names.writeCount)
         for operation in evidence.operations {
-            self.markObserved(operation.seen, timestamp: operation.kind == .get ? operation.timestamp : nil)
+            self.markObserved(
+                operation.seen,
+                timestamp: operation.kind == .get ? operation.timestamp : nil
+            )
         }
         for record in evidence.applied { self.markObserved(record.write, timestamp: nil) }
-        for state in evidence.finalStates { self.markObserved(state.write, timestamp: state.timestamp) }
+        for state in evidence.finalStates {
+            self.markObserved(state.write, timestamp: state.timestamp)
+        }
         self.inferOutcomes()
         for operation in evidence.operations where operation.isInTransaction {
             let outcome = self.statuses[Int(operation.transaction)]
@@ -46,7 +51,9 @@ struct TransactionOutcomes {
     private mutating func markObserved(_ observed: ObservedValue, timestamp: HistoryTimestamp?) {
         guard let write = observed.name else { return }
         self.seen[Int(write.number)] = true
-        if let timestamp, self.history.timestamp(of: write) == nil { self.timestamps[write] = timestamp }
+        if let timestamp, self.history.timestamp(of: write) == nil {
+            self.timestamps[write] = timestamp
+        }
     }
 
     /// Returns a version's timestamp from any source.
@@ -85,7 +92,7 @@ struct TransactionOutcomes {
 
     /// Whether a write is part of a transaction that may have happened, and that only an absence
     /// could show.
-    func mayHaveCommittedUnseen(_ operation: HistoryOperation) -> Bool {
+    func mayBeUnobservedCommit(_ operation: HistoryOperation) -> Bool {
         operation.isInTransaction && operation.kind.isWrite
             && self.statuses[Int(operation.transaction)] == .hidden
     }
@@ -97,7 +104,9 @@ struct TransactionOutcomes {
     /// failed conditions and for deletes that found nothing.
     func mustBeSerializable(_ operation: HistoryOperation) -> Bool {
         guard operation.outcome == .ok || operation.outcome == .open else { return false }
-        if operation.isInTransaction { return self.statuses[Int(operation.transaction)] == .committed }
+        if operation.isInTransaction {
+            return self.statuses[Int(operation.transaction)] == .committed
+        }
         guard let write = operation.write, self.isTouched[Int(operation.key.number)] else {
             return false
         }
@@ -145,13 +154,16 @@ struct RegionTransactions {
             }
             self.byRow[row] = number
             if Int(number) == self.all.count {
-                self.all.append(TransactionNode(begins: .max, ends: 0, estimatedCommit: 0, row: UInt32(row)))
+                self.all.append(
+                    TransactionNode(begins: .max, ends: 0, estimatedCommit: 0, row: UInt32(row))
+                )
             }
-            self.extendInterval(of: Int(number), by: operation)
+            self.extendTransactionInterval(of: Int(number), by: operation)
         }
     }
 
-    private mutating func extendInterval(of number: Int, by operation: HistoryOperation) {
+    private mutating func extendTransactionInterval(of number: Int, by operation: HistoryOperation)
+    {
         self.all[number].begins = min(self.all[number].begins, operation.invoked)
         self.all[number].ends = max(self.all[number].ends, operation.returned)
         let isOpen = self.all[number].ends == .max
@@ -177,7 +189,15 @@ struct RegionTransactions {
             self.optionalNodes[operation.transaction] = self.all.count
         }
         let begins = operation.invoked
-        self.all.append(TransactionNode(begins: begins, ends: .max, estimatedCommit: begins, row: row, isOptional: true))
+        self.all.append(
+            TransactionNode(
+                begins: begins,
+                ends: .max,
+                estimatedCommit: begins,
+                row: row,
+                isOptional: true
+            )
+        )
         return self.all.count - 1
     }
 }

@@ -34,7 +34,10 @@ struct VersionOrder {
     init(_ history: HistoryIndex, _ outcomes: TransactionOutcomes) {
         self.history = history
         self.outcomes = outcomes
-        self.versionIndexes = [UInt32](repeating: HistoryIndex.none, count: history.names.writeCount)
+        self.versionIndexes = [UInt32](
+            repeating: HistoryIndex.none,
+            count: history.names.writeCount
+        )
     }
 
     func versionIndex(of write: InternedWriteID) -> Int? {
@@ -63,29 +66,44 @@ struct VersionOrder {
         self.versions.removeAll(keepingCapacity: true)
         self.chains.removeAll(keepingCapacity: true)
         self.unmatchedDeletes = []
-        for row in incarnation.rows { self.addVersion(row: row, hasRemoteWrites: hasRemoteWrites, transactions: transactions) }
+        for row in incarnation.rows {
+            self.addVersion(row: row, hasRemoteWrites: hasRemoteWrites, transactions: transactions)
+        }
         self.updateVersionIndexes(nil)
         // A region that came back was given its own former versions, too.
-        if incarnation.partition == nil { self.addReplicaOnlyVersions(key: key, region: region, transactions: &transactions) }
-        self.firstUnmatchedAt = self.unmatchedDeletes.first.map { self.history.operationAtRow($0).invoked } ?? .max
+        if incarnation.partition == nil {
+            self.addUnacknowledgedDeletes(key: key, region: region, transactions: &transactions)
+        }
+        self.firstUnmatchedAt =
+            self.unmatchedDeletes.first.map { self.history.operationAtRow($0).invoked } ?? .max
         self.sortVersions(mayAppend: !hasRemoteWrites)
         self.hasDeletes = self.versions.contains(where: \.isDelete)
         self.updateVersionIndexes(nil)
     }
 
-    private mutating func addVersion(row: UInt32, hasRemoteWrites: Bool, transactions: RegionTransactions) {
+    private mutating func addVersion(
+        row: UInt32,
+        hasRemoteWrites: Bool,
+        transactions: RegionTransactions
+    ) {
         let operation = self.history.operationAtRow(row)
         guard let write = operation.write else { return }
         let timestamp = operation.timestamp ?? self.outcomes.timestamp(of: write)
         if operation.kind == .delete, timestamp == nil, operation.seen.name == nil {
-            if operation.mayHaveWritten, operation.seen == .unknown { self.unmatchedDeletes.append(row) }
+            if operation.mayHaveWritten, operation.seen == .unknown {
+                self.unmatchedDeletes.append(row)
+            }
             return
         }
         // Another region's delete arrived before this one executed.
-        if hasRemoteWrites, operation.kind == .delete, timestamp == nil, operation.outcome == .ok { return }
+        if hasRemoteWrites, operation.kind == .delete, timestamp == nil, operation.outcome == .ok {
+            return
+        }
         // An unobserved single write whose response names no version creates no dependency.
         let isKnown = timestamp != nil || operation.seen != .unknown || operation.isInTransaction
-        guard let node = transactions[row], isKnown || self.outcomes.wasWriteObserved(write) else { return }
+        guard let node = transactions[row], isKnown || self.outcomes.wasWriteObserved(write) else {
+            return
+        }
         self.versions.append(
             Version(
                 transaction: node,
@@ -98,7 +116,11 @@ struct VersionOrder {
     }
 
     /// Adds local versions that only replicas recorded, which are deletes without a response.
-    private mutating func addReplicaOnlyVersions(key: Int, region: RegionRank, transactions: inout RegionTransactions) {
+    private mutating func addUnacknowledgedDeletes(
+        key: Int,
+        region: RegionRank,
+        transactions: inout RegionTransactions
+    ) {
         var unattributed: [(timestamp: HistoryTimestamp, row: UInt32)] = []
         for row in self.history.applied[key] {
             let record = self.history.appliedRecord(row)
@@ -119,7 +141,8 @@ struct VersionOrder {
             let maker = record.isDelete ? self.takeUnmatchedDelete(before: record.rank) : nil
             self.versions.append(
                 Version(
-                    transaction: maker.flatMap { transactions[$0] } ?? transactions.addUnattributedWrite(at: record.rank),
+                    transaction: maker.flatMap { transactions[$0] }
+                        ?? transactions.addUnattributedWrite(at: record.rank),
                     timestamp: timestamp,
                     name: maker.flatMap { self.history.operationAtRow($0).write }
                         ?? (isOwn ? record.write.name : nil),
@@ -133,7 +156,9 @@ struct VersionOrder {
     /// Removes and returns the unmatched delete that began before a position, if there is exactly
     /// one.
     private mutating func takeUnmatchedDelete(before rank: UInt32) -> UInt32? {
-        let first = self.unmatchedDeletes.prefix(2).filter { self.history.operationAtRow($0).invoked < rank }
+        let first = self.unmatchedDeletes.prefix(2).filter {
+            self.history.operationAtRow($0).invoked < rank
+        }
         return first.count == 1 ? self.unmatchedDeletes.popFirst() : nil
     }
 
@@ -141,7 +166,9 @@ struct VersionOrder {
 
     private mutating func sortVersions(mayAppend: Bool) {
         self.versions.sort { left, right in
-            guard let mine = left.timestamp, let yours = right.timestamp else { return left.timestamp != nil }
+            guard let mine = left.timestamp, let yours = right.timestamp else {
+                return left.timestamp != nil
+            }
             return (mine, left.transaction) < (yours, right.transaction)
         }
         self.orderedCount = self.versions.count { $0.timestamp != nil }
@@ -186,7 +213,8 @@ struct VersionOrder {
         func head(of index: Int) -> Int {
             var head = index
             var length = 0
-            while let maker = makers[head], maker >= timestamped, !isDone[maker], length < makers.count
+            while let maker = makers[head], maker >= timestamped, !isDone[maker],
+                length < makers.count
             {
                 head = maker
                 length += 1
@@ -222,7 +250,8 @@ struct VersionOrder {
     /// Whether the only unordered version must be last, because any later writer would have seen
     /// it.
     private var mayAppendLast: Bool {
-        guard self.orderedCount > 0, self.orderedCount == self.versions.count - 1, self.firstUnmatchedAt == .max,
+        guard self.orderedCount > 0, self.orderedCount == self.versions.count - 1,
+            self.firstUnmatchedAt == .max,
             let last = self.versions.last, last.replaced == .unknown, !last.isDelete
         else { return false }
         return (0..<self.orderedCount).allSatisfy { index in
@@ -238,7 +267,9 @@ struct VersionOrder {
 
     /// Returns the index of the version with this timestamp, or else of the first newer one.
     func position(of timestamp: HistoryTimestamp) -> (index: Int, isExact: Bool) {
-        let index = self.versions[..<self.orderedCount].partitionPoint { $0.timestamp.map { $0 < timestamp } ?? false }
+        let index = self.versions[..<self.orderedCount].partitionPoint {
+            $0.timestamp.map { $0 < timestamp } ?? false
+        }
         return (index, index < self.orderedCount && self.versions[index].timestamp == timestamp)
     }
 }
@@ -271,8 +302,12 @@ struct ItemAbsenceIntervals {
             }
         }
         if let start { gaps.append(Gap(start: start, end: versions.count)) }
-        var begins = gaps.map { $0.start < 0 ? 0 : transactions.all[versions[$0.start].transaction].begins }
-        var ends = gaps.map { $0.end < versions.count ? transactions.all[versions[$0.end].transaction].ends : .max }
+        var begins = gaps.map {
+            $0.start < 0 ? 0 : transactions.all[versions[$0.start].transaction].begins
+        }
+        var ends = gaps.map {
+            $0.end < versions.count ? transactions.all[versions[$0.end].transaction].ends : .max
+        }
         for index in gaps.indices.dropLast().reversed() {
             begins[index] = min(begins[index], begins[index + 1])
         }
@@ -286,6 +321,9 @@ struct ItemAbsenceIntervals {
     ///
     /// If there is none, `first` exceeds `last`.
     func possibleGaps(for node: TransactionNode) -> (first: Int, last: Int) {
-        (self.ends.partitionPoint { $0 < node.begins }, self.begins.partitionPoint { $0 < node.ends } - 1)
+        (
+            self.ends.partitionPoint { $0 < node.begins },
+            self.begins.partitionPoint { $0 < node.ends } - 1
+        )
     }
 }

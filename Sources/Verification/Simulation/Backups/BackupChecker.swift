@@ -12,7 +12,7 @@ import Primitives
 /// - The changes since another restore time lead from that table to this one.
 /// - A corrupt backup yields the same table, or an error.
 struct BackupChecker {
-    private struct RestoredTableRead {
+    private struct RestoredTableContents {
         var reading: VersionHistoryOracle.TableContents
         var table: String
         var name: String
@@ -22,7 +22,7 @@ struct BackupChecker {
     private typealias ItemsByKey = [[UInt8]: [UInt8]]
 
     var oracle = VersionHistoryOracle()
-    private var reads: [RestoredTableRead] = []
+    private var reads: [RestoredTableContents] = []
     private var random: SplitMix64
     private let bank: BankWorkload?
 
@@ -35,10 +35,12 @@ struct BackupChecker {
 
     /// Returns a random restore time that was read before.
     mutating func previousRestoreTime(of source: VersionHistoryOracle.RegionalTableID) -> UInt64? {
-        self.previousRead(of: source)?.restoreTime
+        self.randomEarlierContents(of: source)?.restoreTime
     }
 
-    private mutating func previousRead(of source: VersionHistoryOracle.RegionalTableID) -> VersionHistoryOracle.TableContents? {
+    private mutating func randomEarlierContents(of source: VersionHistoryOracle.RegionalTableID)
+        -> VersionHistoryOracle.TableContents?
+    {
         let reads = self.reads.filter { $0.reading.source == source }
         return reads.isEmpty ? nil : self.random.pick(from: reads).reading
     }
@@ -56,16 +58,27 @@ struct BackupChecker {
         do throws(ArchiveError) {
             var table = try timeline.pointInTimeTable(at: restoreTime)
             let bytes = archive.backupStore.listLogFiles().reduce(0) { $0 + $1.bytes }
-            if self.random.chance(1, outOf: 4) { table.sliceBytes = bytes / 4 + 1 }
+            if self.random.randomBool(1, outOf: 4) { table.sliceBytes = bytes / 4 + 1 }
             let items = try Self.readItems(of: table)
-            let read = RestoredTableRead(
-                reading: .init(source: archive.source, restoreTime: restoreTime.nanoseconds, items: items),
+            let read = RestoredTableContents(
+                reading: .init(
+                    source: archive.source,
+                    restoreTime: restoreTime.nanoseconds,
+                    items: items
+                ),
                 table: archive.table.name,
                 name: archive.name,
                 schema: table.snapshot.schema
             )
             var violation = self.findViolation(in: read) ?? self.checkBankTotal(read)
-            if violation == nil, let text = try self.compareReadMethods(of: table, contents: read.reading, timeline: timeline, archive: archive) {
+            if violation == nil,
+                let text = try self.compareReadMethods(
+                    of: table,
+                    contents: read.reading,
+                    timeline: timeline,
+                    archive: archive
+                )
+            {
                 violation = "\(text): \(read.name) at \(restoreTime.nanoseconds)"
             }
             self.reads.append(read)
@@ -93,23 +106,25 @@ struct BackupChecker {
     /// The first violation in any earlier read, given everything known since.
     var finalViolation: String? { self.reads.lazy.compactMap(self.findViolation).first }
 
-    private func findViolation(in read: RestoredTableRead) -> String? {
+    private func findViolation(in read: RestoredTableContents) -> String? {
         let violation = self.oracle.findViolation(in: read.reading) { key in
             let item = ItemKey(trusted: key).keyOnlyItem(schema: read.schema)
             let last = read.schema.attributes.last.flatMap { item[$0.name]?.string }
             return String(decoding: last ?? [], as: UTF8.self)
         }
-        return violation.map { "a backed-up table \($0); \(read.name) at \(read.reading.restoreTime)" }
+        return violation.map {
+            "a backed-up table \($0); \(read.name) at \(read.reading.restoreTime)"
+        }
     }
 
-    private func checkBankTotal(_ read: RestoredTableRead) -> String? {
+    private func checkBankTotal(_ read: RestoredTableContents) -> String? {
         let other = self.reads.last {
             Set([$0.table, read.table]) == Set(BankWorkload.tables)
                 && $0.reading.restoreTime == read.reading.restoreTime
         }
         guard let other else { return nil }
         let images = Array(read.reading.items.values) + other.reading.items.values
-        return self.bank?.checkSnapshot(images.map { Item(trusted: $0) }).map {
+        return self.bank?.findSnapshotViolation(images.map { Item(trusted: $0) }).map {
             "money in the backup: at \(read.reading.restoreTime) \($0)"
         }
     }
@@ -131,20 +146,23 @@ struct BackupChecker {
         guard try table.itemCountAndSize() == (reading.items.count, bytes) else {
             return "a backed-up table reports the wrong size"
         }
-        if let former = self.previousRead(of: reading.source), former.restoreTime <= reading.restoreTime,
+        if let former = self.randomEarlierContents(of: reading.source),
+            former.restoreTime <= reading.restoreTime,
             let later = try? timeline.pointInTimeTable(
                 at: table.restoreTime,
                 since: .init(nanoseconds: former.restoreTime)
             ),
-            try Self.applyChanges(to: former, until: later) != reading.items
+            try Self.applyIncrementalChanges(to: former, until: later) != reading.items
         {
             return "incremental changes do not reproduce the table at a later restore time"
         }
         let backup = MemoryBackupStore(table, of: archive.backupStore)
-        let isCorrupt = self.random.chance(2, outOf: 3)
+        let isCorrupt = self.random.randomBool(2, outOf: 3)
         if isCorrupt { self.corruptBackup(backup) }
         do throws(ArchiveError) {
-            let items = try Self.readItems(of: try RestoreTimeline(backup).pointInTimeTable(at: table.restoreTime))
+            let items = try Self.readItems(
+                of: try RestoreTimeline(backup).pointInTimeTable(at: table.restoreTime)
+            )
             return items == reading.items ? nil : "a backup differs from its archive"
         } catch {
             return isCorrupt ? nil : "an undamaged backup cannot be read: \(error)"
@@ -152,13 +170,14 @@ struct BackupChecker {
     }
 
     /// Applies incremental changes, or returns nil if a change's old image does not match.
-    private static func applyChanges(
+    private static func applyIncrementalChanges(
         to former: VersionHistoryOracle.TableContents,
         until table: PointInTimeTable
     ) throws(ArchiveError) -> ItemsByKey? {
         var items: ItemsByKey? = former.items
         for part in 0..<table.parts {
-            try table.forEachChange(since: WallTime(nanoseconds: former.restoreTime), part: part) { change in
+            try table.forEachChange(since: WallTime(nanoseconds: former.restoreTime), part: part) {
+                change in
                 if change.former?.bytes != items?[change.key.bytes] { items = nil }
                 items?[change.key.bytes] = change.current?.bytes
                 return true
@@ -177,7 +196,8 @@ struct BackupChecker {
             let file = self.random.pick(from: files)
             let bytes = backupStore.files[file]!
             let length = self.random.nextInt(below: bytes.count)
-            backupStore.files[file] = kind == 2 ? Array(bytes.prefix(length)) : self.flippingRandomBit(bytes)
+            backupStore.files[file] =
+                kind == 2 ? Array(bytes.prefix(length)) : self.flippingRandomBit(bytes)
             return
         }
         guard let id = backupStore.snapshots.keys.min(), var copy = backupStore.snapshots[id],
@@ -193,7 +213,13 @@ struct BackupChecker {
                 if left == 0 { found = (Array(key), Array(value)) } else { left -= 1 }
                 return found == nil
             }
-            if let found { store.writeImmediately(.item, key: found.key, value: self.flippingRandomBit(found.value)) }
+            if let found {
+                store.writeImmediately(
+                    .item,
+                    key: found.key,
+                    value: self.flippingRandomBit(found.value)
+                )
+            }
             copy.stores[name] = store
         }
         backupStore.snapshots[id] = copy

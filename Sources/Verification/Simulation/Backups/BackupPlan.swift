@@ -51,15 +51,19 @@ public struct RestoreReport: Equatable, Sendable {
 
 extension ScenarioGenerator {
     /// Generates a backup plan for one seed in four, unless overridden.
-    static func generateBackupPlan(for scenario: Scenario, overrides given: Overrides) -> BackupPlan? {
+    static func generateBackupPlan(for scenario: Scenario, overrides given: Overrides)
+        -> BackupPlan?
+    {
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xBAC0_02F6)
-        let isDrawn = swarm.random.chance(1, outOf: 4) && given.faults == .swarm
+        let isDrawn = swarm.random.randomBool(1, outOf: 4) && given.faults == .swarm
         guard given.archives ?? isDrawn else { return nil }
-        let regions = scenario.plan.regions.indices.filter { _ in swarm.random.chance(1, outOf: 2) }
+        let regions = scenario.plan.regions.indices.filter { _ in
+            swarm.random.randomBool(1, outOf: 2)
+        }
         var plan = BackupPlan(continuousIn: regions)
         plan.seed = swarm.random.next()
-        plan.pause = swarm.logUniform(.milliseconds(40), .milliseconds(640))
-        plan.appendTime = swarm.logUniform(.microseconds(50), .milliseconds(200))
+        plan.pause = swarm.randomLogUniformDuration(.milliseconds(40), .milliseconds(640))
+        plan.appendTime = swarm.randomLogUniformDuration(.microseconds(50), .milliseconds(200))
         plan.failedPercent = swarm.randomElement(of: [0, 0, 2, 20])
         return plan
     }

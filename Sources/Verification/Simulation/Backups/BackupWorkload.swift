@@ -46,7 +46,9 @@ final class BackupWorkload {
         if let region = scenario.bank?.region {
             tables += BankWorkload.tables.map { RegionalTable(table: $0, region: region) }
         }
-        if scenario.churn != nil { tables += regions.map { RegionalTable(table: TableChurnWorkload.table, region: $0) } }
+        if scenario.churn != nil {
+            tables += regions.map { RegionalTable(table: TableChurnWorkload.table, region: $0) }
+        }
         self.requests = BackgroundClient(clients, seed: plan.seed)
         self.checker = BackupChecker(bank, seed: ~plan.seed)
         self.checker.oracle.isStrong = scenario.strong != nil
@@ -59,7 +61,9 @@ final class BackupWorkload {
         clients.world.backupStore.appendTime = plan.appendTime
     }
 
-    private var restores: [SimulatedRestore] { self.plannedRestores.compactMap { $0 } + self.randomRestores }
+    private var restores: [SimulatedRestore] {
+        self.plannedRestores.compactMap { $0 } + self.randomRestores
+    }
     var reports: [RestoreReport] { self.restores.map(\.report) }
 
     // MARK: Phases
@@ -79,7 +83,12 @@ final class BackupWorkload {
             self.requests.schedule(after: restore.at) { [unowned self] in
                 guard let tracked = self.archives[restore.region] else { return }
                 self.plannedRestores[number] =
-                    self.startRestore(tracked, to: restoreTime, as: "planned-\(number)", in: restore.into)
+                    self.startRestore(
+                        tracked,
+                        to: restoreTime,
+                        as: "planned-\(number)",
+                        in: restore.into
+                    )
             }
         }
         self.scheduleOperation()
@@ -100,7 +109,9 @@ final class BackupWorkload {
         for case let tracked? in self.archives where tracked.stage != .disabled {
             if let text = tracked.backlog { return "an archive \(text); \(tracked.name)" }
             let timeline = tracked.timeline
-            guard tracked.mayHaveGaps || timeline.window?.lowerBound == timeline.snapshots.first?.earliestRestoreTime
+            guard
+                tracked.mayHaveGaps
+                    || timeline.window?.lowerBound == timeline.snapshots.first?.earliestRestoreTime
             else { return "an archive has a gap: \(tracked.name)" }
         }
         return self.restores.lazy.compactMap(\.violation).first
@@ -116,7 +127,8 @@ final class BackupWorkload {
 
     private func scheduleOperation() {
         guard let pause = self.plan.pause else { return }
-        self.requests.schedule(after: 1 + self.requests.random.next(below: 2 * pause)) { [unowned self] in
+        self.requests.schedule(after: 1 + self.requests.random.next(below: 2 * pause)) {
+            [unowned self] in
             guard !self.isStopped else { return }
             self.runRandomOperation(on: self.requests.random.nextInt(below: self.tables.count))
             self.scheduleOperation()
@@ -129,9 +141,12 @@ final class BackupWorkload {
             if let tracked = self.archives[target], let window = tracked.timeline.window {
                 self.checkContents(of: tracked, timeline: tracked.timeline, at: window.upperBound)
             }
-            for other in self.tablesBackedUp(with: target)
+            for other in self.tablesInSameBackup(as: target)
             where self.archives[other]?.stage ?? .disabled == .disabled {
-                self.enableArchive(other, isContinuous: self.requests.random.chance(3, outOf: 4))
+                self.enableArchive(
+                    other,
+                    isContinuous: self.requests.random.randomBool(3, outOf: 4)
+                )
             }
             return
         }
@@ -142,25 +157,39 @@ final class BackupWorkload {
         case 1...3: tracked.requestSnapshot()
         case 4...5 where !isNeeded:
             let span = 1 + self.requests.random.next(below: .seconds(8))
-            if let text = tracked.dropExpiredData(retention: span) { self.fail("an archive \(text); \(tracked.name)") }
+            if let text = tracked.dropExpiredData(retention: span) {
+                self.fail("an archive \(text); \(tracked.name)")
+            }
         case 6...9
-        where tracked.table.name == WorkloadRequestBuilder.table && self.randomRestores.count < Self.randomRestoresMax:
+        where tracked.table.name == WorkloadRequestBuilder.table
+            && self.randomRestores.count < Self.randomRestoresMax:
             let region = self.requests.random.nextInt(below: self.requests.world.plan.regions.count)
             let name = "restored-\(self.randomRestores.count)"
-            self.randomRestores.append(self.startRestore(tracked, to: self.randomRestoreTime(of: tracked), as: name, in: region))
+            self.randomRestores.append(
+                self.startRestore(
+                    tracked,
+                    to: self.randomRestoreTime(of: tracked),
+                    as: name,
+                    in: region
+                )
+            )
         default:
             for _ in 0..<4 {
                 let restoreTime = self.randomRestoreTime(of: tracked)
-                for other in self.tablesBackedUp(with: target) {
-                    if let tracked = self.archives[other] { self.readArchive(tracked, at: restoreTime) }
+                for other in self.tablesInSameBackup(as: target) {
+                    if let tracked = self.archives[other] {
+                        self.readArchive(tracked, at: restoreTime)
+                    }
                 }
             }
         }
     }
 
     /// Returns the tables to back up together: all of the bank's tables, or just this one.
-    private func tablesBackedUp(with target: Int) -> [Int] {
-        let bank = self.tables.indices.filter { BankWorkload.tables.contains(self.tables[$0].table) }
+    private func tablesInSameBackup(as target: Int) -> [Int] {
+        let bank = self.tables.indices.filter {
+            BankWorkload.tables.contains(self.tables[$0].table)
+        }
         return bank.contains(target) ? bank : [target]
     }
 
@@ -188,14 +217,20 @@ final class BackupWorkload {
     /// Picks the present, a random time, a time already read, or a time just before a change.
     private func randomRestoreTime(of tracked: SimulatedArchive) -> WallTime {
         let now = self.requests.now.nanoseconds
-        let first = min(now, tracked.timeline.snapshots.first?.earliestRestoreTime.nanoseconds ?? now)
+        let first = min(
+            now,
+            tracked.timeline.snapshots.first?.earliestRestoreTime.nanoseconds ?? now
+        )
         let restoreTime: UInt64? =
             switch self.requests.random.nextInt(below: 8) {
             case 0: now
             case 1: first + self.requests.random.next(below: now - first + 1)
             case 2: self.checker.previousRestoreTime(of: tracked.source)
             default:
-                self.checker.oracle.randomChangeTime(of: tracked.source, using: &self.requests.random).map {
+                self.checker.oracle.randomChangeTime(
+                    of: tracked.source,
+                    using: &self.requests.random
+                ).map {
                     $0
                         - self.requests.random.next(
                             below: 1 << (10 + self.requests.random.nextInt(below: 18))
@@ -216,8 +251,16 @@ final class BackupWorkload {
     }
 
     @discardableResult
-    private func checkContents(of tracked: SimulatedArchive, timeline: RestoreTimeline, at restoreTime: WallTime) -> [Item] {
-        let (items, fault) = self.checker.readAndVerifyTable(tracked, timeline: timeline, at: restoreTime)
+    private func checkContents(
+        of tracked: SimulatedArchive,
+        timeline: RestoreTimeline,
+        at restoreTime: WallTime
+    ) -> [Item] {
+        let (items, fault) = self.checker.readAndVerifyTable(
+            tracked,
+            timeline: timeline,
+            at: restoreTime
+        )
         if let fault { self.fail(fault) }
         return items
     }
@@ -229,7 +272,13 @@ final class BackupWorkload {
         in region: Int
     ) -> SimulatedRestore {
         let isCalm = self.plan.pause == nil
-        let restore = SimulatedRestore(name, in: region, self.requestBuilder, isFaultFree: isCalm, self.requests)
+        let restore = SimulatedRestore(
+            name,
+            in: region,
+            self.requestBuilder,
+            isFaultFree: isCalm,
+            self.requests
+        )
         self.readArchive(tracked, at: restoreTime, then: restore.startLoad)
         return restore
     }

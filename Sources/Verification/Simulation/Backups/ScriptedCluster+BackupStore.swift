@@ -19,7 +19,7 @@ extension ScriptedCluster {
     }
 
     /// A copy of a node's store as it is now.
-    public func checkpoint(of node: Int) -> MemoryStore? {
+    public func copyItemStore(ofNode node: Int) -> MemoryStore? {
         self.world.machines[node].disk.items.checkpoint()
     }
 }

@@ -37,7 +37,8 @@ final class SimulatedArchive {
     private var snapshotRequestedAt: WallTime?
     private var unfinished: PendingSnapshot?
     /// The callers that wait for a restore time, and receive nil if it will never be available.
-    private var waiters: [(moment: WallTime, since: Instant, tell: (RestoreTimeline?) -> Void)] = []
+    private var waiters:
+        [(moment: WallTime, since: Instant, completion: (RestoreTimeline?) -> Void)] = []
 
     init(
         _ archive: TableArchive,
@@ -70,11 +71,16 @@ final class SimulatedArchive {
 
     // MARK: Requests
 
-    func requestSnapshot() { self.snapshotRequestedAt = self.snapshotRequestedAt ?? self.requests.now }
+    func requestSnapshot() {
+        self.snapshotRequestedAt = self.snapshotRequestedAt ?? self.requests.now
+    }
 
     func disable() { if self.stage == .enabled { self.stage = .disabling } }
 
-    func waitUntilRestorable(to restoreTime: WallTime, _ completion: @escaping (RestoreTimeline?) -> Void) {
+    func waitUntilRestorable(
+        to restoreTime: WallTime,
+        _ completion: @escaping (RestoreTimeline?) -> Void
+    ) {
         self.waiters.append((restoreTime, self.requests.world.now, completion))
     }
 
@@ -91,7 +97,10 @@ final class SimulatedArchive {
     /// Drops data older than the retention period, and describes any restore times wrongly lost.
     func dropExpiredData(retention: Nanoseconds) -> String? {
         let (before, now) = (self.timeline, self.requests.now)
-        let expired = before.expiredSnapshotCount(ArchiveRetention(keptFor: retention, bytesMax: .max), now: now)
+        let expired = before.expiredSnapshotCount(
+            ArchiveRetention(keptFor: retention, bytesMax: .max),
+            now: now
+        )
         for copy in before.snapshots.prefix(expired) { self.backupStore.snapshots[copy.id] = nil }
         for file in self.timeline.obsoleteFiles { self.backupStore.files[file] = nil }
         guard let window = before.window else { return nil }
@@ -111,13 +120,19 @@ final class SimulatedArchive {
         let isKnown = world.machines(in: region).contains {
             $0.process?.loop.archiveReport(for: self.archive.id) != nil
         }
-        if self.stage == .disabling || self.stage == .enabled && !isKnown { self.sendConfiguration() }
+        if self.stage == .disabling || self.stage == .enabled && !isKnown {
+            self.sendConfiguration()
+        }
         if self.stage == .enabled, self.unfinished == nil { self.startSnapshot() }
         guard self.unfinished != nil || !self.waiters.isEmpty else { return }
         self.finishSnapshot()
         self.resumeWaiters()
-        let restoreTimes = self.waiters.map(\.moment) + [self.unfinished?.copy.earliestRestoreTime].compactMap { $0 }
-        if let restoreTime = restoreTimes.max() { world.flushArchive(self.archive.id, in: region, to: restoreTime) }
+        let restoreTimes =
+            self.waiters.map(\.moment)
+            + [self.unfinished?.copy.earliestRestoreTime].compactMap { $0 }
+        if let restoreTime = restoreTimes.max() {
+            world.flushArchive(self.archive.id, in: region, to: restoreTime)
+        }
     }
 
     private func sendConfiguration() {
@@ -143,9 +158,13 @@ final class SimulatedArchive {
         // Trust any node's partition list, however stale its catalog is.
         let wanted = self.requests.random.pick(from: nodes).1.partitions
         let held = nodes.map { machine, report in
-            wanted.filter { !machine.disk.isCorrupt && report.watermarks[$0].map { $0 >= start } == true }
+            wanted.filter {
+                !machine.disk.isCorrupt && report.watermarks[$0].map { $0 >= start } == true
+            }
         }
-        guard let chosen = TableBaseSnapshot.chooseSourceNodes(of: wanted, among: held) else { return }
+        guard let chosen = TableBaseSnapshot.chooseSourceNodes(of: wanted, among: held) else {
+            return
+        }
         // Each node takes its checkpoint after a delay, unless it dies first.
         var stores: [String: MemoryStore] = [:]
         var left = chosen.count
@@ -160,7 +179,8 @@ final class SimulatedArchive {
         }
     }
 
-    private func assembleSnapshot(of partitions: [PartitionID], from stores: [String: MemoryStore]) {
+    private func assembleSnapshot(of partitions: [PartitionID], from stores: [String: MemoryStore])
+    {
         let copy = try? TableBaseSnapshot(
             self.requests.random.next(),
             of: partitions,
@@ -169,7 +189,11 @@ final class SimulatedArchive {
             in: stores.keys.sorted().map { ($0, stores[$0]!) }
         )
         guard let copy else { return self.requestSnapshot() }
-        self.unfinished = PendingSnapshot(copy: copy, stores: stores, madeAt: self.requests.world.now)
+        self.unfinished = PendingSnapshot(
+            copy: copy,
+            stores: stores,
+            madeAt: self.requests.world.now
+        )
     }
 
     private func finishSnapshot() {
@@ -191,18 +215,18 @@ final class SimulatedArchive {
         for waiter in waiters {
             do throws(ArchiveError) {
                 _ = try timeline.pointInTimeTable(at: waiter.moment)
-                waiter.tell(timeline)
+                waiter.completion(timeline)
             } catch .unreached where self.stage != .disabled {
                 let isPassed = timeline.window.map { $0.upperBound >= waiter.moment } == true
                 guard !self.mayHaveGaps || !isPassed else {
-                    waiter.tell(nil)
+                    waiter.completion(nil)
                     continue
                 }
                 let isLate = self.requests.world.now.since(waiter.since) > Self.timeout
                 if self.mayHaveGaps, isLate { self.requestSnapshot() }
                 self.waiters.append(waiter)
             } catch {
-                waiter.tell(nil)
+                waiter.completion(nil)
             }
         }
     }

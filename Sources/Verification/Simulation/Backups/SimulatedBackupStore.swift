@@ -23,20 +23,28 @@ struct SimulatedBackupStore {
     init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
     /// - Returns: the append's number, and how long it takes.
-    mutating func beginAppend(_ write: ArchiveWrite, on machine: SimulatedMachine) -> (Int, Nanoseconds) {
+    mutating func beginAppend(_ write: ArchiveWrite, on machine: SimulatedMachine) -> (
+        Int, Nanoseconds
+    ) {
         self.count += 1
-        self.appends[self.count] = PendingAppend(write: write, machine: machine.index, processEpoch: machine.processEpoch)
+        self.appends[self.count] = PendingAppend(
+            write: write,
+            machine: machine.index,
+            processEpoch: machine.processEpoch
+        )
         return (self.count, self.random.next(below: self.appendTime + 1))
     }
 
     /// - Returns: The completion event and its recipient, or nil if the process has died.
-    mutating func finishAppend(_ number: Int, machines: [SimulatedMachine]) -> (Event, SimulatedMachine)? {
+    mutating func finishAppend(_ number: Int, machines: [SimulatedMachine]) -> (
+        NodeEvent, SimulatedMachine
+    )? {
         let append = self.appends.removeValue(forKey: number)!
         let (write, machine) = (append.write, machines[append.machine])
         let isAlive = machine.processEpoch == append.processEpoch
         var bytes = write.bytes[...]
         var failure: String?
-        if !isAlive || self.random.chance(self.failedPercent, outOf: 100) {
+        if !isAlive || self.random.randomBool(self.failedPercent, outOf: 100) {
             failure = "No space left on device"
             // Sometimes all bytes are written and only the sync fails.
             bytes = bytes.prefix(self.random.nextInt(below: bytes.count * 5 / 4))
@@ -60,8 +68,9 @@ extension SimulatedCluster {
     ///
     /// - Returns: The reports of the responsive nodes that know the archive.
     @discardableResult
-    func flushArchive(_ archive: UInt64, in region: Int, to time: WallTime) -> [(SimulatedMachine, ArchiveReport)]
-    {
+    func flushArchive(_ archive: UInt64, in region: Int, to time: WallTime) -> [(
+        SimulatedMachine, ArchiveReport
+    )] {
         self.machines(in: region).compactMap { machine in
             guard machine.isRunnable, let report = machine.process?.loop.archiveReport(for: archive)
             else { return nil }

@@ -25,7 +25,13 @@ final class SimulatedRestore {
     private var items: [Item] = []
     private var table = TableNameAndID(name: "", id: "")
 
-    init(_ name: String, in region: Int, _ requestBuilder: WorkloadRequestBuilder, isFaultFree: Bool, _ requests: BackgroundClient) {
+    init(
+        _ name: String,
+        in region: Int,
+        _ requestBuilder: WorkloadRequestBuilder,
+        isFaultFree: Bool,
+        _ requests: BackgroundClient
+    ) {
         self.report = RestoreReport(began: requests.world.now)
         self.name = name
         self.region = region
@@ -49,7 +55,7 @@ final class SimulatedRestore {
         var request = CreateTableRequest(onDemand: self.name, schema: plan.schema)
         request.locals = plan.indexes.filter(\.kind.isLocal).map(\.definition)
         request.globals = self.globals.map { IndexRecord(definition: $0.definition) }
-        let load = TableLoadJob(job: self.name, restore: nil)
+        let load = RestoreOrImportJob(job: self.name, restore: nil)
         self.sendWithRetries(.table(.archive(.beginLoad(request, load)))) { response in
             guard case .tableChanged(let table) = response else { return }
             self.table = TableNameAndID(name: self.name, id: table.id.text)
@@ -58,7 +64,7 @@ final class SimulatedRestore {
     }
 
     /// One global index of each name that the source table ever had.
-    private var globals: [TablePlan.Index] {
+    private var globals: [SimulatedTableConfig.Index] {
         IndexKind.allCases.compactMap { kind in
             kind.isLocal ? nil : self.requestBuilder.plan.indexes.first { $0.kind == kind }
         }
@@ -67,13 +73,14 @@ final class SimulatedRestore {
     private func sendItems(from first: Int, placing: UInt64?) {
         guard first < self.items.count else { return self.finishLoad(placing) }
         let most =
-            self.isFaultFree ? 1_000 : 1 + self.requests.random.nextInt(below: 4 + self.items.count / 2)
+            self.isFaultFree
+            ? 1_000 : 1 + self.requests.random.nextInt(below: 4 + self.items.count / 2)
         let request = LoadItemsRequest(self.table, Array(self.items[first...].prefix(most)))
         self.sendWithRetries(.load(request)) { response in
             guard case .preencoded(let body) = response, let reply = try? JSONValue(parsing: body),
                 let taken = reply["Taken"]?.int, let present = reply["Placing"]?.uint64
             else { return }
-            let dies = !self.isFaultFree && self.requests.random.chance(1, outOf: 20)
+            let dies = !self.isFaultFree && self.requests.random.randomBool(1, outOf: 20)
             guard placing ?? present == present, !dies else {
                 return self.sendItems(from: 0, placing: nil)
             }
@@ -88,24 +95,31 @@ final class SimulatedRestore {
             guard case .success = result else { return self.sendItems(from: 0, placing: nil) }
             self.sendWithRetries(.table(.describe(self.name))) { response in
                 guard case .table(let table) = response, table.status != .creating else {
-                    return self.requests.schedule(after: .milliseconds(50)) { self.finishLoad(placing) }
+                    return self.requests.schedule(after: .milliseconds(50)) {
+                        self.finishLoad(placing)
+                    }
                 }
                 self.report.ended = self.requests.world.now
-                self.testDelayedLoadBatch()
+                self.testLateRestoreBatch()
             }
         }
     }
 
-    private func testDelayedLoadBatch() {
+    private func testLateRestoreBatch() {
         // By raw wall clocks a client's write may lose to what was loaded.
-        guard !self.items.isEmpty, !self.isFaultFree, self.requests.world.plan.usesHybridClocks else {
+        guard !self.items.isEmpty, !self.isFaultFree, self.requests.world.plan.usesHybridClocks
+        else {
             self.isOver = true
             return
         }
         let index = self.requests.random.nextInt(below: self.items.count)
         let late = LoadItemsRequest(self.table, [self.items[index]])
-        self.items[index] = self.items[index].settingAttribute(TablePlan.AttributeNames.counter, to: -1)
-        self.sendWithRetries(.write(ItemWrite(table: self.name, action: .put(self.items[index])))) { _ in
+        self.items[index] = self.items[index].settingAttribute(
+            SimulatedTableConfig.AttributeNames.counter,
+            to: -1
+        )
+        self.sendWithRetries(.write(ItemWrite(table: self.name, action: .put(self.items[index])))) {
+            _ in
             self.requests.send(.load(late), in: self.region) { _ in self.isOver = true }
         }
     }
@@ -139,11 +153,15 @@ final class SimulatedRestore {
         var requestBuilder = self.requestBuilder
         requestBuilder.table = self.name
         let faults = world.machines(in: self.region).lazy.compactMap {
-            self.checkRestoredItems(on: $0) ?? world.checkLocalIndexes(plan: plan, builder: requestBuilder, on: $0)
+            self.checkRestoredItems(on: $0)
+                ?? world.checkLocalIndexes(plan: plan, builder: requestBuilder, on: $0)
         }
-        return (faults.first ?? world.checkGlobalIndexes(plan: plan, builder: requestBuilder, region: self.region)).map {
-            "a restored table differs from the data loaded and written: \(self.name): \($0)"
-        }
+        return
+            (faults.first
+            ?? world.checkGlobalIndexes(plan: plan, builder: requestBuilder, region: self.region))
+            .map {
+                "a restored table differs from the data loaded and written: \(self.name): \($0)"
+            }
     }
 
     private func checkRestoredItems(on machine: SimulatedMachine) -> String? {

@@ -8,7 +8,8 @@ extension SimulationRun {
     func setUpBackups() {
         guard let backups = self.backups, !self.hasFailed else { return }
         backups.enableInitialBackups()
-        self.waitOrFail(within: .seconds(30), message: "the table has no base snapshot after setup") {
+        self.waitOrFail(within: .seconds(30), message: "the table has no base snapshot after setup")
+        {
             backups.isReady
         }
     }
@@ -32,7 +33,8 @@ extension SimulationRun {
         var names: (key: InternedKey, write: InternedWriteID?)?
         if record.table == WorkloadRequestBuilder.table {
             names = (
-                self.clients.internKey(stored: record.key), self.clients.observedValue(writeID: record.write).name
+                self.clients.internKey(stored: record.key),
+                self.clients.observedValue(writeID: record.write).name
             )
         }
         let time = self.world.exactTime

@@ -37,7 +37,11 @@ struct VersionHistoryOracle {
             guard let image, !self.record.isDelete else {
                 return image == nil && self.record.isDelete
             }
-            return ItemRecord.digestHash(key: self.record.key, timestamp: self.record.timestamp, image: image) == self.record.hash
+            return ItemRecord.digestHash(
+                key: self.record.key,
+                timestamp: self.record.timestamp,
+                image: image
+            ) == self.record.hash
         }
 
         var name: String {
@@ -60,7 +64,7 @@ struct VersionHistoryOracle {
     /// When the first replica of any region applied a version.
     private var firstAppliedAt: [VersionID: UInt64] = [:]
     /// Client writes that may still take effect, by key, with true wall-clock times.
-    private var open: [InternedKey: [Invocation]] = [:]
+    private var open: [InternedKey: [OperationInvocation]] = [:]
     private var keysOfOpen: [UInt64: InternedKey] = [:]
     private var eventsRead = 0
     /// The simulation's offline time when the history was last read, which is a lower bound for

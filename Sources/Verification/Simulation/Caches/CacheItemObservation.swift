@@ -26,10 +26,12 @@ extension WorkloadRequestBuilder {
     func targetItems(of operation: Operation) -> [CacheItemObservation] {
         switch operation {
         case .getItem(let get): [self.makeItemObservation(of: get.key)]
-        case .batchGetItem(let batch): batch.tables.flatMap(\.keys).map { self.makeItemObservation(of: $0) }
+        case .batchGetItem(let batch):
+            batch.tables.flatMap(\.keys).map { self.makeItemObservation(of: $0) }
         case .transactGetItems(let read): read.gets.map { self.makeItemObservation(of: $0.key) }
         case .write(let write): [self.makeItemObservation(of: write.key)]
-        case .batchWriteItem(let batch): batch.tables.flatMap(\.writes).map(self.makeItemObservation)
+        case .batchWriteItem(let batch):
+            batch.tables.flatMap(\.writes).map(self.makeItemObservation)
         case .transactWriteItems(let transaction):
             transaction.actions.compactMap {
                 if case .check = $0.action { nil } else { self.makeItemObservation(of: $0.key) }
@@ -51,17 +53,23 @@ extension WorkloadRequestBuilder {
             found[0].timestamp = reply.version?.timestamp
         case .batchGetItem(let result):
             let shown = result.results.flatMap(\.items).map { self.makeItemObservation(of: $0) }
-            let left = result.unprocessed.flatMap(\.keys).map { self.historyKey(of: $0) }
+            let left = result.unprocessed.flatMap(\.keys).map { self.keyTextForHistory(of: $0) }
             found.removeAll { left.contains($0.key) }
             found = found.map { requested in shown.first { $0.key == requested.key } ?? requested }
         case .batchWriteItem(let result):
-            let left = result.unprocessed.flatMap(\.writes).map { self.makeItemObservation(of: $0).key }
+            let left = result.unprocessed.flatMap(\.writes).map {
+                self.makeItemObservation(of: $0).key
+            }
             found.removeAll { left.contains($0.key) }
         case .transactGetItems(let result):
             for (index, item) in result.items.enumerated() { found[index].write = item?.writeID }
-            for (index, note) in result.versions.enumerated() { found[index].timestamp = note.timestamp }
+            for (index, note) in result.versions.enumerated() {
+                found[index].timestamp = note.timestamp
+            }
         case .page(let page):
-            found = (page.items ?? []).map { self.makeItemObservation(of: $0) }.filter { $0.write != nil }
+            found = (page.items ?? []).map { self.makeItemObservation(of: $0) }.filter {
+                $0.write != nil
+            }
         default: break
         }
         return found
@@ -70,7 +78,11 @@ extension WorkloadRequestBuilder {
     private func makeItemObservation(of item: Item) -> CacheItemObservation {
         let names = self.plan.schema.attributes.map(\.name)
         let key = CacheKey(Self.table, key: item.projected(names))
-        return CacheItemObservation(key: self.historyKey(of: item), cacheKey: key, write: item.writeID)
+        return CacheItemObservation(
+            key: self.keyTextForHistory(of: item),
+            cacheKey: key,
+            write: item.writeID
+        )
     }
 
     private func makeItemObservation(of write: BatchWrite) -> CacheItemObservation {

@@ -39,7 +39,8 @@ struct CacheOracle {
         /// Whether the version is certainly older than a write.
         func precedes(_ write: DatabaseFetch) -> Bool {
             if self.responded < write.sent { return true }
-            guard self.sent < write.responded, let own = self.timestamp, let other = write.timestamp else {
+            guard self.sent < write.responded, let own = self.timestamp, let other = write.timestamp
+            else {
                 return false
             }
             return own < other
@@ -89,7 +90,9 @@ struct CacheOracle {
 
     mutating func nodeDied(_ nodeIndex: Int) { self.nodeStates[nodeIndex] = NodeState() }
 
-    mutating func recordExternalChange(_ nodeIndex: Int) { self.nodeStates[nodeIndex].lastExternalChange = self.count }
+    mutating func recordExternalChange(_ nodeIndex: Int) {
+        self.nodeStates[nodeIndex].lastExternalChange = self.count
+    }
 
     /// The node has another term, or another primary.
     mutating func primaryChanged(at nodeIndex: Int) {
@@ -99,7 +102,11 @@ struct CacheOracle {
 
     // MARK: Database responses
 
-    mutating func beginDatabaseRequest(_ operation: DynamoAPI.Operation, at nodeIndex: Int, now: Instant) -> PendingDatabaseRequest {
+    mutating func beginDatabaseRequest(
+        _ operation: DynamoAPI.Operation,
+        at nodeIndex: Int,
+        now: Instant
+    ) -> PendingDatabaseRequest {
         self.count += 1
         var isAlone = true
         for subject in operation.isRead ? [] : self.requestBuilder.targetItems(of: operation) {
@@ -128,7 +135,8 @@ struct CacheOracle {
     ) -> String? {
         self.count += 1
         let (operation, nodeIndex) = (ticket.operation, ticket.nodeIndex)
-        var isAlone = ticket.beganAlone && self.nodeStates[nodeIndex].lastExternalChange < ticket.sent
+        var isAlone =
+            ticket.beganAlone && self.nodeStates[nodeIndex].lastExternalChange < ticket.sent
         for subject in operation.isRead ? [] : self.requestBuilder.targetItems(of: operation) {
             self.nodeStates[nodeIndex].writes[subject.key]!.count -= 1
             isAlone = isAlone && self.nodeStates[nodeIndex].writes[subject.key]!.sent == ticket.sent
@@ -137,24 +145,37 @@ struct CacheOracle {
         var fetch = DatabaseFetch(sentAt: ticket.sentAt, sent: ticket.sent, responded: self.count)
         let observations = self.requestBuilder.observedItemStates(of: operation, reply: reply)
         self.log += observations.map { ($0, ticket.sentAt, now) }
-        if let page = Self.extractPageVersion(operation, reply: reply) {
+        if let page = Self.cachedPageVersion(operation, reply: reply) {
             self.recordFetch(of: page, fetch)
             return nil
         }
         for observation in observations {
             // All absences of an item count as one version, so it has no single timestamp.
-            fetch.timestamp = self.timestampsAreOrdered && observation.write != nil ? observation.timestamp : nil
-            self.recordFetch(of: CachedVersion(key: observation.key, content: observation.write), fetch)
+            fetch.timestamp =
+                self.timestampsAreOrdered && observation.write != nil ? observation.timestamp : nil
+            self.recordFetch(
+                of: CachedVersion(key: observation.key, content: observation.write),
+                fetch
+            )
             guard !operation.isRead, node.isPrimary else { continue }
             fetch.timestamp = self.timestampsAreOrdered ? observation.timestamp : nil
-            if self.nodeStates[nodeIndex].newestWrites[observation.key].map(fetch.precedes) != true {
+            if self.nodeStates[nodeIndex].newestWrites[observation.key].map(fetch.precedes) != true
+            {
                 self.nodeStates[nodeIndex].newestWrites[observation.key] = fetch
             }
         }
-        if let text = self.findStaleEntry(of: observations, at: nodeIndex, in: node.store, now: now) { return text }
+        if let text = self.findStaleEntry(of: observations, at: nodeIndex, in: node.store, now: now)
+        {
+            return text
+        }
         if case .transactWriteItems = operation { return nil }
         guard !operation.isRead, node.isPrimary, isAlone, hasRoom else { return nil }
-        return self.checkWriteThrough(of: observations, sentAt: ticket.sentAt, in: node.store, now: now)
+        return self.checkWriteThrough(
+            of: observations,
+            sentAt: ticket.sentAt,
+            in: node.store,
+            now: now
+        )
     }
 
     private mutating func recordFetch(of version: CachedVersion, _ fetch: DatabaseFetch) {
@@ -168,20 +189,30 @@ struct CacheOracle {
     }
 
     /// Checks entries as they are stored, because few are read before they are replaced.
-    private func findStaleEntry(of items: [CacheItemObservation], at nodeIndex: Int, in store: CacheStore, now: Instant)
+    private func findStaleEntry(
+        of items: [CacheItemObservation],
+        at nodeIndex: Int,
+        in store: CacheStore,
+        now: Instant
+    )
         -> String?
     {
         for var item in items {
             guard let entry = store.entry(item.cacheKey, now: now) else { continue }
             item.write = entry.item?.writeID
-            if let text = self.checkCachedValue(of: item, newestWrite: self.nodeStates[nodeIndex].newestWrites[item.key]) {
+            if let text = self.checkCachedValue(
+                of: item,
+                newestWrite: self.nodeStates[nodeIndex].newestWrites[item.key]
+            ) {
                 return "holds \(text)"
             }
         }
         return nil
     }
 
-    private func checkCachedValue(of item: CacheItemObservation, newestWrite: DatabaseFetch?) -> String? {
+    private func checkCachedValue(of item: CacheItemObservation, newestWrite: DatabaseFetch?)
+        -> String?
+    {
         guard let fetch = self.fetches[CachedVersion(key: item.key, content: item.write)] else {
             return "a value that the database never returned: \(item.text)"
         }
@@ -190,7 +221,12 @@ struct CacheOracle {
     }
 
     /// Checks that an uncontended write is in the primary's cache by the time of its response.
-    private func checkWriteThrough(of written: [CacheItemObservation], sentAt: Instant, in store: CacheStore, now: Instant)
+    private func checkWriteThrough(
+        of written: [CacheItemObservation],
+        sentAt: Instant,
+        in store: CacheStore,
+        now: Instant
+    )
         -> String?
     {
         let lifetime = self.plan.itemLifetime
@@ -211,7 +247,7 @@ struct CacheOracle {
             // No client's request has such a number.
             let id = (UInt64(region) + 1) << 48 + UInt64(number)
             let key = history.names.internKey(observation.key, table: table)
-            let invocation = Invocation(
+            let invocation = OperationInvocation(
                 id: id,
                 client: 0,
                 region: region,
@@ -220,8 +256,10 @@ struct CacheOracle {
                 time: sentAt.nanoseconds
             )
             history.append(.invoke(invocation))
-            var completion = Completion(id: id, write: .nothing, time: at.nanoseconds)
-            if let write = observation.write { completion.write = .write(history.names.internWrite(write)) }
+            var completion = SuccessfulOperation(id: id, write: .nothing, time: at.nanoseconds)
+            if let write = observation.write {
+                completion.write = .write(history.names.internWrite(write))
+            }
             completion.timestamp = observation.timestamp.map { HistoryTimestamp($0) }
             history.append(.ok(completion))
         }
@@ -229,7 +267,12 @@ struct CacheOracle {
 
     // MARK: Cache responses
 
-    mutating func recordRequest(id: UInt64, _ request: CacheRequest, at nodeIndex: Int, now: Instant) {
+    mutating func recordRequest(
+        id: UInt64,
+        _ request: CacheRequest,
+        at nodeIndex: Int,
+        now: Instant
+    ) {
         guard request.operation.isRead else { return }
         var floors: [[UInt8]: DatabaseFetch] = [:]
         for subject in self.requestBuilder.targetItems(of: request.operation) {
@@ -241,20 +284,36 @@ struct CacheOracle {
     /// - Returns: A violation, if any.
     mutating func checkResponse(id: UInt64, reply: CacheReply) -> String? {
         guard let read = self.reads.removeValue(forKey: id) else { return nil }
-        if let page = Self.extractPageVersion(read.operation, reply: reply) {
+        if let page = Self.cachedPageVersion(read.operation, reply: reply) {
             guard let fetch = self.fetches[page] else {
                 return "returns a page that the database never returned"
             }
-            self.checkTTL(of: read, fetch: fetch, lifetime: self.plan.pageLifetime, description: "a page")
+            self.checkTTL(
+                of: read,
+                fetch: fetch,
+                lifetime: self.plan.pageLifetime,
+                description: "a page"
+            )
             return nil
         }
-        for observation in self.requestBuilder.observedItemStates(of: read.operation, reply: reply) {
-            if let text = self.checkCachedValue(of: observation, newestWrite: read.newestWrites[observation.key]) {
+        for observation in self.requestBuilder.observedItemStates(of: read.operation, reply: reply)
+        {
+            if let text = self.checkCachedValue(
+                of: observation,
+                newestWrite: read.newestWrites[observation.key]
+            ) {
                 return "returns \(text)"
             }
             guard self.plan.itemLifetime > 0 else { continue }
-            let fetch = self.fetches[CachedVersion(key: observation.key, content: observation.write)]!
-            self.checkTTL(of: read, fetch: fetch, lifetime: self.plan.itemLifetime, description: observation.text)
+            let fetch = self.fetches[
+                CachedVersion(key: observation.key, content: observation.write)
+            ]!
+            self.checkTTL(
+                of: read,
+                fetch: fetch,
+                lifetime: self.plan.itemLifetime,
+                description: observation.text
+            )
         }
         return nil
     }
@@ -271,7 +330,9 @@ struct CacheOracle {
     }
 
     /// Returns the page in a response, or nil if it has none.
-    private static func extractPageVersion(_ operation: DynamoAPI.Operation, reply: CacheReply) -> CachedVersion? {
+    private static func cachedPageVersion(_ operation: DynamoAPI.Operation, reply: CacheReply)
+        -> CachedVersion?
+    {
         guard case .success(.page(let page)) = reply.outcome else { return nil }
         // A cache always requests consumed capacity, so ignore that option.
         var normalized = operation
@@ -283,6 +344,9 @@ struct CacheOracle {
             normalized = .scan(scan)
         }
         let shown = (page.items ?? []) + [page.lastEvaluatedKey ?? Item()]
-        return CachedVersion(key: RequestWriter.encodeRequest(normalized).body, content: shown.flatMap(\.bytes))
+        return CachedVersion(
+            key: UpstreamRequestEncoder.encodeRequest(normalized).body,
+            content: shown.flatMap(\.bytes)
+        )
     }
 }

@@ -61,8 +61,10 @@ public enum CacheNodeFault: Equatable, Sendable {
         switch self {
         case .crash: return "crash \(name)"
         case .freeze: return "freeze \(name)"
-        case .cut(let to): return "cut \(name) > \(SimulatedCacheCluster.nodeName(region: region, index: to))"
-        case .stall(let to): return "stall \(name) > \(SimulatedCacheCluster.nodeName(region: region, index: to))"
+        case .cut(let to):
+            return "cut \(name) > \(SimulatedCacheCluster.nodeName(region: region, index: to))"
+        case .stall(let to):
+            return "stall \(name) > \(SimulatedCacheCluster.nodeName(region: region, index: to))"
         case .slow(let time): return "slow \(name) \(time / 1_000_000) ms"
         }
     }

@@ -6,7 +6,7 @@ import Primitives
 /// Hosts one cache's nodes in virtual time, with their links to each other and to the gateway.
 final class SimulatedCacheCluster {
     /// One incarnation of a node.
-    private final class Process {
+    private final class CacheNodeProcess {
         let index: Int
         var node: CacheNode
         /// The events that arrived while the node was frozen.
@@ -42,7 +42,7 @@ final class SimulatedCacheCluster {
     private let clients: SimulatedClients
     private let scheduler: BackgroundClient
     private let fail: (String) -> Void
-    private var processes: [Process?]
+    private var processes: [CacheNodeProcess?]
     /// By sender, then receiver.
     private var streams: [[PeerStream]]
     private var activeFaults: [[CacheNodeFault]]
@@ -121,12 +121,12 @@ final class SimulatedCacheCluster {
     private func startNode(_ index: Int) {
         let (members, now) = (Array(self.nodeIndexes), self.world.now)
         let node = CacheNode(position: index, members: members, settings: self.settings, now: now)
-        let process = Process(index, node)
+        let process = CacheNodeProcess(index, node)
         self.processes[index] = process
         self.scheduleTick(process, after: self.scheduler.random.next(below: CacheLimits.tick))
     }
 
-    private func killNode(_ process: Process) {
+    private func killNode(_ process: CacheNodeProcess) {
         self.processes[process.index] = nil
         self.oracle.nodeDied(process.index)
         for other in self.nodeIndexes where other != process.index {
@@ -138,7 +138,7 @@ final class SimulatedCacheCluster {
         }
     }
 
-    private func scheduleTick(_ process: Process, after span: Nanoseconds) {
+    private func scheduleTick(_ process: CacheNodeProcess, after span: Nanoseconds) {
         self.scheduler.schedule(after: span) { [unowned self] in
             guard self.processes[process.index] === process else { return }
             self.scheduleTick(process, after: CacheLimits.tick)
@@ -153,43 +153,51 @@ final class SimulatedCacheCluster {
     // MARK: Steps
 
     /// Sends a request to a live node, and calls `done` once with the response.
-    func serveRequest(_ request: CacheRequest, at index: Int, _ done: @escaping (CacheReply) -> Void) {
+    func serveRequest(
+        _ request: CacheRequest,
+        at index: Int,
+        _ done: @escaping (CacheReply) -> Void
+    ) {
         let process = self.processes[index]!
         self.requests += 1
         process.waiting[self.requests] = done
         self.enqueue(.request(self.requests, request), to: process)
     }
 
-    private func enqueue(_ event: CacheEvent, to process: Process) {
+    private func enqueue(_ event: CacheEvent, to process: CacheNodeProcess) {
         guard self.processes[process.index] === process else { return }
         process.inbox.append(event)
         self.drainInbox(process)
     }
 
-    private func drainInbox(_ process: Process) {
+    private func drainInbox(_ process: CacheNodeProcess) {
         guard !self.activeFaults[process.index].contains(.freeze) else { return }
         let events = process.inbox
         process.inbox = []
         for event in events { self.handleEvent(event, on: process) }
     }
 
-    private func handleEvent(_ event: CacheEvent, on process: Process) {
+    private func handleEvent(_ event: CacheEvent, on process: CacheNodeProcess) {
         let (index, now) = (process.index, self.world.now)
         var ticket: CacheOracle.PendingDatabaseRequest?
         var reply: CacheReply?
         switch event {
-        case .request(let id, let request): self.oracle.recordRequest(id: id, request, at: index, now: now)
+        case .request(let id, let request):
+            self.oracle.recordRequest(id: id, request, at: index, now: now)
         case .response(let requestID, _), .undelivered(let requestID):
-            guard let known = process.outgoingRequests.removeValue(forKey: requestID) else { return }
+            guard let known = process.outgoingRequests.removeValue(forKey: requestID) else {
+                return
+            }
             ticket = known
             if case .response(_, let result) = event { reply = result }
             if known == nil { self.oracle.recordExternalChange(index) }
-        case .message(let message, _): if message.change != nil { self.oracle.recordExternalChange(index) }
+        case .message(let message, _):
+            if message.change != nil { self.oracle.recordExternalChange(index) }
         case .disconnected, .tick, .flush, .members, .settings: break
         }
         let before = (process.node.term, process.node.primary)
         let evicted = process.node.store.evicted
-        var effects: [CacheEffect] = []
+        var effects: [CacheHostAction] = []
         process.node.step(event, now: now, into: &effects)
         self.world.trace.recordEvent(
             at: now,
@@ -198,10 +206,21 @@ final class SimulatedCacheCluster {
             detail: UInt64(effects.count),
             text: "\(self.nodeName(at: index)) \(event.summary)"
         )
-        if before != (process.node.term, process.node.primary) { self.oracle.primaryChanged(at: index) }
+        if before != (process.node.term, process.node.primary) {
+            self.oracle.primaryChanged(at: index)
+        }
         if let ticket {
             let hasRoom = process.node.store.evicted == evicted
-            self.reportViolation(self.oracle.endDatabaseRequest(ticket, reply: reply, node: process.node, hasRoom: hasRoom, now: now), at: index)
+            self.reportViolation(
+                self.oracle.endDatabaseRequest(
+                    ticket,
+                    reply: reply,
+                    node: process.node,
+                    hasRoom: hasRoom,
+                    now: now
+                ),
+                at: index
+            )
         }
         if process.node.store.bytes > self.plan.bytesMax {
             self.reportViolation("exceeds its memory limit", at: index)
@@ -213,7 +232,7 @@ final class SimulatedCacheCluster {
         if let text { self.fail("\(self.nodeName(at: index)) \(text)") }
     }
 
-    private func performEffect(_ effect: CacheEffect, of process: Process) {
+    private func performEffect(_ effect: CacheHostAction, of process: CacheNodeProcess) {
         switch effect {
         case .respond(let id, let reply):
             guard let done = process.waiting.removeValue(forKey: id) else {
@@ -223,24 +242,34 @@ final class SimulatedCacheCluster {
             done(reply)
         case .sendRequest(let number, let operation, let other):
             self.sendRequest(number, operation: operation, to: other, from: process)
-        case .send(let message, let other): self.sendMessage(message, from: process.index, to: other)
+        case .send(let message, let other):
+            self.sendMessage(message, from: process.index, to: other)
         }
     }
 
     // MARK: Outgoing requests
 
-    private func sendRequest(_ number: UInt64, operation: Operation, to other: Int?, from process: Process)
-    {
+    private func sendRequest(
+        _ number: UInt64,
+        operation: Operation,
+        to other: Int?,
+        from process: CacheNodeProcess
+    ) {
         let index = process.index
         let ticket =
-            other == nil ? self.oracle.beginDatabaseRequest(operation, at: index, now: self.world.now) : nil
+            other == nil
+            ? self.oracle.beginDatabaseRequest(operation, at: index, now: self.world.now) : nil
         process.outgoingRequests.updateValue(ticket, forKey: number)
         self.scheduler.schedule(after: Self.timeout) { [unowned self] in
             self.enqueue(.response(number, CacheReply(.failure(.internalServer))), to: process)
         }
         let done = { [unowned self] (reply: CacheReply?) in
-            self.scheduler.schedule(after: self.randomLatency(from: other ?? index)) { [unowned self] in
-                self.enqueue(reply.map { .response(number, $0) } ?? .undelivered(number), to: process)
+            self.scheduler.schedule(after: self.randomLatency(from: other ?? index)) {
+                [unowned self] in
+                self.enqueue(
+                    reply.map { .response(number, $0) } ?? .undelivered(number),
+                    to: process
+                )
             }
         }
         // The request arrives even if its sender has died.
@@ -279,7 +308,11 @@ final class SimulatedCacheCluster {
         case .errors: done(unavailable)
         case .silent: break
         case .holding:
-            self.clients.holdWrite(operation, as: self.clients.nextOperationID(), in: self.plan.region)
+            self.clients.holdWriteDuringOutage(
+                operation,
+                as: self.clients.nextOperationID(),
+                in: self.plan.region
+            )
         }
     }
 
@@ -308,7 +341,9 @@ final class SimulatedCacheCluster {
         let latency = self.randomLatency(from: from)
         let changes = self.streams[from][to].changes
         self.streams[from][to].messages.append((self.world.now + latency, event, changes))
-        self.scheduler.schedule(after: latency) { [unowned self] in self.deliverDueMessages(from: from, to: to) }
+        self.scheduler.schedule(after: latency) { [unowned self] in
+            self.deliverDueMessages(from: from, to: to)
+        }
     }
 
     private func deliverDueMessages(from: Int, to: Int) {
@@ -325,19 +360,28 @@ final class SimulatedCacheCluster {
                 let primary = self.processes[from], primary.node.isPrimary,
                 primary.node.term == message.term, process.node.term == message.term
             else { continue }
-            self.reportViolation(self.findDivergence(of: process, from: primary, limit: Self.comparedEntries), at: to)
+            self.reportViolation(
+                self.findDivergence(of: process, from: primary, limit: Self.comparedEntries),
+                at: to
+            )
         }
     }
 
     // MARK: Invariants
 
-    private func findDivergence(of replica: Process, from primary: Process, limit count: Int) -> String? {
+    private func findDivergence(
+        of replica: CacheNodeProcess,
+        from primary: CacheNodeProcess,
+        limit count: Int
+    ) -> String? {
         let now = self.world.now
         for held in replica.node.store.mostRecentEntries(limit: count, now: now) {
             guard let entry = primary.node.store.entry(held.key, now: now),
                 entry.content != held.entry.content
             else { continue }
-            let key = held.key.isPage ? nil : self.clients.builder.historyKey(of: held.key.attributes)
+            let key =
+                held.key.isPage
+                ? nil : self.clients.builder.keyTextForHistory(of: held.key.attributes)
             return "differs from its primary: "
                 + (key.map { String(decoding: $0, as: UTF8.self) } ?? "a page")
         }
@@ -353,11 +397,14 @@ final class SimulatedCacheCluster {
             guard let primary, node.primary == primary.index, node.term == primary.node.term else {
                 return "\(name) disagrees with the other nodes about the primary"
             }
-            guard process.waiting.isEmpty, process.outgoingRequests.isEmpty, node.requestsInFlight == 0 else {
+            guard process.waiting.isEmpty, process.outgoingRequests.isEmpty,
+                node.requestsInFlight == 0
+            else {
                 return "\(name) never becomes idle"
             }
             let fault =
-                node.checkInvariants().first ?? self.findDivergence(of: process, from: primary, limit: .max)
+                node.checkInvariants().first
+                ?? self.findDivergence(of: process, from: primary, limit: .max)
             if let fault { return "\(name) \(fault)" }
         }
         return nil

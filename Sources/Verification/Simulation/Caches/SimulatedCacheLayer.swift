@@ -28,7 +28,14 @@ final class SimulatedCacheLayer {
         self.scheduler = scheduler
         self.clients = clients
         self.clusters = plan.clusters.map {
-            SimulatedCacheCluster($0, latencyMax: plan.latencyMax, bug: bug, clients, scheduler, fail: fail)
+            SimulatedCacheCluster(
+                $0,
+                latencyMax: plan.latencyMax,
+                bug: bug,
+                clients,
+                scheduler,
+                fail: fail
+            )
         }
         clients.cacheInterceptor = { [unowned self] in self.routeThroughCache($0) }
     }
@@ -46,9 +53,11 @@ final class SimulatedCacheLayer {
 
     /// Routes a client's request through a cache if applicable, and returns whether it did.
     private func routeThroughCache(_ pending: SimulatedClients.PendingRequest) -> Bool {
-        guard let cluster = self.clusters.first(where: { $0.plan.region == pending.generated.region }),
+        guard
+            let cluster = self.clusters.first(where: { $0.plan.region == pending.generated.region }
+            ),
             CacheRequest.tablesWithPuts(of: pending.operation) != nil,
-            !self.scheduler.random.chance(self.plan.bypassPercent, outOf: 100)
+            !self.scheduler.random.randomBool(self.plan.bypassPercent, outOf: 100)
         else { return false }
         let living = cluster.liveNodes
         guard !living.isEmpty else {
@@ -92,7 +101,10 @@ final class SimulatedCacheLayer {
             }
         }
         for cluster in self.clusters {
-            cluster.oracle.appendDatabaseReads(to: &history, region: RegionRank(cluster.plan.region))
+            cluster.oracle.appendDatabaseReads(
+                to: &history,
+                region: RegionRank(cluster.plan.region)
+            )
         }
         return history
     }
@@ -103,6 +115,8 @@ extension SimulationRun {
     func waitForIdleCaches() {
         guard let caches = self.caches else { return }
         _ = self.wait(self.scenario.livenessTimeout) { caches.quiescenceViolation == nil }
-        if !self.hasFailed, let text = caches.quiescenceViolation { self.recordFailure(.cache, text) }
+        if !self.hasFailed, let text = caches.quiescenceViolation {
+            self.recordFailure(.cache, text)
+        }
     }
 }

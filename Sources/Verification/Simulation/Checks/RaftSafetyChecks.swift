@@ -96,13 +96,16 @@ struct RaftSafetyChecks {
         while self.seen[machine.index].count < slots { self.seen[machine.index].append(nil) }
         // A group that was not flushed is as it was.
         for slot in process.loop.withNode({ $0.flushedSlots }) {
-            guard let view = process.loop.withNode({ $0.inspector.groupView(at: slot) }) else {
+            guard let view = process.loop.withNode({ $0.inspector.raftReplicaView(at: slot) })
+            else {
                 self.forgetReplica(slot: slot, on: machine)
                 continue
             }
             self.checkReplica(view, machine: machine, process: process, world: world)
         }
-        if world.membership.layout.version > 0, let text = self.rebalanceChecks.checkInvariants(on: machine, in: world) {
+        if world.membership.layout.version > 0,
+            let text = self.rebalanceChecks.checkInvariants(on: machine, in: world)
+        {
             self.reportViolation(text)
         }
         for record in self.contested where self.records[record].key.region == machine.region {
@@ -132,7 +135,9 @@ struct RaftSafetyChecks {
         }
         if let old {
             if view.term < old.term {
-                self.reportViolation("\(location()): term \(old.term.value) becomes \(view.term.value)")
+                self.reportViolation(
+                    "\(location()): term \(old.term.value) becomes \(view.term.value)"
+                )
             }
             if view.applied < old.applied, !view.isInstalling, view.installs == old.installs {
                 self.reportViolation(
@@ -147,16 +152,40 @@ struct RaftSafetyChecks {
             // The log may have been truncated and rewritten, so compare again from the commit
             // index.
             compared = min(compared, max(view.commit, view.base.index))
-            compared = self.checkLogMatching(view, from: compared, record: record, process: process, location: location)
+            compared = self.checkLogMatching(
+                view,
+                from: compared,
+                record: record,
+                process: process,
+                location: location
+            )
         }
         if old?.isLeader != view.isLeader || (view.isLeader && old?.term != view.term) {
-            self.checkLeadership(view, record: record, machine: machine, process: process, location: location)
+            self.checkLeadership(
+                view,
+                record: record,
+                machine: machine,
+                process: process,
+                location: location
+            )
         }
         if view.commit > (old?.commit ?? view.base.index) {
-            self.checkCommits(view, from: old?.commit ?? view.base.index, record: record, process: process, location: location)
+            self.checkCommits(
+                view,
+                from: old?.commit ?? view.base.index,
+                record: record,
+                process: process,
+                location: location
+            )
         }
-        if view.id != .catalog { self.checkRebuild(view, record: record, machine: machine, location: location) }
-        self.seen[machine.index][view.slot] = ReplicaState(view: view, compared: compared, record: record)
+        if view.id != .catalog {
+            self.checkRebuild(view, record: record, machine: machine, location: location)
+        }
+        self.seen[machine.index][view.slot] = ReplicaState(
+            view: view,
+            compared: compared,
+            record: record
+        )
     }
 
     /// Checks that a rebuilt replica serves no reads until it has everything that its old disk had.
@@ -265,7 +294,9 @@ struct RaftSafetyChecks {
         var index = max(from, view.base.index)
         while index < view.commit {
             index = LogIndex(index.value + 1)
-            guard let term = process.loop.withNode({ $0.inspector.term(at: index, slot: view.slot) }) else {
+            guard
+                let term = process.loop.withNode({ $0.inspector.term(at: index, slot: view.slot) })
+            else {
                 continue
             }
             let position = IndexAndTerm(index: index.value, term: term.value)

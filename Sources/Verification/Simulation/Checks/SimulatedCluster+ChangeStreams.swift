@@ -4,7 +4,7 @@ import PartitionStore
 import Primitives
 import RaftGroups
 
-extension TablePlan.Stream {
+extension SimulatedTableConfig.Stream {
     var limits: Partition.ShardLimits {
         var limits = Partition.ShardLimits()
         limits.ageMax = self.shardAge
@@ -26,21 +26,34 @@ extension UInt64 {
 /// Checks that a stream has each version once, in order, and ends with the current items.
 extension SimulatedCluster {
     /// Returns the first violation in the shards on one machine.
-    func findStreamViolation(plan: TablePlan, builder: WorkloadRequestBuilder, on machine: SimulatedMachine) -> String? {
+    func findStreamViolation(
+        plan: SimulatedTableConfig,
+        builder: WorkloadRequestBuilder,
+        on machine: SimulatedMachine
+    ) -> String? {
         guard let stream = plan.stream, let process = machine.process else { return nil }
-        return self.findStreamViolation(in: process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table), on: machine) {
-            self.checkStreamReplay(in: $0, stream: stream, builder: builder, on: machine, partition: $1)
+        return self.findStreamViolation(
+            in: process.loop.node.reporter.partitionsWithWrites(of: WorkloadRequestBuilder.table),
+            on: machine
+        ) {
+            self.checkStreamReplay(
+                in: $0,
+                stream: stream,
+                builder: builder,
+                on: machine,
+                partition: $1
+            )
         }
     }
 
     /// Checks the streams of every table that has had this name, since streams outlive tables.
     func findStreamViolation(inTablesNamed table: String, on machine: SimulatedMachine) -> String? {
         guard let process = machine.process, !machine.isSyncing else { return nil }
-        let partitions = process.loop.node.reporter.streamedPartitions(ofAll: table)
+        let partitions = process.loop.node.reporter.streamPartitions(ofTablesNamed: table)
         return self.findStreamViolation(in: partitions, on: machine) { changes, _ in
             var replay = StreamReplayState(isComplete: changes.isComplete, hasOldImages: true)
             for record in changes.records {
-                if let violation = replay.apply(record) { return violation }
+                if let violation = replay.replayRecord(record) { return violation }
             }
             return nil
         }
@@ -54,7 +67,7 @@ extension SimulatedCluster {
             guard let process = machine.process, !machine.disk.isCorrupt,
                 process.loop.node.reporter.keepsAllStreams
             else { return nil }
-            for partition in process.loop.node.reporter.streamedPartitions(ofAll: table) {
+            for partition in process.loop.node.reporter.streamPartitions(ofTablesNamed: table) {
                 let changes = try? process.loop.node.inspector.streamedChanges(partition)
                 for record in changes?.records ?? [] {
                     if let write = record.newImage?.writeID { writes.insert(write) }
@@ -73,7 +86,8 @@ extension SimulatedCluster {
         for partition in partitions {
             let violation: String?
             do throws(StreamReadError) {
-                guard let changes = try process.loop.node.inspector.streamedChanges(partition) else { continue }
+                guard let changes = try process.loop.node.inspector.streamedChanges(partition)
+                else { continue }
                 violation = check(changes, partition)
             } catch {
                 violation = "cannot be read: \(error)"
@@ -88,15 +102,18 @@ extension SimulatedCluster {
 
     private func checkStreamReplay(
         in changes: ReplicaStreamRecords,
-        stream: TablePlan.Stream,
+        stream: SimulatedTableConfig.Stream,
         builder: WorkloadRequestBuilder,
         on machine: SimulatedMachine,
         partition: PartitionID
     ) -> String? {
-        var replay = StreamReplayState(isComplete: changes.isComplete, hasOldImages: stream.hasOldImages)
+        var replay = StreamReplayState(
+            isComplete: changes.isComplete,
+            hasOldImages: stream.hasOldImages
+        )
         for record in changes.records {
-            guard let violation = replay.apply(record) else { continue }
-            let key = builder.historyKey(stored: record.key.bytes)
+            guard let violation = replay.replayRecord(record) else { continue }
+            let key = builder.keyTextForHistory(stored: record.key.bytes)
             return "\(violation): \(String(decoding: key, as: UTF8.self))"
         }
         guard !changes.isSealed else { return nil }
@@ -106,14 +123,14 @@ extension SimulatedCluster {
             let item = record.item
             let known = items.removeValue(forKey: key) ?? (changes.isComplete ? .some(nil) : nil)
             guard violation == nil, let known, known != item else { return }
-            let name = String(decoding: builder.historyKey(stored: key), as: UTF8.self)
+            let name = String(decoding: builder.keyTextForHistory(stored: key), as: UTF8.self)
             violation = "does not end with the current value of \(name)"
         }
         if violation != nil { return violation }
         let left = items.filter { $0.value != nil }.keys.min { $0.lexicographicallyPrecedes($1) }
         return left.map {
             "still contains "
-                + "\(String(decoding: builder.historyKey(stored: $0), as: UTF8.self)), which was "
+                + "\(String(decoding: builder.keyTextForHistory(stored: $0), as: UTF8.self)), which was "
                 + "deleted"
         }
     }
@@ -133,7 +150,7 @@ struct StreamReplayState {
     }
 
     /// - Returns: The record's violation, if any.
-    mutating func apply(_ record: StreamRecord) -> String? {
+    mutating func replayRecord(_ record: StreamRecord) -> String? {
         guard record.position > self.last else { return "contains a change twice" }
         self.last = record.position
         let key = record.key.bytes

@@ -26,7 +26,9 @@ extension SimulatedCluster {
                 $0 + min(self.plan.regions[$1].nodes, self.plan.replicationFactor)
             }
             let timestamp = held[start].record.timestamp
-            if copies.count < copiesMax || copies.contains(where: { $0.record.timestamp != timestamp }) {
+            if copies.count < copiesMax
+                || copies.contains(where: { $0.record.timestamp != timestamp })
+            {
                 lines.append(self.describeItemCopies(Array(copies)))
             }
             start = end

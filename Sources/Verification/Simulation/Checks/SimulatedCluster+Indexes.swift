@@ -28,9 +28,12 @@ extension SimulatedCluster {
     }
 
     /// Whether every running node of a region knows exactly these indexes, all of them active.
-    func hasPlannedIndexes(_ plan: TablePlan, at time: Nanoseconds, in region: Int) -> Bool {
+    func hasPlannedIndexes(_ plan: SimulatedTableConfig, at time: Nanoseconds, in region: Int)
+        -> Bool
+    {
         let expected = plan.globalIndexes(at: time).map(\.kind.rawValue).sorted()
-        return self.indexRecords(of: WorkloadRequestBuilder.table, in: region).allSatisfy { records in
+        return self.indexRecords(of: WorkloadRequestBuilder.table, in: region).allSatisfy {
+            records in
             guard let records else { return false }
             return records.map(\.name).sorted() == expected
                 && records.allSatisfy { $0.status == .active }
@@ -40,7 +43,11 @@ extension SimulatedCluster {
     // MARK: Global indexes
 
     /// Returns the first mismatch between a region's active global indexes and its items, if any.
-    func checkGlobalIndexes(plan: TablePlan, builder: WorkloadRequestBuilder, region: Int) -> String? {
+    func checkGlobalIndexes(
+        plan: SimulatedTableConfig,
+        builder: WorkloadRequestBuilder,
+        region: Int
+    ) -> String? {
         let records = self.indexRecords(of: builder.table, in: region)
         for index in plan.indexes where !index.kind.isLocal {
             let name = index.kind.rawValue
@@ -51,14 +58,21 @@ extension SimulatedCluster {
                 } ?? false
             }
             guard isActive else { continue }
-            if let fault = self.checkGlobalIndex(index, builder: builder, region: region) { return fault }
+            if let fault = self.checkGlobalIndex(index, builder: builder, region: region) {
+                return fault
+            }
         }
         return nil
     }
 
-    private func checkGlobalIndex(_ index: TablePlan.Index, builder: WorkloadRequestBuilder, region: Int) -> String? {
+    private func checkGlobalIndex(
+        _ index: SimulatedTableConfig.Index,
+        builder: WorkloadRequestBuilder,
+        region: Int
+    ) -> String? {
         let name = index.kind.rawValue
-        guard let expected = self.expectedIndexEntries(of: index, builder: builder, region: region) else {
+        guard let expected = self.expectedIndexEntries(of: index, builder: builder, region: region)
+        else {
             return "a partition of the table has no leader"
         }
         // Compare every replica of each index partition.
@@ -67,19 +81,29 @@ extension SimulatedCluster {
         for machine in self.machines(in: region) {
             for replica in machine.process?.loop.node.reporter.hostedIndexReplicas ?? []
             where replica.table == builder.table && replica.index == name {
-                let (found, fault) = self.indexEntries(on: machine, partition: replica.partition, builder: builder)
+                let (found, fault) = self.indexEntries(
+                    on: machine,
+                    partition: replica.partition,
+                    builder: builder
+                )
                 if let fault { return "index \(name) on \(self.nodeName(machine.index)): \(fault)" }
                 if let other = known[replica.partition] {
                     if other.entries != found {
-                        return "replicas of index \(name) differ on \(self.nodeName(machine.index)) "
+                        return
+                            "replicas of index \(name) differ on \(self.nodeName(machine.index)) "
                             + "and \(self.nodeName(other.machine.index)): "
                             + self.firstDifferingItem(other.entries, found)
                     }
                     continue
                 }
                 known[replica.partition] = (machine, found)
-                for (item, entry) in found.sorted(by: { Self.isKey($0.key, before: $1.key) }) {
-                    let fault = self.checkIndexEntry(item: item, found: entry, expected: expected[item], isDuplicate: missing[item] == nil)
+                for (item, entry) in found.sorted(by: { Self.keySortsBefore($0.key, $1.key) }) {
+                    let fault = self.checkIndexEntry(
+                        item: item,
+                        found: entry,
+                        expected: expected[item],
+                        isDuplicate: missing[item] == nil
+                    )
                     if let fault {
                         return "index \(name) on \(self.nodeName(machine.index)): \(fault)"
                     }
@@ -87,7 +111,7 @@ extension SimulatedCluster {
                 }
             }
         }
-        guard let item = missing.keys.min(by: Self.isKey) else { return nil }
+        guard let item = missing.keys.min(by: Self.keySortsBefore) else { return nil }
         return "index \(name) in \(self.plan.regions[region].name): the entry of "
             + "\(Self.decodeUTF8(item)) is missing"
     }
@@ -99,39 +123,48 @@ extension SimulatedCluster {
         isDuplicate: Bool
     ) -> String? {
         guard let expected else { return "an entry of \(Self.decodeUTF8(item)) is left over" }
-        if entry.timestamp < expected.timestamp { return "the entry of \(Self.decodeUTF8(item)) is stale" }
+        if entry.timestamp < expected.timestamp {
+            return "the entry of \(Self.decodeUTF8(item)) is stale"
+        }
         if entry != expected { return "the entry of \(Self.decodeUTF8(item)) is wrong" }
         return isDuplicate ? "\(Self.decodeUTF8(item)) has two entries" : nil
     }
 
     private func firstDifferingItem(_ one: IndexEntryImages, _ other: IndexEntryImages) -> String {
         let keys = Set(one.keys).union(other.keys)
-        let first = keys.filter { one[$0] != other[$0] }.min(by: Self.isKey)
+        let first = keys.filter { one[$0] != other[$0] }.min(by: Self.keySortsBefore)
         return first.map(Self.decodeUTF8) ?? "nothing"
     }
 
     /// Returns the entries that the leaders' items imply, or nil unless each partition has one
     /// leader.
     private func expectedIndexEntries(
-        of index: TablePlan.Index,
+        of index: SimulatedTableConfig.Index,
         builder: WorkloadRequestBuilder,
         region: Int
     ) -> IndexEntryImages? {
         var entries: IndexEntryImages = [:]
         var led: [KeyRange] = []
         for machine in self.machines(in: region) {
-            let replicas = machine.process?.loop.node.reporter.servingReplicas(of: builder.table) ?? []
+            let replicas =
+                machine.process?.loop.node.reporter.servingReplicas(of: builder.table) ?? []
             for replica in replicas where replica.isLeader {
                 guard !led.contains(where: replica.range.overlaps) else { return nil }
                 led.append(replica.range)
-                self.addExpectedIndexEntries(of: index, builder: builder, on: machine, partition: replica.id, to: &entries)
+                self.addExpectedIndexEntries(
+                    of: index,
+                    builder: builder,
+                    on: machine,
+                    partition: replica.id,
+                    to: &entries
+                )
             }
         }
         return KeyRangeProgress(covering: led).covers(.whole) ? entries : nil
     }
 
     private func addExpectedIndexEntries(
-        of index: TablePlan.Index,
+        of index: SimulatedTableConfig.Index,
         builder: WorkloadRequestBuilder,
         on machine: SimulatedMachine,
         partition: PartitionID,
@@ -141,7 +174,7 @@ extension SimulatedCluster {
             guard let item = record.item?.unpacked(),
                 let entry = index.expectedEntry(of: item, hasSortKey: builder.plan.hasSortKey)
             else { return }
-            entries[builder.historyKey(stored: key)] = IndexEntryImage(
+            entries[builder.keyTextForHistory(stored: key)] = IndexEntryImage(
                 timestamp: record.timestamp,
                 image: Item(entry).bytes
             )
@@ -157,7 +190,13 @@ extension SimulatedCluster {
         var fault: String?
         self.forEachStoredVersion(on: machine, in: partition) { _, record in
             guard let item = record.item?.unpacked() else { return }
-            fault = Self.addIndexEntry(item, timestamp: record.timestamp, builder: builder, to: &entries) ?? fault
+            fault =
+                Self.addIndexEntry(
+                    item,
+                    timestamp: record.timestamp,
+                    builder: builder,
+                    to: &entries
+                ) ?? fault
         }
         return (entries, fault)
     }
@@ -169,7 +208,9 @@ extension SimulatedCluster {
         builder: WorkloadRequestBuilder,
         to entries: inout IndexEntryImages
     ) -> String? {
-        guard let name = self.itemKey(ofEntry: entry, builder: builder) else { return "an entry has no name" }
+        guard let name = self.itemKey(ofEntry: entry, builder: builder) else {
+            return "an entry has no name"
+        }
         guard entries[name] == nil else { return "\(self.decodeUTF8(name)) has two entries" }
         entries[name] = IndexEntryImage(timestamp: timestamp, image: Item(entry).bytes)
         return nil
@@ -178,21 +219,37 @@ extension SimulatedCluster {
     // MARK: Local indexes
 
     /// Returns the first mismatch in a machine's local indexes, which must always match its items.
-    func checkLocalIndexes(plan: TablePlan, builder: WorkloadRequestBuilder, on machine: SimulatedMachine) -> String? {
+    func checkLocalIndexes(
+        plan: SimulatedTableConfig,
+        builder: WorkloadRequestBuilder,
+        on machine: SimulatedMachine
+    ) -> String? {
         let locals = plan.indexes.filter(\.kind.isLocal)
         guard !locals.isEmpty, let process = machine.process, !machine.disk.isCorrupt else {
             return nil
         }
-        for replica in process.loop.node.reporter.hostedPartitions where replica.table == builder.table {
+        for replica in process.loop.node.reporter.hostedPartitions
+        where replica.table == builder.table {
             let isInstalling = process.loop.node.reporter.groupViews.contains {
                 $0.id == replica.partition && $0.isInstalling
             }
             guard !isInstalling else { continue }
             for (position, index) in locals.enumerated() {
                 var expected: IndexEntryImages = [:]
-                self.addExpectedIndexEntries(of: index, builder: builder, on: machine, partition: replica.partition, to: &expected)
+                self.addExpectedIndexEntries(
+                    of: index,
+                    builder: builder,
+                    on: machine,
+                    partition: replica.partition,
+                    to: &expected
+                )
                 let number = position + 1
-                let (found, fault) = self.localIndexEntries(on: machine, partition: replica.partition, index: number, builder: builder)
+                let (found, fault) = self.localIndexEntries(
+                    on: machine,
+                    partition: replica.partition,
+                    index: number,
+                    builder: builder
+                )
                 guard fault != nil || found != expected else { continue }
                 return "index \(index.kind.rawValue) on \(self.nodeName(machine.index)) does not "
                     + "match the base table: "
@@ -218,7 +275,13 @@ extension SimulatedCluster {
                 fault = "an entry cannot be read"
                 return false
             }
-            fault = Self.addIndexEntry(item, timestamp: record.timestamp, builder: builder, to: &entries) ?? fault
+            fault =
+                Self.addIndexEntry(
+                    item,
+                    timestamp: record.timestamp,
+                    builder: builder,
+                    to: &entries
+                ) ?? fault
             return fault == nil
         }
         return (entries, fault)
@@ -227,23 +290,27 @@ extension SimulatedCluster {
     // MARK: Expired items
 
     /// An item that should have been removed long ago, in any region; nil when there is none.
-    func findUndeletedExpiredItem(plan: TablePlan, builder: WorkloadRequestBuilder) -> String? {
+    func findUndeletedExpiredItem(plan: SimulatedTableConfig, builder: WorkloadRequestBuilder)
+        -> String?
+    {
         guard let timeToLive = plan.timeToLive else { return nil }
         let period = Int(timeToLive.period / 1_000_000_000) + 1
-        let clocks = self.machines.map { Int($0.clock.time(at: self.now).nanoseconds / 1_000_000_000) }
+        let clocks = self.machines.map {
+            Int($0.clock.time(at: self.now).nanoseconds / 1_000_000_000)
+        }
         // Use the slowest clock, and allow the time that other regions wait for the writing region.
         let latest = (clocks.min() ?? 0) - (2 * period + 30) - 2 * period - 1
         for machine in self.machines {
             for version in self.storedVersions(on: machine) {
                 let item = version.record.item?.unpacked()
-                guard case .number(let second)? = item?[TablePlan.AttributeNames.expiry],
+                guard case .number(let second)? = item?[SimulatedTableConfig.AttributeNames.expiry],
                     let expiry = second.int
                 else { continue }
                 // A wall-clock timestamp from the future beats every delete until that time.
                 let timestamped = Int(version.record.timestamp.time / 1_000_000_000)
                 let due = self.plan.usesHybridClocks ? expiry : max(expiry, timestamped)
                 guard due <= latest else { continue }
-                return "\(Self.decodeUTF8(builder.historyKey(stored: version.key))) on "
+                return "\(Self.decodeUTF8(builder.keyTextForHistory(stored: version.key))) on "
                     + "\(self.nodeName(machine.index)) should have been deleted \(latest - due) s "
                     + "ago"
             }
@@ -254,19 +321,23 @@ extension SimulatedCluster {
     // MARK: Records
 
     /// Returns the name of an entry's item.
-    private static func itemKey(ofEntry entry: AttributeMap, builder: WorkloadRequestBuilder) -> [UInt8]? {
+    private static func itemKey(ofEntry entry: AttributeMap, builder: WorkloadRequestBuilder)
+        -> [UInt8]?
+    {
         let hasKey = builder.plan.schema.attributes.allSatisfy { entry[$0.name] != nil }
-        return hasKey ? builder.historyKey(of: Item(entry)) : nil
+        return hasKey ? builder.keyTextForHistory(of: Item(entry)) : nil
     }
 
-    private static func isKey(_ one: [UInt8], before other: [UInt8]) -> Bool {
+    private static func keySortsBefore(_ one: [UInt8], _ other: [UInt8]) -> Bool {
         one.lexicographicallyPrecedes(other)
     }
 
-    private static func decodeUTF8(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+    private static func decodeUTF8(_ name: [UInt8]) -> String {
+        String(decoding: name, as: UTF8.self)
+    }
 }
 
-extension TablePlan {
+extension SimulatedTableConfig {
     /// The global indexes that the table is to have at a time after clients began.
     func globalIndexes(at time: Nanoseconds) -> [Index] {
         self.indexes.filter { !$0.kind.isLocal && $0.shouldExist(at: time) }

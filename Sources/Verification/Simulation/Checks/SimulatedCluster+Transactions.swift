@@ -19,7 +19,9 @@ extension SimulatedCluster {
         return true
     }
 
-    private func transactionRecordsHash(on machine: SimulatedMachine, partition: PartitionID) -> UInt64 {
+    private func transactionRecordsHash(on machine: SimulatedMachine, partition: PartitionID)
+        -> UInt64
+    {
         var sum: UInt64 = 0
         machine.disk.items.forEachRecord(
             .transaction,

@@ -12,7 +12,9 @@ enum SimulationHistoryChecks {
     /// holds while all other regions have left the table.
     static func applicableChecks(for scenario: Scenario) -> [ConsistencyCheck] {
         // An MRSC table's timestamps follow its log, regardless of the clocks.
-        guard !scenario.plan.usesHybridClocks, scenario.strong == nil else { return ConsistencyCheck.allCases }
+        guard !scenario.plan.usesHybridClocks, scenario.strong == nil else {
+            return ConsistencyCheck.allCases
+        }
         let laws: [ConsistencyCheck] = [
             .convergence, .rightWinner, .monotoneReplicas, .noResurrection, .decisions, .ties,
             .replicasAgree, .oneTimestamp, .conflicts, .pages,
@@ -29,10 +31,17 @@ enum SimulationHistoryChecks {
     }
 
     /// Returns the staleness bound: the longest TTL plus the database's own maximum staleness.
-    private static func stalenessLimit(for history: History, caches: SimulatedCacheLayer) -> Nanoseconds? {
+    private static func stalenessLimit(for history: History, caches: SimulatedCacheLayer)
+        -> Nanoseconds?
+    {
         guard let lifetime = caches.plan.lifetime else { return nil }
-        let report = HistoryChecker.runChecks(on: caches.databaseHistory(from: history), plan: CheckPlan(checks: [.staleness]))
-        let lags = ["strong max", "eventual max"].compactMap { report[.staleness]?.metric(named: $0) }
+        let report = HistoryChecker.runChecks(
+            on: caches.databaseHistory(from: history),
+            plan: CheckPlan(checks: [.staleness])
+        )
+        let lags = ["strong max", "eventual max"].compactMap {
+            report[.staleness]?.metric(named: $0)
+        }
         return lifetime + (lags.max() ?? 0)
     }
 
@@ -60,7 +69,8 @@ enum SimulationHistoryChecks {
         if let caches, wanted.contains(.staleness) {
             plan.stalenessMax = self.stalenessLimit(for: history, caches: caches)
         }
-        for result in HistoryChecker.runChecks(on: history, plan: plan).results where wanted.contains(result.check) {
+        for result in HistoryChecker.runChecks(on: history, plan: plan).results
+        where wanted.contains(result.check) {
             switch result.verdict {
             case .valid: break
             case .invalid(let counterexample):

@@ -53,7 +53,9 @@ extension SimulatedCluster {
         }
         for machine in self.machines where !machine.disk.isCorrupt {
             guard let process = machine.process else { continue }
-            for replica in process.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) {
+            for replica in process.loop.node.reporter.servingReplicas(
+                of: WorkloadRequestBuilder.table
+            ) {
                 var seen: Set<Pair> = []
                 let entries = try? process.loop.node.reporter.conflicts(
                     of: replica.id,
@@ -61,7 +63,9 @@ extension SimulatedCluster {
                     max: 100_000
                 )
                 for record in (entries ?? []).map(\.record) {
-                    let (winner, loser) = (HistoryTimestamp(record.winner), HistoryTimestamp(record.loser))
+                    let (winner, loser) = (
+                        HistoryTimestamp(record.winner), HistoryTimestamp(record.loser)
+                    )
                     guard seen.insert(Pair(key: record.key, winner: winner, loser: loser)).inserted
                     else {
                         return "a conflict is recorded twice: partition \(replica.id.number) on "

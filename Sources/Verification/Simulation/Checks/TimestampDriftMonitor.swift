@@ -20,7 +20,9 @@ struct TimestampDriftMonitor {
     init(machines: Int) { self.seen = [UInt64](repeating: 0, count: machines) }
 
     /// Checks a machine's last timestamp at the end of a turn, and returns any violation.
-    mutating func checkTimestampDrift(of machine: SimulatedMachine, in world: SimulatedCluster) -> String? {
+    mutating func checkTimestampDrift(of machine: SimulatedMachine, in world: SimulatedCluster)
+        -> String?
+    {
         guard let process = machine.process else { return nil }
         let shown = machine.clock.time(at: world.now).nanoseconds
         self.greatest = max(self.greatest, shown)

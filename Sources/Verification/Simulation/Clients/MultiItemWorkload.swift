@@ -63,7 +63,7 @@ struct PagedReadPlan: Equatable {
     }
 
     // The rows to select.
-    var index: TablePlan.Index?
+    var index: SimulatedTableConfig.Index?
     /// The key attributes that a query fixes, or nil for a scan.
     var prefix: [KeyAttributeValue]?
     /// The bounds of the key attribute after the prefix.
@@ -102,17 +102,19 @@ struct MultiItemGenerator {
     private mutating func nextTransaction(in region: Int) -> MultiItemOperation? {
         guard self.plan.multiItem.transactPercent > 0 else { return nil }
         var generator = SplitMix64(seed: self.transactions.next())
-        guard generator.chance(self.plan.multiItem.transactPercent, outOf: 100) else { return nil }
+        guard generator.randomBool(self.plan.multiItem.transactPercent, outOf: 100) else {
+            return nil
+        }
         let keys = self.randomKeys(in: region, isWrite: true, using: &generator)
         guard !keys.isEmpty else { return nil }
-        guard generator.chance(2, outOf: 3) else { return .look(keys) }
+        guard generator.randomBool(2, outOf: 3) else { return .look(keys) }
         return .transact(
             keys.map { key in
                 let kind = generator.next(below: 6)
                 return PlannedTransactAction(
                     key: key,
                     action: kind < 3 ? .put : kind < 4 ? .delete : .check,
-                    isConditional: kind > 3 || generator.chance(1, outOf: 3)
+                    isConditional: kind > 3 || generator.randomBool(1, outOf: 3)
                 )
             }
         )
@@ -121,14 +123,16 @@ struct MultiItemGenerator {
     private mutating func nextBatchOrPagedRead(in region: Int) -> MultiItemOperation? {
         guard self.plan.multiItem.isOn else { return nil }
         var generator = SplitMix64(seed: self.random.next())
-        guard generator.chance(self.plan.multiItem.percent, outOf: 100) else { return nil }
+        guard generator.randomBool(self.plan.multiItem.percent, outOf: 100) else { return nil }
         switch generator.next(below: 8) {
         case 0, 1, 2:
             let keys = self.randomKeys(in: region, isWrite: true, using: &generator)
             guard !keys.isEmpty else { return nil }
-            return .write(keys.map { PlannedBatchWrite(key: $0, isDelete: generator.chance(1, outOf: 5)) })
+            return .write(
+                keys.map { PlannedBatchWrite(key: $0, isDelete: generator.randomBool(1, outOf: 5)) }
+            )
         case 3, 4:
-            let isConsistent = generator.chance(2, outOf: 3)
+            let isConsistent = generator.randomBool(2, outOf: 3)
             let keys = self.randomKeys(in: region, isWrite: isConsistent, using: &generator)
             return keys.isEmpty ? nil : .read(keys: keys, isConsistent: isConsistent)
         default:
@@ -145,7 +149,9 @@ struct MultiItemGenerator {
     }
 
     /// Returns distinct keys, restricted for writes to those whose home is the region.
-    private func randomKeys(in region: Int, isWrite: Bool, using generator: inout SplitMix64) -> [Int] {
+    private func randomKeys(in region: Int, isWrite: Bool, using generator: inout SplitMix64)
+        -> [Int]
+    {
         let count = 1 + generator.next(below: self.plan.multiItem.batchMax)
         var keys: [Int] = []
         for _ in 0..<count {
@@ -180,17 +186,22 @@ struct MultiItemGenerator {
     private func randomQuery(_ generator: inout SplitMix64) -> PagedReadPlan {
         var walk = PagedReadPlan()
         let table = self.plan.table
-        if !table.indexes.isEmpty, generator.chance(1, outOf: 2) {
+        if !table.indexes.isEmpty, generator.randomBool(1, outOf: 2) {
             walk.index = generator.pick(from: table.indexes)
         }
-        if generator.chance(2, outOf: 3) { self.randomizeKeyCondition(of: &walk, using: &generator) }
-        if walk.index.map({ $0.projection == .all }) ?? true, generator.chance(1, outOf: 4) {
+        if generator.randomBool(2, outOf: 3) {
+            self.randomizeKeyCondition(of: &walk, using: &generator)
+        }
+        if walk.index.map({ $0.projection == .all }) ?? true, generator.randomBool(1, outOf: 4) {
             walk.filter = "\(generator.next(below: 10))"
         }
         return walk
     }
 
-    private func randomizeKeyCondition(of walk: inout PagedReadPlan, using generator: inout SplitMix64) {
+    private func randomizeKeyCondition(
+        of walk: inout PagedReadPlan,
+        using generator: inout SplitMix64
+    ) {
         let keys = walk.keySchema(in: self.plan.table)
         var prefix = keys.partition.map { self.randomValue(for: $0, using: &generator) }
         for attribute in keys.sort {
@@ -203,7 +214,7 @@ struct MultiItemGenerator {
                 walk.bounds = .init(name: value.name, relation: relation, from: value.value)
                 if relation == .between {
                     let other = self.randomValue(for: attribute, using: &generator).value
-                    let isOrdered = PagedReadPlan.isValue(value.value, atMost: other)
+                    let isOrdered = PagedReadPlan.areBoundsOrdered(low: value.value, high: other)
                     walk.bounds?.from = isOrdered ? value.value : other
                     walk.bounds?.to = isOrdered ? other : value.value
                 }
@@ -214,25 +225,33 @@ struct MultiItemGenerator {
         walk.prefix = prefix
     }
 
-    private func randomValue(for attribute: KeyAttribute, using generator: inout SplitMix64) -> PagedReadPlan.KeyAttributeValue {
+    private func randomValue(for attribute: KeyAttribute, using generator: inout SplitMix64)
+        -> PagedReadPlan.KeyAttributeValue
+    {
         let key = generator.nextInt(below: self.plan.keys)
         let value: AttributeValue
         switch attribute.name {
-        case TablePlan.AttributeNames.partition:
+        case SimulatedTableConfig.AttributeNames.partition:
             value = .string(WorkloadRequestBuilder.partitionKey(of: key, in: self.plan.table))
-        case TablePlan.AttributeNames.sort: value = .string(WorkloadRequestBuilder.keyName(key))
-        case TablePlan.AttributeNames.group: value = .string(Array("g\(key % 4)".utf8))
+        case SimulatedTableConfig.AttributeNames.sort:
+            value = .string(WorkloadRequestBuilder.keyName(key))
+        case SimulatedTableConfig.AttributeNames.group: value = .string(Array("g\(key % 4)".utf8))
         default: value = .number(DecimalNumber(key % 10))
         }
         return PagedReadPlan.KeyAttributeValue(name: attribute.name, value: value)
     }
 
-    private func randomizeReadOptions(of walk: inout PagedReadPlan, using generator: inout SplitMix64) {
+    private func randomizeReadOptions(
+        of walk: inout PagedReadPlan,
+        using generator: inout SplitMix64
+    ) {
         let isGlobal = walk.index.map { !$0.kind.isLocal } ?? false
-        walk.isConsistent = !isGlobal && generator.chance(2, outOf: 3)
-        walk.wantsAll = walk.index?.kind.isLocal == true && generator.chance(1, outOf: 3)
-        walk.limit = generator.chance(3, outOf: 4) ? 1 + Int(generator.next(below: self.plan.multiItem.limitMax)) : nil
-        walk.isBackward = walk.prefix != nil && generator.chance(1, outOf: 2)
+        walk.isConsistent = !isGlobal && generator.randomBool(2, outOf: 3)
+        walk.wantsAll = walk.index?.kind.isLocal == true && generator.randomBool(1, outOf: 3)
+        walk.limit =
+            generator.randomBool(3, outOf: 4)
+            ? 1 + Int(generator.next(below: self.plan.multiItem.limitMax)) : nil
+        walk.isBackward = walk.prefix != nil && generator.randomBool(1, outOf: 2)
         let segments = Int(generator.next(below: 6))
         if walk.prefix == nil, segments > 1 {
             walk.segment = ScanSegment(index: 0, total: segments)
@@ -242,11 +261,11 @@ struct MultiItemGenerator {
 
 extension PagedReadPlan {
     /// Returns the key schema of the table or index being read.
-    func keySchema(in table: TablePlan) -> IndexKeys {
+    func keySchema(in table: SimulatedTableConfig) -> IndexKeys {
         self.index?.definition.keys ?? IndexKeys(table.schema)
     }
 
-    static func isValue(_ low: AttributeValue, atMost high: AttributeValue) -> Bool {
+    static func areBoundsOrdered(low: AttributeValue, high: AttributeValue) -> Bool {
         switch (low, high) {
         case (.number(let low), .number(let high)): (low.int ?? 0) <= (high.int ?? 0)
         case (.string(let low), .string(let high)): !high.lexicographicallyPrecedes(low)

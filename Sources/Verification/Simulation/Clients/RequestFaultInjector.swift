@@ -51,8 +51,14 @@ final class RequestFaultInjector {
         let summary = pending.summary
         var hit: (place: Int, positions: [Int])?
         for faultIndex in self.active {
-            guard let positions = self.matchingItemIndexes(of: self.rules[faultIndex]!, request: pending, summary: summary),
-                self.rules[faultIndex]!.rule.counter.countAndReserveHit(isAvailable: hit == nil) != nil
+            guard
+                let positions = self.matchingItemIndexes(
+                    of: self.rules[faultIndex]!,
+                    request: pending,
+                    summary: summary
+                ),
+                self.rules[faultIndex]!.rule.counter.countAndReserveHit(isAvailable: hit == nil)
+                    != nil
             else { continue }
             hit = (faultIndex, positions)
         }
@@ -61,7 +67,11 @@ final class RequestFaultInjector {
         return true
     }
 
-    private func matchingItemIndexes(of rule: Rule, request pending: SimulatedClients.PendingRequest, summary: RequestSummary)
+    private func matchingItemIndexes(
+        of rule: Rule,
+        request pending: SimulatedClients.PendingRequest,
+        summary: RequestSummary
+    )
         -> [Int]?
     {
         guard rule.fault.region ?? pending.generated.region == pending.generated.region,
@@ -71,7 +81,8 @@ final class RequestFaultInjector {
             let keys = pending.keys
             positions.removeAll { $0 >= keys.count || !selected.contains(keys[$0]) }
         }
-        let applies = !positions.isEmpty && rule.rule.inapplicableReason(for: summary, at: positions) == nil
+        let applies =
+            !positions.isEmpty && rule.rule.inapplicableReason(for: summary, at: positions) == nil
         return applies ? positions : nil
     }
 
@@ -89,8 +100,13 @@ final class RequestFaultInjector {
         case .lostResponse, .staleRead, .staleIndex: break
         case .shortPage: operation = operation.withShortPage
         case .unprocessed:
-            reservation.withheld = UnprocessedItemsSplit.chooseUnprocessed(among: positions, filter: rule.filter)
-            if reservation.withheld.count == pending.parts.count { rejection = "ThrottlingException" }
+            reservation.withheld = UnprocessedItemsSplit.chooseUnprocessed(
+                among: positions,
+                filter: rule.filter
+            )
+            if reservation.withheld.count == pending.parts.count {
+                rejection = "ThrottlingException"
+            }
             operation = operation.filteringBatchItems { !reservation.withheld.contains($0) }
         case .throttle: rejection = rule.failure?.name ?? "ThrottlingException"
         case .transactionConflict:
@@ -99,22 +115,22 @@ final class RequestFaultInjector {
                 ? "TransactionCanceledException" : "TransactionConflictException"
         case .error:
             rejection = rule.failure?.name
-            guard rejection != nil else { return self.recordRuleOutcome(faultIndex, isHit: true) }
+            guard rejection != nil else { return self.endRuleReservation(faultIndex, isHit: true) }
         case .delay:
             self.delayed.insert(number)
             self.clients.delayRequest(number, by: latency)
-            return self.recordRuleOutcome(faultIndex, isHit: true)
+            return self.endRuleReservation(faultIndex, isHit: true)
         case .lateWrite:
             let name = rule.failure?.name
             let wait = name == nil ? self.clients.plan.timeout + 1 : 0
-            self.clients.postponeWrite(pending, by: wait + latency)
+            self.clients.delayWritePastTimeout(pending, by: wait + latency)
             if let name { self.clients.finishRequest(number, outcome: .unknown(name)) }
-            return self.recordRuleOutcome(faultIndex, isHit: true)
+            return self.endRuleReservation(faultIndex, isHit: true)
         case .expiredIterator, .duplicateDelivery:
             preconditionFailure("the effect applies to no request of a client")
         }
         if let rejection {
-            self.recordRuleOutcome(faultIndex, isHit: true)
+            self.endRuleReservation(faultIndex, isHit: true)
             return self.clients.finishRequest(number, outcome: .refused(rejection))
         }
         self.reservations[number] = reservation
@@ -122,7 +138,7 @@ final class RequestFaultInjector {
         self.clients.forwardToNode(operation, of: pending, stale: isStale ? rule.effect : nil)
     }
 
-    private func recordRuleOutcome(_ faultIndex: Int, isHit: Bool) {
+    private func endRuleReservation(_ faultIndex: Int, isHit: Bool) {
         self.rules[faultIndex]!.rule.counter.endReservation(isHit: isHit)
     }
 
@@ -132,14 +148,17 @@ final class RequestFaultInjector {
     func markResponseStale(_ number: UInt64) { self.reservations[number]?.isStale = true }
 
     /// Returns what the client gets in place of an outcome; nil if it gets nothing.
-    func interceptResponse(_ outcome: SimulatedClients.RequestOutcome, of pending: SimulatedClients.PendingRequest) -> SimulatedClients.RequestOutcome? {
+    func interceptResponse(
+        _ outcome: SimulatedClients.RequestOutcome,
+        of pending: SimulatedClients.PendingRequest
+    ) -> SimulatedClients.RequestOutcome? {
         self.delayed.remove(pending.id)
         guard let reservation = self.reservations.removeValue(forKey: pending.id) else {
             return outcome
         }
         let rule = self.rules[reservation.faultIndex]!.rule
         var isHit = true
-        defer { self.recordRuleOutcome(reservation.faultIndex, isHit: isHit) }
+        defer { self.endRuleReservation(reservation.faultIndex, isHit: isHit) }
         guard case .success(var response, let note) = outcome else {
             isHit = false
             return outcome
@@ -147,7 +166,9 @@ final class RequestFaultInjector {
         switch rule.effect {
         case .lostResponse: return rule.failure?.name.map { .unknown($0) }
         case .unprocessed:
-            response.addUnprocessedItems(pending.operation.filteringBatchItems(reservation.withheld.contains))
+            response.addUnprocessedItems(
+                pending.operation.filteringBatchItems(reservation.withheld.contains)
+            )
         case .shortPage:
             isHit =
                 if case .page(let page) = response { page.lastEvaluatedKey != nil } else { false }
@@ -185,7 +206,9 @@ extension SimulatedClients.PendingRequest {
         case .update: (operation, kinds) = ("UpdateItem", [.update])
         case .delete: (operation, kinds) = ("DeleteItem", [.delete])
         case .strongGet, .eventualGet:
-            (operation, kinds, isConsistent) = ("GetItem", [.get], self.generated.kind == .strongGet)
+            (operation, kinds, isConsistent) = (
+                "GetItem", [.get], self.generated.kind == .strongGet
+            )
         case .wide(.write(let writes)):
             (operation, kinds) = ("BatchWriteItem", writes.map { $0.isDelete ? .delete : .put })
         case .wide(.read(let keys, let isStrong)):
@@ -202,7 +225,11 @@ extension SimulatedClients.PendingRequest {
             (operation, kinds, isConsistent) = ("TransactGetItems", keys.map { _ in .get }, true)
         }
         let parts = kinds.map { kind in
-            var part = RequestSummary.ItemOperation(kind: kind, table: WorkloadRequestBuilder.table, index: index)
+            var part = RequestSummary.ItemOperation(
+                kind: kind,
+                table: WorkloadRequestBuilder.table,
+                index: index
+            )
             part.isConsistent = isConsistent
             return part
         }

@@ -30,23 +30,37 @@ extension SimulatedClients {
         let wasDelayed = !self.delayed.isEmpty && self.delayed.remove(number) != nil
         guard let pending = self.pending[number] else { return self.deliverDelayedWrite(number) }
         // The final queries bypass caches, because they compare the regions' contents.
-        if let detour = self.cacheInterceptor, !self.isRunningFinalQueries, !wasDelayed, detour(pending) { return }
+        if let detour = self.cacheInterceptor, !self.isRunningFinalQueries, !wasDelayed,
+            detour(pending)
+        {
+            return
+        }
         let region = pending.generated.region
         switch self.endpointFaults[region] {
         case .silent: break
-        case .holding: self.holdWrite(pending.operation, as: number, in: region)
+        case .holding: self.holdWriteDuringOutage(pending.operation, as: number, in: region)
         case .reject: self.finishRequest(number, outcome: .refused("ConnectionRefused"))
         case .errors: self.finishRequest(number, outcome: .refused("ServiceUnavailableException"))
         case .slow(let latency) where !wasDelayed: self.delayRequest(number, by: latency)
         case .slow, nil:
-            if self.requestFaults?.interceptRequest(pending) != true { self.forwardToNode(pending.operation, of: pending) }
+            if self.requestFaults?.interceptRequest(pending) != true {
+                self.forwardToNode(pending.operation, of: pending)
+            }
         }
     }
 
     /// Sends a client's request to a node; `stale` makes the node read an earlier state.
-    func forwardToNode(_ operation: DynamoAPI.Operation, of pending: PendingRequest, stale: RequestEffect? = nil)
-    {
-        if !self.sendToNextNode(operation, id: pending.id, in: pending.generated.region, stale: stale) {
+    func forwardToNode(
+        _ operation: DynamoAPI.Operation,
+        of pending: PendingRequest,
+        stale: RequestFaultEffect? = nil
+    ) {
+        if !self.sendToNextNode(
+            operation,
+            id: pending.id,
+            in: pending.generated.region,
+            stale: stale
+        ) {
             self.finishRequest(pending.id, outcome: .refused("ServiceUnavailable"))
         }
     }
@@ -58,7 +72,7 @@ extension SimulatedClients {
     }
 
     /// Executes a write after a span, by the end of which its client must have given up.
-    func postponeWrite(_ pending: PendingRequest, by span: Nanoseconds) {
+    func delayWritePastTimeout(_ pending: PendingRequest, by span: Nanoseconds) {
         let write = DelayedWrite(
             region: pending.generated.region,
             operation: pending.operation,
@@ -86,8 +100,12 @@ extension SimulatedClients {
     }
 
     /// Keeps a write until the silence of its region's endpoint ends.
-    func holdWrite(_ operation: DynamoAPI.Operation, as number: UInt64, in region: Int) {
-        self.storeDelayedWrite(DelayedWrite(region: region, operation: operation, state: .held), as: number)
+    func holdWriteDuringOutage(_ operation: DynamoAPI.Operation, as number: UInt64, in region: Int)
+    {
+        self.storeDelayedWrite(
+            DelayedWrite(region: region, operation: operation, state: .held),
+            as: number
+        )
     }
 
     /// Keeps a write whose client times out while a slow endpoint delays it.
@@ -115,7 +133,8 @@ extension SimulatedClients {
         switch self.endpointFaults[write.region] {
         case .reject, .errors: break
         case .silent where write.state == .delayed: break
-        case .silent, .holding: self.holdWrite(write.operation, as: number, in: write.region)
+        case .silent, .holding:
+            self.holdWriteDuringOutage(write.operation, as: number, in: write.region)
         case .slow, nil:
             let machines = self.world.machines(in: write.region)
             let isHealthy = machines.contains { $0.isAlive && $0.reachability != .byFew }
@@ -133,12 +152,12 @@ extension SimulatedClients {
         _ operation: DynamoAPI.Operation,
         id number: UInt64,
         in region: Int,
-        stale: RequestEffect? = nil
+        stale: RequestFaultEffect? = nil
     ) -> Bool {
         guard let machine = self.world.nextHealthyMachine(in: region) else { return false }
         machine.requests.append(number)
         let id = RequestID(number)
-        let event: Event =
+        let event: NodeEvent =
             if let stale { .staleRead(operation, id, stale) } else {
                 .operation(operation, .client(id))
             }

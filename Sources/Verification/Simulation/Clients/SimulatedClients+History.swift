@@ -14,7 +14,7 @@ extension SimulatedClients {
         transaction: UInt64? = nil
     ) {
         guard self.history != nil else { return }
-        let invocation = Invocation(
+        let invocation = OperationInvocation(
             id: part.id,
             client: self.clientID(of: pending),
             region: RegionRank(pending.generated.region),
@@ -31,14 +31,20 @@ extension SimulatedClients {
 
     func recordSuccess(of id: UInt64, value write: @autoclosure () -> ObservedValue) {
         guard self.history != nil else { return }
-        let completion = Completion(id: id, write: write(), time: self.world.now.nanoseconds)
+        let completion = SuccessfulOperation(
+            id: id,
+            write: write(),
+            time: self.world.now.nanoseconds
+        )
         self.history!.append(.ok(completion))
     }
 
     func recordRejection(of id: UInt64, error: String, saw previous: ObservedValue = .unknown) {
         guard let text = self.history?.names.internString(error) else { return }
         let now = self.world.now.nanoseconds
-        self.history!.append(.fail(FailedOperation(id: id, error: text, previous: previous, time: now)))
+        self.history!.append(
+            .fail(FailedOperation(id: id, error: text, previous: previous, time: now))
+        )
     }
 
     func recordUnknownOutcome(of id: UInt64, error: String) {
@@ -58,7 +64,7 @@ extension SimulatedClients {
     }
 
     func internKey(stored key: [UInt8]) -> InternedKey {
-        self.internKey(text: self.builder.historyKey(stored: key))
+        self.internKey(text: self.builder.keyTextForHistory(stored: key))
     }
 
     func observedValue(writeID write: [UInt8]?) -> ObservedValue {

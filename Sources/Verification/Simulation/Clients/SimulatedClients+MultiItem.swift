@@ -29,7 +29,11 @@ extension SimulatedClients {
         attempt: Int
     ) -> PendingRequest {
         var parts: [RequestItem] = []
-        func addRequestItem(_ key: Int, isDelete: Bool = false, _ intent: PlannedTransactAction? = nil) {
+        func addRequestItem(
+            _ key: Int,
+            isDelete: Bool = false,
+            _ intent: PlannedTransactAction? = nil
+        ) {
             let own = parts.isEmpty ? id : self.nextOperationID()
             parts.append(RequestItem(id: own, key: key, isDelete: isDelete, intent: intent))
         }
@@ -43,7 +47,9 @@ extension SimulatedClients {
             operation = self.builder.makeBatchGet(keys, isConsistent: isConsistent)
         case .walk(let walk): operation = self.builder.makePageRequest(walk)
         case .transact(let intents):
-            for intent in intents { addRequestItem(intent.key, isDelete: intent.action == .delete, intent) }
+            for intent in intents {
+                addRequestItem(intent.key, isDelete: intent.action == .delete, intent)
+            }
             operation = self.makeTransactWrite(parts, in: drawn.region)
         case .look(let keys):
             for key in keys { addRequestItem(key) }
@@ -70,23 +76,31 @@ extension SimulatedClients {
 
     func makeItem(for part: RequestItem) -> Item {
         let name = WorkloadRequestBuilder.makeWriteID(part.id)
-        return self.builder.makePut(key: part.key, writeID: name, attributes: self.makeWriteAttributes(of: part.id, isUpdate: false)).key
+        return self.builder.makePut(
+            key: part.key,
+            writeID: name,
+            attributes: self.makeWriteAttributes(of: part.id, isUpdate: false)
+        ).key
     }
 
     // MARK: Responses
 
     /// Completes a multi-item request, or continues with its remainder.
-    func finishMultiItemRequest(_ pending: PendingRequest, operation multiItem: MultiItemOperation, outcome: RequestOutcome) {
+    func finishMultiItemRequest(
+        _ pending: PendingRequest,
+        operation multiItem: MultiItemOperation,
+        outcome: RequestOutcome
+    ) {
         var rest: MultiItemOperation?
         switch outcome {
         case .success(.batchWriteItem(let response), _):
             let left = response.unprocessed.flatMap(\.writes).map { write in
                 switch write {
-                case .put(let item), .delete(let item): self.builder.historyKey(of: item)
+                case .put(let item), .delete(let item): self.builder.keyTextForHistory(of: item)
                 }
             }
             let undone = self.completeBatchItems(pending) { part in
-                left.contains(self.builder.historyKey(part.key)) ? nil : .unknown
+                left.contains(self.builder.keyTextForHistory(part.key)) ? nil : .unknown
             }
             rest = .write(undone.map { PlannedBatchWrite(key: $0.key, isDelete: $0.isDelete) })
         case .success(.batchGetItem(let response), _):
@@ -99,7 +113,8 @@ extension SimulatedClients {
             self.finishTransaction(pending, versions: response.versions)
         case .success(.transactGetItems(let response), _):
             self.finishTransaction(pending, versions: response.versions)
-        case .success(.statement(let response), _): rest = self.finishPartiQLRequest(pending, response: response)
+        case .success(.statement(let response), _):
+            rest = self.finishPartiQLRequest(pending, response: response)
         case .cancelled(let reasons): self.recordCancellation(of: pending, reasons: reasons)
         case .success, .conditionFailed:
             preconditionFailure("an answer to another request")
@@ -110,7 +125,7 @@ extension SimulatedClients {
             self.recordFailure(of: pending, error: error, isCertain: false)
             return self.retryOrFreeClient(pending, mayRetry: true)
         }
-        self.continueRequest(pending, with: rest)
+        self.requestRemainingItems(pending, with: rest)
     }
 
     private func finishBatchGet(
@@ -119,13 +134,15 @@ extension SimulatedClients {
         operation multiItem: MultiItemOperation
     ) -> MultiItemOperation? {
         guard case .read(_, let isConsistent) = multiItem else { return nil }
-        let left = response.unprocessed.flatMap(\.keys).map { self.builder.historyKey(of: $0) }
+        let left = response.unprocessed.flatMap(\.keys).map {
+            self.builder.keyTextForHistory(of: $0)
+        }
         var found: [[UInt8]: [UInt8]] = [:]
         for item in response.results.flatMap(\.items) {
-            found[self.builder.historyKey(of: item)] = item.writeID
+            found[self.builder.keyTextForHistory(of: item)] = item.writeID
         }
         let unread = self.completeBatchItems(pending) { part in
-            let key = self.builder.historyKey(part.key)
+            let key = self.builder.keyTextForHistory(part.key)
             return left.contains(key) ? nil : self.observedValue(writeID: found[key])
         }
         return .read(keys: unread.map(\.key), isConsistent: isConsistent)
@@ -134,7 +151,10 @@ extension SimulatedClients {
     /// Completes the parts of a batch, where `observed` returns nil for an unprocessed part.
     ///
     /// - Returns: The unprocessed parts.
-    private func completeBatchItems(_ pending: PendingRequest, _ observed: (RequestItem) -> ObservedValue?) -> [RequestItem] {
+    private func completeBatchItems(
+        _ pending: PendingRequest,
+        _ observed: (RequestItem) -> ObservedValue?
+    ) -> [RequestItem] {
         guard self.history != nil else { return [] }
         var left: [RequestItem] = []
         for part in pending.parts {
@@ -156,16 +176,23 @@ extension SimulatedClients {
             self.reportViolation("a query keeps failing with no active fault: \(error)")
         }
         for id in pending.parts.isEmpty ? [pending.id] : pending.parts.map(\.id) {
-            isCertain ? self.recordRejection(of: id, error: error) : self.recordUnknownOutcome(of: id, error: error)
+            isCertain
+                ? self.recordRejection(of: id, error: error)
+                : self.recordUnknownOutcome(of: id, error: error)
         }
     }
 
-    private func continueRequest(_ pending: PendingRequest, with rest: MultiItemOperation?) {
-        guard let rest, !rest.isEmpty else { return self.retryOrFreeClient(pending, mayRetry: false) }
+    private func requestRemainingItems(_ pending: PendingRequest, with rest: MultiItemOperation?) {
+        guard let rest, !rest.isEmpty else {
+            return self.retryOrFreeClient(pending, mayRetry: false)
+        }
         if case .walk = rest {
-            self.scheduleRetry(pending.withRemainder(rest, attempt: 0), within: .microseconds(100))
+            self.scheduleRetry(
+                pending.withRemainingItems(rest, attempt: 0),
+                within: .microseconds(100)
+            )
         } else if pending.attempt < Self.attemptsMax, self.isSending {
-            let next = pending.withRemainder(rest, attempt: pending.attempt)
+            let next = pending.withRemainingItems(rest, attempt: pending.attempt)
             self.scheduleRetry(next, within: .milliseconds(50) << UInt64(pending.attempt - 1))
         } else {
             self.retryOrFreeClient(pending, mayRetry: false)

@@ -43,7 +43,11 @@ extension SimulatedClients {
         )
         request.index = walk.index.map { self.internText($0.kind.rawValue.utf8) }
         request.prefix = walk.prefix.map { prefix in
-            self.internText(prefix.map { WorkloadRequestBuilder.formatKeyValue($0.value) }.joined(separator: [0x7C]))
+            self.internText(
+                prefix.map { WorkloadRequestBuilder.formatKeyValue($0.value) }.joined(separator: [
+                    0x7C
+                ])
+            )
         }
         request.range = walk.bounds.map { bounds in
             SortKeyRangeCondition(
@@ -56,7 +60,9 @@ extension SimulatedClients {
         request.isBackward = walk.isBackward
         request.isConsistent = walk.isConsistent
         request.limit = walk.limit.map { UInt64($0) }
-        request.segment = walk.segment.map { HistoryScanSegment(UInt64($0.index), of: UInt64($0.total)) }
+        request.segment = walk.segment.map {
+            HistoryScanSegment(UInt64($0.index), of: UInt64($0.total))
+        }
         request.after = walk.after.map { self.internPaginationKey($0) }
         self.history!.append(.pageRequest(request))
     }
@@ -67,9 +73,11 @@ extension SimulatedClients {
         for item in page.items ?? [] {
             let row = PageRow(
                 id: pending.id,
-                key: self.internKey(text: self.builder.historyKey(of: item)),
+                key: self.internKey(text: self.builder.keyTextForHistory(of: item)),
                 write: item.writeID.map { self.observedValue(writeID: $0) } ?? .unknown,
-                indexKey: names.map { self.internText(self.builder.joinedValues(of: item, attributes: $0)) }
+                indexKey: names.map {
+                    self.internText(self.builder.joinedAttributeValues(of: item, attributes: $0))
+                }
             )
             self.history!.append(.row(row))
         }
@@ -80,7 +88,9 @@ extension SimulatedClients {
 
     /// Where a page begins or ends.
     private func internPaginationKey(_ key: Item) -> InternedString {
-        self.internText(self.builder.joinedValues(of: key, attributes: key.entries.map(\.name)))
+        self.internText(
+            self.builder.joinedAttributeValues(of: key, attributes: key.entries.map(\.name))
+        )
     }
 
     private func internText(_ text: some Sequence<UInt8>) -> InternedString {

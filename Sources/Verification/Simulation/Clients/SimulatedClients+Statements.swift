@@ -11,40 +11,54 @@ extension SimulatedClients {
     private static let keysMax = 10
 
     /// Returns the request in PartiQL, or nil if it is never sent that way.
-    func makePartiQLRequest(_ multiItem: MultiItemOperation, items parts: [RequestItem]) -> DynamoAPI.Operation? {
+    func makePartiQLRequest(_ multiItem: MultiItemOperation, items parts: [RequestItem])
+        -> DynamoAPI.Operation?
+    {
         let builder = self.builder
         switch multiItem {
         case .write:
             return builder.makeStatementBatch(
                 parts.map { part in
-                    part.isDelete ? builder.deleteStatement(part.key) : builder.insertStatement(self.makeItem(for: part))
+                    part.isDelete
+                        ? builder.deleteStatement(part.key)
+                        : builder.insertStatement(self.makeItem(for: part))
                 }
             )
         case .read(let keys, let isConsistent):
             let isOne = keys.count <= Self.keysMax && keys[0] % 2 == 0 && !builder.plan.hasSortKey
             return isOne
                 ? builder.selectStatement(of: keys, isConsistent: isConsistent)
-                : builder.makeStatementBatch(keys.map { builder.selectStatement($0) }, isConsistent: isConsistent)
-        case .look(let keys): return builder.makeStatementTransaction(keys.map { builder.selectStatement($0) })
+                : builder.makeStatementBatch(
+                    keys.map { builder.selectStatement($0) },
+                    isConsistent: isConsistent
+                )
+        case .look(let keys):
+            return builder.makeStatementTransaction(keys.map { builder.selectStatement($0) })
         case .walk, .transact: return nil
         }
     }
 
     /// Completes each part of a request from its statement's response.
-    func finishPartiQLRequest(_ pending: PendingRequest, response: StatementResponse) -> MultiItemOperation? {
+    func finishPartiQLRequest(_ pending: PendingRequest, response: StatementResponse)
+        -> MultiItemOperation?
+    {
         switch response {
         case .batch(let slots, _):
-            for (part, slot) in zip(pending.parts, slots) { self.recordStatementResult(for: part, result: slot, of: pending) }
+            for (part, slot) in zip(pending.parts, slots) {
+                self.recordStatementResult(for: part, result: slot, of: pending)
+            }
         case .items(let items, _):
             for (part, item) in zip(pending.parts, items) {
                 self.recordSuccess(of: part.id, value: self.observedValue(writeID: item?.writeID))
             }
         case .page(let page):
             var found: [[UInt8]: [UInt8]] = [:]
-            for item in page.items { found[self.builder.historyKey(of: item)] = item.writeID }
+            for item in page.items {
+                found[self.builder.keyTextForHistory(of: item)] = item.writeID
+            }
             var left: [Int] = []
             for part in pending.parts {
-                let write = found[self.builder.historyKey(part.key)]
+                let write = found[self.builder.keyTextForHistory(part.key)]
                 if write == nil, page.next != nil {
                     left.append(part.key)
                     self.recordRejection(of: part.id, error: "Unprocessed")
@@ -59,16 +73,26 @@ extension SimulatedClients {
         return nil
     }
 
-    private func recordStatementResult(for part: RequestItem, result: BatchStatementResult, of pending: PendingRequest) {
+    private func recordStatementResult(
+        for part: RequestItem,
+        result: BatchStatementResult,
+        of pending: PendingRequest
+    ) {
         let isRead = if case .wide(.read) = pending.generated.kind { true } else { false }
         switch result.error?.kind {
         case nil:
-            self.recordSuccess(of: part.id, value: isRead ? self.observedValue(writeID: result.item?.writeID) : .unknown)
-        case .duplicateItem: self.recordRejection(of: part.id, error: FailedOperation.conditionFailed)
-        case .transactionConflict: self.recordRejection(of: part.id, error: "TransactionConflictException")
+            self.recordSuccess(
+                of: part.id,
+                value: isRead ? self.observedValue(writeID: result.item?.writeID) : .unknown
+            )
+        case .duplicateItem:
+            self.recordRejection(of: part.id, error: FailedOperation.conditionFailed)
+        case .transactionConflict:
+            self.recordRejection(of: part.id, error: "TransactionConflictException")
         case .throttling where result.error?.throttling != nil:
             self.recordRejection(of: part.id, error: "ThrottlingException")
-        case .internalServer, .throttling: self.recordUnknownOutcome(of: part.id, error: "InternalServerError")
+        case .internalServer, .throttling:
+            self.recordUnknownOutcome(of: part.id, error: "InternalServerError")
         case .replicatedWriteConflict where self.isStrong:
             self.recordRejection(of: part.id, error: Self.conflict)
         case .accessDenied where self.mayBeDenied && self.isStrong:
@@ -76,7 +100,9 @@ extension SimulatedClients {
         case .resourceNotFound where self.leaving.contains(pending.generated.region):
             self.recordRejection(of: part.id, error: "ResourceNotFoundException")
         case let kind?:
-            self.reportViolation("a valid statement was rejected: \(kind): \(result.error?.message ?? "")")
+            self.reportViolation(
+                "a valid statement was rejected: \(kind): \(result.error?.message ?? "")"
+            )
             self.recordRejection(of: part.id, error: "\(kind)")
         }
     }

@@ -16,7 +16,7 @@ extension SimulatedClients {
         guard self.history != nil else { return number }
         let key = self.internKey(stored: sweep.key.bytes)
         let found = self.observedValue(writeID: sweep.writeID).name
-        let invocation = Invocation(
+        let invocation = OperationInvocation(
             id: number,
             client: Self.firstTTLClientID + UInt32(truncatingIfNeeded: number),
             region: region.rank,
@@ -33,6 +33,8 @@ extension SimulatedClients {
     /// Records that a TTL delete took effect.
     func completeTTLDelete(_ number: UInt64, timestamp: HybridTimestamp) {
         let now = self.world.now.nanoseconds
-        self.history?.append(.ok(Completion(id: number, timestamp: HistoryTimestamp(timestamp), time: now)))
+        self.history?.append(
+            .ok(SuccessfulOperation(id: number, timestamp: HistoryTimestamp(timestamp), time: now))
+        )
     }
 }

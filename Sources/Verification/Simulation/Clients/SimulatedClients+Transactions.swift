@@ -23,7 +23,9 @@ extension SimulatedClients {
                 }
             let write = ItemWrite(table: WorkloadRequestBuilder.table, action: action)
             guard part.isConditional else { return write }
-            return write.requiringVersion(self.lastSeenWrites[region][part.key].map { self.writeIDBytes(of: $0) })
+            return write.requiringVersion(
+                self.lastSeenWrites[region][part.key].map { self.writeIDBytes(of: $0) }
+            )
         }
         return .transactWriteItems(TransactWriteItemsRequest(actions: actions))
     }
@@ -31,7 +33,9 @@ extension SimulatedClients {
     func makeTransactGet(keys: [Int]) -> DynamoAPI.Operation {
         .transactGetItems(
             TransactGetItemsRequest(
-                gets: keys.map { TransactGet(table: WorkloadRequestBuilder.table, key: self.builder.keys[$0]) }
+                gets: keys.map {
+                    TransactGet(table: WorkloadRequestBuilder.table, key: self.builder.keys[$0])
+                }
             )
         )
     }
@@ -59,7 +63,7 @@ extension SimulatedClients {
     func finishTransaction(_ pending: PendingRequest, versions notes: [ItemVersionInfo]) {
         guard self.history != nil else { return }
         for (part, note) in zip(pending.parts, notes) {
-            var completion = Completion(id: part.id, time: self.world.now.nanoseconds)
+            var completion = SuccessfulOperation(id: part.id, time: self.world.now.nanoseconds)
             if part.isWrite {
                 completion.write = .write(self.internWriteID(part.id))
                 completion.previous = self.observedValue(writeID: note.previousWrite)
@@ -68,7 +72,9 @@ extension SimulatedClients {
                 // A condition check reports the version that it saw as the previous version.
                 let isCheck = part.intent != nil
                 let timestamp = isCheck ? note.previousTimestamp : note.timestamp
-                completion.write = self.observedValue(writeID: isCheck ? note.previousWrite : note.write)
+                completion.write = self.observedValue(
+                    writeID: isCheck ? note.previousWrite : note.write
+                )
                 completion.timestamp = timestamp.map { HistoryTimestamp($0) }
             }
             self.lastSeenWrites[pending.generated.region][part.key] =
@@ -82,7 +88,11 @@ extension SimulatedClients {
         for (index, part) in pending.parts.enumerated() {
             let reason = reasons.indices ~= index ? reasons[index] : .none
             if reason.code == .conditionalCheckFailed {
-                self.recordConditionFailure(part, in: pending.generated.region, version: reason.version)
+                self.recordConditionFailure(
+                    part,
+                    in: pending.generated.region,
+                    version: reason.version
+                )
             } else {
                 self.recordRejection(of: part.id, error: "TransactionCanceledException")
             }

@@ -44,7 +44,7 @@ final class SimulatedClients {
         }
 
         /// Returns a copy whose retry sends the remainder of a batch, query or scan.
-        func withRemainder(_ rest: MultiItemOperation, attempt: Int) -> PendingRequest {
+        func withRemainingItems(_ rest: MultiItemOperation, attempt: Int) -> PendingRequest {
             var generated = self.generated
             generated.kind = .wide(rest)
             return PendingRequest(
@@ -122,7 +122,8 @@ final class SimulatedClients {
     /// The TTL of each write's item in epoch seconds, by write number.
     @exclusivity(unchecked) private(set) var expiries: [UInt64: Int] = [:]
 
-    init(_ world: SimulatedCluster, _ plan: WorkloadPlan, seed: UInt64, history: consuming History?) {
+    init(_ world: SimulatedCluster, _ plan: WorkloadPlan, seed: UInt64, history: consuming History?)
+    {
         self.world = world
         self.plan = plan
         self.builder = WorkloadRequestBuilder(keys: plan.keys, padding: plan.padding, plan.table)
@@ -136,14 +137,19 @@ final class SimulatedClients {
                 return Client(number: number)
             }
         }
-        self.lastSeenWrites = (0..<regions).map { _ in [InternedWriteID?](repeating: nil, count: plan.keys) }
+        self.lastSeenWrites = (0..<regions).map { _ in
+            [InternedWriteID?](repeating: nil, count: plan.keys)
+        }
         self.servedAt = [Instant](repeating: .zero, count: regions)
         self.strongServedAt = (0..<regions).map { _ in (.zero, .zero) }
         self.endpointFaults = [SimulatedEndpointFault?](repeating: nil, count: regions)
         var history = history
         let forms = self.builder
         self.keyNames = (0..<plan.keys).map { key in
-            history?.names.internKey(forms.historyKey(key), table: WorkloadRequestBuilder.tableBytes)
+            history?.names.internKey(
+                forms.keyTextForHistory(key),
+                table: WorkloadRequestBuilder.tableBytes
+            )
                 ?? InternedKey(UInt32(key))
         }
         self.history = history
@@ -168,7 +174,11 @@ final class SimulatedClients {
 
     private func scheduleNextOperation() {
         guard self.isSending, !self.generator.isExhausted else { return }
-        self.world.eventQueue.schedule(.arrival, 0, at: self.world.now + self.generator.nextInterval())
+        self.world.eventQueue.schedule(
+            .arrival,
+            0,
+            at: self.world.now + self.generator.nextInterval()
+        )
     }
 
     /// Starts the next operation of the open loop.
@@ -177,7 +187,9 @@ final class SimulatedClients {
         if var generated = self.generator.next() {
             let time = self.world.now.since(self.beganAt ?? self.world.now)
             generated.region = self.plan.targetRegion(for: generated.region, after: time)
-            if let region = self.globalEndpoint.map({ $0.resolveRegion(for: generated) }) ?? generated.region {
+            if let region = self.globalEndpoint.map({ $0.resolveRegion(for: generated) })
+                ?? generated.region
+            {
                 generated.region = region
                 self.assignToClient(generated)
             }
@@ -189,7 +201,9 @@ final class SimulatedClients {
     func sendLivenessProbe(in region: Int) {
         var generated = self.plan.makeRead(in: region)
         // Add no strong reads to a workload without any, where they would be the only evidence.
-        if self.isStrong { generated.kind = self.plan.mix.strongGet > 0 ? .strongGet : .eventualGet }
+        if self.isStrong {
+            generated.kind = self.plan.mix.strongGet > 0 ? .strongGet : .eventualGet
+        }
         for kind in self.isStrong ? [generated.kind, .put] : [generated.kind] {
             generated.kind = kind
             self.assignToClient(generated)
@@ -215,7 +229,8 @@ final class SimulatedClients {
             node: generated.region,
             .asked,
             detail: id,
-            text: "\(id) \(generated.kind) k\(generated.key) by client \(self.clientID(of: pending))"
+            text:
+                "\(id) \(generated.kind) k\(generated.key) by client \(self.clientID(of: pending))"
         )
         let deadline = self.world.now + self.plan.timeout
         if self.deadlineHead == self.deadlines.count {
@@ -228,7 +243,11 @@ final class SimulatedClients {
     }
 
     /// Schedules an event for a request, whose id is truncated to the queue's 32 bits.
-    func scheduleEvent(_ kind: SimulationEventQueue.Kind, request id: UInt64, after span: Nanoseconds) {
+    func scheduleEvent(
+        _ kind: SimulationEventQueue.Kind,
+        request id: UInt64,
+        after span: Nanoseconds
+    ) {
         self.world.eventQueue.schedule(kind, Int(id & 0xFFFF_FFFF), at: self.world.now + span)
     }
 
@@ -239,25 +258,49 @@ final class SimulatedClients {
         attempt: Int
     ) -> PendingRequest {
         if case .wide(let wide) = generated.kind {
-            return self.makeMultiItemRequest(wide, for: generated, id: id, client: client, attempt: attempt)
+            return self.makeMultiItemRequest(
+                wide,
+                for: generated,
+                id: id,
+                client: client,
+                attempt: attempt
+            )
         }
-        let write = generated.kind.isGet && !generated.isStatement ? [] : WorkloadRequestBuilder.makeWriteID(id)
+        let write =
+            generated.kind.isGet && !generated.isStatement
+            ? [] : WorkloadRequestBuilder.makeWriteID(id)
         var condition = WriteCondition.none
         let operation: DynamoAPI.Operation
         let attributes = self.makeWriteAttributes(of: id, isUpdate: generated.kind == .update)
         switch generated.kind {
         case _ where generated.isStatement:
-            (operation, condition) = self.builder.makePartiQLRequest(generated, writeID: write, attributes: attributes)
-        case .put: operation = .write(self.builder.makePut(key: generated.key, writeID: write, attributes: attributes))
-        case .update: operation = .write(self.builder.makeUpdate(key: generated.key, writeID: write, attributes: attributes))
+            (operation, condition) = self.builder.makePartiQLRequest(
+                generated,
+                writeID: write,
+                attributes: attributes
+            )
+        case .put:
+            operation = .write(
+                self.builder.makePut(key: generated.key, writeID: write, attributes: attributes)
+            )
+        case .update:
+            operation = .write(
+                self.builder.makeUpdate(key: generated.key, writeID: write, attributes: attributes)
+            )
         case .conditionalPut:
-            let previous = generated.wantsAbsence ? nil : self.lastSeenWrites[generated.region][generated.key]
+            let previous =
+                generated.wantsAbsence ? nil : self.lastSeenWrites[generated.region][generated.key]
             condition = previous.map { .previous($0) } ?? .exists(false)
             let text = previous.map { self.writeIDBytes(of: $0) }
-            operation = .write(self.builder.makePut(key: generated.key, writeID: write, attributes: attributes).requiringVersion(text))
+            operation = .write(
+                self.builder.makePut(key: generated.key, writeID: write, attributes: attributes)
+                    .requiringVersion(text)
+            )
         case .delete: operation = .write(self.builder.makeDelete(key: generated.key))
-        case .strongGet: operation = .getItem(self.builder.makeGet(key: generated.key, isConsistent: true))
-        case .eventualGet: operation = .getItem(self.builder.makeGet(key: generated.key, isConsistent: false))
+        case .strongGet:
+            operation = .getItem(self.builder.makeGet(key: generated.key, isConsistent: true))
+        case .eventualGet:
+            operation = .getItem(self.builder.makeGet(key: generated.key, isConsistent: false))
         case .wide: preconditionFailure("asked for otherwise")
         }
         let pending = PendingRequest(
@@ -290,7 +333,8 @@ final class SimulatedClients {
     }
 
     func writeIDBytes(of write: InternedWriteID) -> [UInt8] {
-        self.history?.names.bytes(of: write) ?? WorkloadRequestBuilder.makeWriteID(UInt64(write.number))
+        self.history?.names.bytes(of: write)
+            ?? WorkloadRequestBuilder.makeWriteID(UInt64(write.number))
     }
 
     // MARK: Gateway
@@ -324,7 +368,8 @@ final class SimulatedClients {
         if let index = machine.requests.firstIndex(of: number) {
             machine.requests.remove(at: index)
         }
-        if !self.adminCallbacks.isEmpty, let done = self.adminCallbacks.removeValue(forKey: number) {
+        if !self.adminCallbacks.isEmpty, let done = self.adminCallbacks.removeValue(forKey: number)
+        {
             return done(reply)
         }
         self.handleResponse(to: number, reply)
@@ -332,16 +377,19 @@ final class SimulatedClients {
 
     func handleResponse(to number: UInt64, _ reply: OperationOutcome) {
         switch reply {
-        case .success(let response, let note): self.finishRequest(number, outcome: .success(response, note))
+        case .success(let response, let note):
+            self.finishRequest(number, outcome: .success(response, note))
         case .failure(let error):
             // The client may have timed out already.
             guard let pending = self.pending[number] else { return }
             self.finishRequest(number, outcome: self.classifyError(error, for: pending))
-        case .relayed, .notLeader: self.finishRequest(number, outcome: .unknown("InternalServerError"))
+        case .relayed, .notLeader:
+            self.finishRequest(number, outcome: .unknown("InternalServerError"))
         }
     }
 
-    private func classifyError(_ error: ServiceError, for pending: PendingRequest) -> RequestOutcome {
+    private func classifyError(_ error: ServiceError, for pending: PendingRequest) -> RequestOutcome
+    {
         if error.throttling != nil { self.counts.throttled += 1 }
         // A read of an index that is created or dropped during the run may be rejected.
         if pending.generated.kind.readsTransientIndex, error.kind.status == 400 {
@@ -349,7 +397,8 @@ final class SimulatedClients {
         }
         switch error.kind {
         case .conditionalCheckFailed: return .conditionFailed(error.version)
-        case .duplicateItem where pending.generated.isStatement: return .conditionFailed(error.version)
+        case .duplicateItem where pending.generated.isStatement:
+            return .conditionFailed(error.version)
         case .internalServer: return .unknown("InternalServerError")
         case .throttling: return .refused("ThrottlingException")
         case .transactionCancelled: return .cancelled(error.reasons)
@@ -423,7 +472,8 @@ final class SimulatedClients {
             return self.finishMultiItemRequest(pending, operation: wide, outcome: outcome)
         }
         switch outcome {
-        case .success(let response, let note): self.recordCompletion(of: pending, response: response, note: note)
+        case .success(let response, let note):
+            self.recordCompletion(of: pending, response: response, note: note)
         case .conditionFailed(let note):
             let part = RequestItem(id: number, key: pending.generated.key)
             self.recordConditionFailure(part, in: pending.generated.region, version: note)
@@ -442,7 +492,7 @@ final class SimulatedClients {
         switch outcome {
         case .success:
             self.counts.succeeded += 1
-            self.recordRegionServed(generated)
+            self.recordRegionAvailable(generated)
         case .conditionFailed, .cancelled, .refused: break
         case .unknown: self.counts.unknown += 1
         }
@@ -452,7 +502,7 @@ final class SimulatedClients {
     ///
     /// An MRSC region must serve both writes and strong reads, since the rest needs no other
     /// region.
-    private func recordRegionServed(_ generated: GeneratedOperation) {
+    private func recordRegionAvailable(_ generated: GeneratedOperation) {
         let (region, now) = (generated.region, self.world.now)
         guard self.isStrong else { return self.servedAt[region] = now }
         switch generated.kind {
@@ -461,7 +511,10 @@ final class SimulatedClients {
         case .eventualGet where self.plan.mix.strongGet == 0: self.strongServedAt[region].read = now
         case .delete, .eventualGet, .wide: return
         }
-        self.servedAt[region] = min(self.strongServedAt[region].write, self.strongServedAt[region].read)
+        self.servedAt[region] = min(
+            self.strongServedAt[region].write,
+            self.strongServedAt[region].read
+        )
     }
 
     /// Frees the client, or retries with exponential backoff as an SDK does.
@@ -513,7 +566,7 @@ final class SimulatedClients {
         note: ItemVersionInfo?
     ) {
         guard self.history != nil else { return }
-        var completion = Completion(id: pending.id, time: self.world.now.nanoseconds)
+        var completion = SuccessfulOperation(id: pending.id, time: self.world.now.nanoseconds)
         completion.timestamp = note?.timestamp.map { HistoryTimestamp($0) }
         if pending.generated.kind.isGet {
             if case .getItem(let reply) = response {
@@ -523,7 +576,8 @@ final class SimulatedClients {
             }
         } else {
             completion.write = .write(self.internWriteID(pending.id))
-            completion.previous = note.map { self.observedValue(writeID: $0.previousWrite) } ?? .unknown
+            completion.previous =
+                note.map { self.observedValue(writeID: $0.previousWrite) } ?? .unknown
         }
         if let name = completion.write.name {
             self.lastSeenWrites[pending.generated.region][pending.generated.key] =
@@ -532,11 +586,16 @@ final class SimulatedClients {
         self.history!.append(.ok(completion))
     }
 
-    func recordConditionFailure(_ part: RequestItem, in region: Int, version note: ItemVersionInfo?) {
+    func recordConditionFailure(_ part: RequestItem, in region: Int, version note: ItemVersionInfo?)
+    {
         guard self.history != nil else { return }
         let previous = note.map { self.observedValue(writeID: $0.previousWrite) }
         if let previous { self.lastSeenWrites[region][part.key] = previous.name }
-        self.recordRejection(of: part.id, error: FailedOperation.conditionFailed, saw: previous ?? .unknown)
+        self.recordRejection(
+            of: part.id,
+            error: FailedOperation.conditionFailed,
+            saw: previous ?? .unknown
+        )
     }
 
     // MARK: Operators

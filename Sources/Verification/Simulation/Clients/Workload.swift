@@ -26,17 +26,17 @@ public struct WorkloadPlan: Equatable, Sendable {
         }
 
         /// Returns the operation for a random number below ``total``.
-        func operationKind(forDraw number: UInt64) -> GeneratedOperation.Kind {
+        func operationKind(forRandomNumber number: UInt64) -> GeneratedOperation.Kind {
             var bound: UInt64 = 0
-            func fallsInNextBucket(_ weight: UInt64) -> Bool {
+            func isChosenByWeight(_ weight: UInt64) -> Bool {
                 bound += weight
                 return number < bound
             }
-            if fallsInNextBucket(self.put) { return .put }
-            if fallsInNextBucket(self.update) { return .update }
-            if fallsInNextBucket(self.conditionalPut) { return .conditionalPut }
-            if fallsInNextBucket(self.delete) { return .delete }
-            return fallsInNextBucket(self.strongGet) ? .strongGet : .eventualGet
+            if isChosenByWeight(self.put) { return .put }
+            if isChosenByWeight(self.update) { return .update }
+            if isChosenByWeight(self.conditionalPut) { return .conditionalPut }
+            if isChosenByWeight(self.delete) { return .delete }
+            return isChosenByWeight(self.strongGet) ? .strongGet : .eventualGet
         }
     }
 
@@ -77,7 +77,7 @@ public struct WorkloadPlan: Equatable, Sendable {
     /// Bytes of an item beyond its key and its write's name.
     public var padding = 0
     /// The table's schema and features.
-    public var table = TablePlan()
+    public var table = SimulatedTableConfig()
     /// Requests for several items.
     public var multiItem = MultiItemWorkloadPlan()
     /// The percentage of single-item requests that use PartiQL.
@@ -174,11 +174,11 @@ struct WorkloadGenerator {
     mutating func next() -> GeneratedOperation? {
         self.count += 1
         var region = self.random.pick(from: self.plan.regions)
-        let isHot = self.random.chance(self.plan.hotPercent, outOf: 100)
+        let isHot = self.random.randomBool(self.plan.hotPercent, outOf: 100)
         let keyDraw = self.random.next()
         let draw = self.random.next(below: self.plan.mix.total)
-        var kind = self.plan.mix.operationKind(forDraw: draw)
-        let wantsAbsence = self.random.chance(1, outOf: 3)
+        var kind = self.plan.mix.operationKind(forRandomNumber: draw)
+        let wantsAbsence = self.random.randomBool(1, outOf: 3)
         let reach = isHot ? max(1, self.plan.keys / 10) : self.plan.keys
         let key = Int(keyDraw % UInt64(reach))
         if self.plan.writers?.contains(region) == false { kind = .eventualGet }
@@ -186,8 +186,10 @@ struct WorkloadGenerator {
             region = self.plan.regions[key % self.plan.regions.count]
         }
         if let wide = self.multiItem.nextOperation(in: region) { kind = .wide(wide) }
-        let isStatement = self.statements.chance(self.plan.statementPercent, outOf: 100)
-        guard self.plan.onlyKeys?.contains(key) ?? true, self.isOperationSelected() else { return nil }
+        let isStatement = self.statements.randomBool(self.plan.statementPercent, outOf: 100)
+        guard self.plan.onlyKeys?.contains(key) ?? true, self.isOperationSelected() else {
+            return nil
+        }
         guard !self.plan.skippedKeys.contains(UInt64(key)),
             !self.plan.skippedOperations.contains(self.count)
         else { return nil }

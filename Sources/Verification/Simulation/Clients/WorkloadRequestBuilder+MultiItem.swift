@@ -26,7 +26,7 @@ extension WorkloadRequestBuilder {
             return name
         }
         let filter = walk.filter.map { "contains(w, \(bindPlaceholder(.string(Array($0.utf8)))))" }
-        let select: Select? = walk.wantsAll ? .allAttributes : nil
+        let select: SelectMode? = walk.wantsAll ? .allAttributes : nil
         guard let prefix = walk.prefix else {
             var request = ScanRequest(table: Self.table)
             request.index = walk.index?.kind.rawValue
@@ -71,13 +71,13 @@ extension WorkloadRequestBuilder {
 
     // MARK: As histories have it
 
-    /// The key of an item, as ``historyKey(_:)``.
-    func historyKey(of item: Item) -> [UInt8] {
-        self.joinedValues(of: item, attributes: self.plan.schema.attributes.map(\.name))
+    /// The key of an item, as ``keyTextForHistory(_:)``.
+    func keyTextForHistory(of item: Item) -> [UInt8] {
+        self.joinedAttributeValues(of: item, attributes: self.plan.schema.attributes.map(\.name))
     }
 
     /// The values of some attributes, joined by `|`.
-    func joinedValues(of item: Item, attributes names: [[UInt8]]) -> [UInt8] {
+    func joinedAttributeValues(of item: Item, attributes names: [[UInt8]]) -> [UInt8] {
         Array(names.map { Self.formatKeyValue(item[$0]?.unpacked()) }.joined(separator: [0x7C]))
     }
 

@@ -17,11 +17,21 @@ extension WorkloadRequestBuilder {
         case .put, .conditionalPut:
             let item = self.makePut(key: drawn.key, writeID: write, attributes: attributes).key
             return (Self.makeExecuteStatement(self.insertStatement(item)), .exists(false))
-        case .update: return (Self.makeExecuteStatement(self.updateStatement(key: drawn.key, write: write, attributes: attributes)), .exists(true))
+        case .update:
+            return (
+                Self.makeExecuteStatement(
+                    self.updateStatement(key: drawn.key, write: write, attributes: attributes)
+                ), .exists(true)
+            )
         case .delete: return (Self.makeExecuteStatement(self.deleteStatement(drawn.key)), .none)
         case .strongGet, .eventualGet:
             let isConsistent = drawn.kind == .strongGet
-            return (Self.makeExecuteStatement(self.selectStatement(drawn.key), isConsistent: isConsistent), .none)
+            return (
+                Self.makeExecuteStatement(
+                    self.selectStatement(drawn.key),
+                    isConsistent: isConsistent
+                ), .none
+            )
         case .wide: preconditionFailure("asked for otherwise")
         }
     }
@@ -34,8 +44,12 @@ extension WorkloadRequestBuilder {
         return ("INSERT INTO \(Self.table) VALUE {\(members)}", entries.map(\.value))
     }
 
-    private func updateStatement(key: Int, write: [UInt8], attributes: IndexAndTTLAttributes) -> StatementText {
-        let set = [(name: TablePlan.AttributeNames.write, value: .string(write))] + attributes.present
+    private func updateStatement(key: Int, write: [UInt8], attributes: IndexAndTTLAttributes)
+        -> StatementText
+    {
+        let set =
+            [(name: SimulatedTableConfig.AttributeNames.write, value: .string(write))]
+            + attributes.present
         var text = "UPDATE \(Self.table) SET n = if_not_exists(n, 0) + 1"
         for entry in set { text += ", \(Self.decodeUTF8(entry.name)) = ?" }
         for name in attributes.absent { text += " REMOVE \(Self.decodeUTF8(name))" }
@@ -59,7 +73,9 @@ extension WorkloadRequestBuilder {
         return (" WHERE " + text, entries.map(\.value))
     }
 
-    private static func decodeUTF8(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+    private static func decodeUTF8(_ name: [UInt8]) -> String {
+        String(decoding: name, as: UTF8.self)
+    }
 
     // MARK: Requests
 
@@ -73,7 +89,9 @@ extension WorkloadRequestBuilder {
         )
     }
 
-    func makeStatementBatch(_ texts: [StatementText], isConsistent: Bool = false) -> DynamoAPI.Operation {
+    func makeStatementBatch(_ texts: [StatementText], isConsistent: Bool = false)
+        -> DynamoAPI.Operation
+    {
         let members = texts.map { Self.makeStatementMember($0, isConsistent: isConsistent) }
         return .statement(.batch(StatementBatch(members: members)))
     }
@@ -83,7 +101,9 @@ extension WorkloadRequestBuilder {
         return .statement(.transaction(StatementTransaction(members: members)))
     }
 
-    private static func makeExecuteStatement(_ text: StatementText, isConsistent: Bool = false) -> DynamoAPI.Operation {
+    private static func makeExecuteStatement(_ text: StatementText, isConsistent: Bool = false)
+        -> DynamoAPI.Operation
+    {
         self.requireValidStatement(text) { () throws(ServiceError) in
             .statement(
                 try StatementOperation(
@@ -95,7 +115,9 @@ extension WorkloadRequestBuilder {
         }
     }
 
-    private static func makeStatementMember(_ text: StatementText, isConsistent: Bool) -> BatchedStatement {
+    private static func makeStatementMember(_ text: StatementText, isConsistent: Bool)
+        -> BatchedStatement
+    {
         self.requireValidStatement(text) { () throws(ServiceError) in
             try BatchedStatement(
                 Array(text.text.utf8),

@@ -15,24 +15,26 @@ struct WorkloadRequestBuilder {
 
     /// The table whose indexes are checked: the clients' table, or one restored from it.
     var table = WorkloadRequestBuilder.table
-    let plan: TablePlan
+    let plan: SimulatedTableConfig
     let keys: [Item]
     /// Items without their write's name.
     private let templates: [Item]
 
-    init(keys count: Int, padding: Int, _ plan: TablePlan) {
+    init(keys count: Int, padding: Int, _ plan: SimulatedTableConfig) {
         self.plan = plan
         var keys: [Item] = []
         var blanks: [Item] = []
         for number in 0..<count {
             var map = AttributeMap()
             if plan.hasSortKey {
-                map[TablePlan.AttributeNames.sort] = .string(Self.keyName(number))
+                map[SimulatedTableConfig.AttributeNames.sort] = .string(Self.keyName(number))
             }
-            map[TablePlan.AttributeNames.partition] = .string(Self.partitionKey(of: number, in: plan))
+            map[SimulatedTableConfig.AttributeNames.partition] = .string(
+                Self.partitionKey(of: number, in: plan)
+            )
             keys.append(Item(map))
             if padding > 0 {
-                map[TablePlan.AttributeNames.padding] = .binary(
+                map[SimulatedTableConfig.AttributeNames.padding] = .binary(
                     [UInt8](repeating: UInt8(number & 0xFF), count: padding)
                 )
             }
@@ -47,34 +49,39 @@ struct WorkloadRequestBuilder {
     /// Returns a name such as `w17`; string interpolation is several times slower.
     static func makeWriteID(_ id: UInt64) -> [UInt8] {
         var name = [UInt8(ascii: "w")]
-        DecimalText.append(UInt(id), to: &name)
+        DecimalTextWriter.append(UInt(id), to: &name)
         return name
     }
 
     /// Under a sort key four items share a partition key.
-    static func partitionKey(of number: Int, in plan: TablePlan) -> [UInt8] {
+    static func partitionKey(of number: Int, in plan: SimulatedTableConfig) -> [UInt8] {
         plan.hasSortKey ? Array("p\(number / 4)".utf8) : self.keyName(number)
     }
 
     /// The key as histories have it: `k17`, or `p4|k17`.
-    func historyKey(_ number: Int) -> [UInt8] {
+    func keyTextForHistory(_ number: Int) -> [UInt8] {
         let partition = Self.partitionKey(of: number, in: self.plan)
         return self.plan.hasSortKey ? partition + [0x7C] + Self.keyName(number) : partition
     }
 
     /// Returns the history key for a stored key: token (8), length (2), partition key, sort key.
-    func historyKey(stored key: [UInt8]) -> [UInt8] {
+    func keyTextForHistory(stored key: [UInt8]) -> [UInt8] {
         let end = 10 + (Int(key[8]) << 8 | Int(key[9]))
         return Array(self.plan.hasSortKey ? key[10..<end] + [0x7C] + key[end...] : key[10..<end])
     }
 
     func makePut(key: Int, writeID write: [UInt8], attributes: IndexAndTTLAttributes) -> ItemWrite {
-        var item = self.templates[key].settingAttribute(TablePlan.AttributeNames.write, to: .string(write))
+        var item = self.templates[key].settingAttribute(
+            SimulatedTableConfig.AttributeNames.write,
+            to: .string(write)
+        )
         for (name, value) in attributes.present { item = item.settingAttribute(name, to: value) }
         return ItemWrite(table: Self.table, action: .put(item))
     }
 
-    func makeUpdate(key: Int, writeID write: [UInt8], attributes: IndexAndTTLAttributes) -> ItemWrite {
+    func makeUpdate(key: Int, writeID write: [UInt8], attributes: IndexAndTTLAttributes)
+        -> ItemWrite
+    {
         var bindings = [Self.one, ValueBinding(":w", .string(write))]
         var text = Self.update
         if !attributes.present.isEmpty || !attributes.absent.isEmpty {
@@ -125,7 +132,7 @@ extension ValueBinding {
 }
 
 extension CreateTableRequest {
-    init(onDemand table: String, schema: KeySchema = TablePlan().schema) {
+    init(onDemand table: String, schema: KeySchema = SimulatedTableConfig().schema) {
         self.init(table: table, schema: schema)
         self.billingMode = .payPerRequest
     }

@@ -29,19 +29,25 @@ public enum MutationTester {
         seeds: ClosedRange<UInt64>,
         overrides: ScenarioGenerator.Overrides
     ) -> MutationTestResult {
-        let overrides = overrides.tunedToExpose(bug)
+        let overrides = overrides.tunedToExposeBug(bug)
         var finding = MutationTestResult(bug: bug, overrides: overrides)
         var options = SimulationOptions()
         options.bug = bug
         options.checksInvariants = true
         for seed in seeds {
             finding.seedsTried += 1
-            let report = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: overrides), options)
+            let report = Simulator.run(
+                ScenarioGenerator.makeScenario(seed: seed, overrides: overrides),
+                options
+            )
             guard let failure = report.failures.first else { continue }
             // The failure counts only if the seed passes without the bug.
             var control = options
             control.bug = nil
-            let other = Simulator.run(ScenarioGenerator.makeScenario(seed: seed, overrides: overrides), control)
+            let other = Simulator.run(
+                ScenarioGenerator.makeScenario(seed: seed, overrides: overrides),
+                control
+            )
             guard other.failures.isEmpty else { continue }
             finding.seed = seed
             finding.failure = failure
@@ -54,8 +60,8 @@ public enum MutationTester {
 
 extension ScenarioGenerator.Overrides {
     /// Fills in unspecified settings with those that expose a bug.
-    func tunedToExpose(_ bug: InjectedBug) -> Self {
-        let needs = Self.settingsToExpose(bug)
+    func tunedToExposeBug(_ bug: InjectedBug) -> Self {
+        let needs = Self.settingsToExposeBug(bug)
         var overrides = self
         if overrides.tables == .swarm { overrides.tables = needs.tables }
         if overrides.requests == .swarm { overrides.requests = needs.requests }
@@ -73,13 +79,13 @@ extension ScenarioGenerator.Overrides {
     }
 
     /// Returns the settings that expose a bug, with a low rate if client traffic is irrelevant.
-    private static func settingsToExpose(_ bug: InjectedBug) -> Self {
+    private static func settingsToExposeBug(_ bug: InjectedBug) -> Self {
         switch bug {
         case .indexEntryLeft, .indexBackfillSkips, .localEntryLeft,
             .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             Self(tables: .full)
-        case .indexRecordedEarly: .withIndexes(faults: [.silence, .crash, .stall], rate: 100)
+        case .indexRecordedEarly: .indexPreset(faults: [.silence, .crash, .stall], rate: 100)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
         case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
         case .changeHalfMade: Self(tables: .churn, rate: 5).withoutFaults
@@ -91,8 +97,8 @@ extension ScenarioGenerator.Overrides {
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)
         case .poisonKept: Self(.poison)
-        case .callWithoutLease: .withIndexes(faults: [.freeze])
-        case .callAfterStall: .withIndexes(faults: [.fullDisk], rate: 500)
+        case .callWithoutLease: .indexPreset(faults: [.freeze])
+        case .callAfterStall: .indexPreset(faults: [.fullDisk], rate: 500)
         case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
         case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
             .backwardPageLosesItem:
@@ -101,9 +107,9 @@ extension ScenarioGenerator.Overrides {
         case .writeIgnoresMark, .commitOfAnother, .successBeforeCommits, .absentKeyUnprotected,
             .tokenForgotten, .readMixesMoments:
             Self(requests: .transactions)
-        case .decisionUnsaved, .recoveryDecides: .withTransactions(faults: [.stall, .silence])
-        case .decidedTwice: .withTransactions(faults: [.stall])
-        case .snapshotWithoutMarks: .withTransactions(faults: [.wipe])
+        case .decisionUnsaved, .recoveryDecides: .transactionPreset(faults: [.stall, .silence])
+        case .decidedTwice: .transactionPreset(faults: [.stall])
+        case .snapshotWithoutMarks: .transactionPreset(faults: [.wipe])
         case .leaseFromArrival: Self(faults: [.silence], rate: 5)
         case .copyCountedEarly: Self(faults: [.wipe])
         case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain:
@@ -118,21 +124,31 @@ extension ScenarioGenerator.Overrides {
         case .parentOwnsOn, .copyMissesChanges:
             Self(tables: .plain, requests: .single, faults: [.stall], repartitions: true)
         case .heirOvertakesIndex, .heirOvertakesTrigger:
-            Self(tables: .full, requests: .single, faults: [.stall, .partition], repartitions: true)
+            Self(
+                tables: .full,
+                requests: .single,
+                faults: [.stall, .partition],
+                repartitions: true
+            )
         case .parentDropsBacklog: .repartitionedDuringCut
         case .throttledWriteHappens, .throttledChangesDropped: .throttled
-        case .archiveCursorEarly, .lateLoadOverwrites: .withBackups(requests: .single, fault: .crash)
-        case .heirsForgetArchive: .withBackups(requests: .single, fault: .stall, repartitions: true)
-        case .partsCountApart, .watermarkPassesMarks: .withBackups(requests: .transactions, fault: .stall)
+        case .archiveCursorEarly, .lateLoadOverwrites:
+            .backupPreset(requests: .single, fault: .crash)
+        case .heirsForgetArchive:
+            .backupPreset(requests: .single, fault: .stall, repartitions: true)
+        case .partsCountApart, .watermarkPassesMarks:
+            .backupPreset(requests: .transactions, fault: .stall)
         case .cacheFillOverwritesWrite, .cacheLastAnswerWins, .cacheStoresRefusedWrite,
             .cacheHitRenews, .cacheAnswersStrongReads:
             Self.cached.withoutFaults
         case .cacheMissesGap: .cached
-        case .strongReadStaysLocal, .readJoinsSentFence: Self.withStrongTable(faults: []).withoutFaults
-        case .voteLeavesUnrecorded, .resubmittedTooSoon: .withStrongTable(faults: [.slow, .regionCut])
-        case .sharedEntryAppliedTwice: .withStrongTable(faults: [.crash])
-        case .stampFromLeadersClock: .withStrongTable(faults: [.regionClock], requests: .wide)
-        case .catalogDissolvesAlone: .withStrongTable(faults: nil)
+        case .strongReadStaysLocal, .readJoinsSentFence:
+            Self.mrscTablePreset(faults: []).withoutFaults
+        case .voteLeavesUnrecorded, .resubmittedTooSoon:
+            .mrscTablePreset(faults: [.slow, .regionCut])
+        case .sharedEntryAppliedTwice: .mrscTablePreset(faults: [.crash])
+        case .stampFromLeadersClock: .mrscTablePreset(faults: [.regionClock], requests: .wide)
+        case .catalogDissolvesAlone: .mrscTablePreset(faults: nil)
         case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
             .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
             .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
@@ -144,11 +160,11 @@ extension ScenarioGenerator.Overrides {
         }
     }
 
-    private static func withIndexes(faults: [FaultKind], rate: UInt64? = nil) -> Self {
+    private static func indexPreset(faults: [FaultKind], rate: UInt64? = nil) -> Self {
         Self(tables: .full, requests: .single, faults: faults, rate: rate)
     }
 
-    private static func withTransactions(faults: [FaultKind]) -> Self {
+    private static func transactionPreset(faults: [FaultKind]) -> Self {
         Self(requests: .transactions, faults: faults)
     }
 
@@ -159,7 +175,12 @@ extension ScenarioGenerator.Overrides {
     }
 
     private static var repartitionedDuringCut: Self {
-        Self(tables: .plain, requests: .single, faults: [.regionCut, .replication], repartitions: true)
+        Self(
+            tables: .plain,
+            requests: .single,
+            faults: [.regionCut, .replication],
+            repartitions: true
+        )
     }
 
     private static var cached: Self {
@@ -168,14 +189,16 @@ extension ScenarioGenerator.Overrides {
         return overrides
     }
 
-    private static func withStrongTable(faults: [FaultKind]?, requests: ScenarioGenerator.RequestKinds = .single) -> Self
-    {
+    private static func mrscTablePreset(
+        faults: [FaultKind]?,
+        requests: ScenarioGenerator.RequestKinds = .single
+    ) -> Self {
         var overrides = Self(tables: .plain, requests: requests, faults: faults, rate: 40)
         overrides.isStrong = true
         return overrides
     }
 
-    private static func withBackups(
+    private static func backupPreset(
         requests: ScenarioGenerator.RequestKinds,
         fault: FaultKind,
         repartitions: Bool? = nil

@@ -12,7 +12,7 @@ extension Scenario {
     }
 
     /// Returns a change that shortens one fault.
-    static func makeFaultShortener(at index: Int) -> (inout Scenario) -> Void {
+    static func faultDurationShrinkStep(at index: Int) -> (inout Scenario) -> Void {
         { scenario in
             let lasts = scenario.faults[index].lasts
             if lasts > .milliseconds(20) { scenario.faults[index].lasts = lasts / 4 }
@@ -38,7 +38,7 @@ extension Scenario {
         let staying = nodes.indices.filter { nodes[$0] != region }
         smaller.plan.clocks = staying.map { self.plan.clocks[$0] }
         smaller.faults = self.faults.compactMap { planned in
-            let fault = planned.fault.renumbered(
+            let fault = planned.fault.renumberingNodesAndRegions(
                 node: { staying.firstIndex(of: $0) },
                 region: { $0 == region ? nil : $0 > region ? $0 - 1 : $0 }
             )
@@ -50,12 +50,16 @@ extension Scenario {
 
 extension Fault {
     /// Renumbers the fault's nodes and regions, or returns nil if one of them is gone.
-    func renumbered(node: (Int) -> Int?, region: (Int) -> Int?) -> Fault? {
+    func renumberingNodesAndRegions(node: (Int) -> Int?, region: (Int) -> Int?) -> Fault? {
         func zipOptionals(_ from: Int?, _ to: Int?) -> (Int, Int)? {
             if let from, let to { (from, to) } else { nil }
         }
-        func nodes(_ from: Int, _ to: Int) -> (Int, Int)? { zipOptionals(node(from), node(to)) }
-        func renumberRegions(_ from: Int, _ to: Int) -> (Int, Int)? { zipOptionals(region(from), region(to)) }
+        func renumberNodes(_ from: Int, _ to: Int) -> (Int, Int)? {
+            zipOptionals(node(from), node(to))
+        }
+        func renumberRegions(_ from: Int, _ to: Int) -> (Int, Int)? {
+            zipOptionals(region(from), region(to))
+        }
         switch self {
         case .crash(let one): return node(one).map { .crash(node: $0) }
         case .powerLoss(let one): return node(one).map { .powerLoss(node: $0) }
@@ -84,7 +88,7 @@ extension Fault {
         case .targeted(let fault): return fault.renumberingRegions(region).map { .targeted($0) }
         case .onLeader(let one, let key, let fault):
             guard let one = region(one) else { return nil }
-            return fault.renumbered(node: node, region: region).map {
+            return fault.renumberingNodesAndRegions(node: node, region: region).map {
                 .onLeader(region: one, key: key, $0)
             }
         case .nodes(let change): return change.renumberingNodes(node).map { .nodes($0) }
@@ -92,9 +96,12 @@ extension Fault {
             return region(one).map { .endpoint(region: $0, detail) }
         case .regionClock(let one, let by):
             return region(one).map { .regionClock(region: $0, by: by) }
-        case .cut(let from, let to): return nodes(from, to).map { .cut(from: $0.0, to: $0.1) }
-        case .stall(let from, let to): return nodes(from, to).map { .stall(from: $0.0, to: $0.1) }
-        case .reset(let from, let to): return nodes(from, to).map { .reset(from: $0.0, to: $0.1) }
+        case .cut(let from, let to):
+            return renumberNodes(from, to).map { .cut(from: $0.0, to: $0.1) }
+        case .stall(let from, let to):
+            return renumberNodes(from, to).map { .stall(from: $0.0, to: $0.1) }
+        case .reset(let from, let to):
+            return renumberNodes(from, to).map { .reset(from: $0.0, to: $0.1) }
         case .regionCut(let from, let to):
             return renumberRegions(from, to).map { .regionCut(from: $0.0, to: $0.1) }
         case .regionReset(let from, let to):

@@ -32,7 +32,9 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         progress: @escaping (ScenarioShrinker, Bool) -> Void = { _, _ in }
     ) {
         var runner = runner
-        let found = runner.runUntilMatch([scenario], options: options) { $0.failure != nil }
+        let found = runner.findFirstMatchingScenario([scenario], options: options) {
+            $0.failure != nil
+        }
         guard let found, let failure = found.trial.failure else { return nil }
         self.scenario = scenario
         self.options = options
@@ -60,11 +62,11 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
     public var canContinue: Bool { self.runs < self.runsMax && !self.runner.isStopped }
 
     /// Keeps the first candidate that fails in the same way, and returns its index.
-    private mutating func keepFirstFailing(of smaller: [Scenario]) -> Int? {
+    private mutating func keepFirstFailingScenario(of smaller: [Scenario]) -> Int? {
         guard self.canContinue, !smaller.isEmpty else { return nil }
         self.runs += smaller.count
         let signature = self.signature
-        let found = self.runner.runUntilMatch(smaller, options: self.options) {
+        let found = self.runner.findFirstMatchingScenario(smaller, options: self.options) {
             $0.failure?.signature == signature
         }
         if let found {
@@ -97,7 +99,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
                     apply(&scenario, elements)
                     return scenario
                 }
-                let index = self.keepFirstFailing(of: smaller)
+                let index = self.keepFirstFailingScenario(of: smaller)
                 guard self.canContinue || index != nil else { return }
                 if let index {
                     kept = fewer[index]
@@ -121,7 +123,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
                 if changed != self.scenario { smaller.append((changed, index + 1)) }
             }
             guard let last = smaller.last else { return }
-            let index = self.keepFirstFailing(of: smaller.map(\.scenario))
+            let index = self.keepFirstFailingScenario(of: smaller.map(\.scenario))
             rest = rest[(index.map { smaller[$0].following } ?? last.following)...]
         }
     }
@@ -140,7 +142,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         }
         for endsWithFaults in [true, false] {
             self.options.endsWithFaults = endsWithFaults
-            if self.keepFirstFailing(of: [self.scenario]) != nil { return }
+            if self.keepFirstFailingScenario(of: [self.scenario]) != nil { return }
         }
         self.options = whole
     }
@@ -152,7 +154,9 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         if self.trial.phase == "safety", let failure = self.trial.failure, failure.at > .zero {
             // Nothing after the failure matters.
             let whole = failure.at.since(self.trial.clientsBegan) + .milliseconds(1)
-            if whole < enough, self.keepFirstFailing(of: [self.scenario.shortened(to: whole)]) != nil {
+            if whole < enough,
+                self.keepFirstFailingScenario(of: [self.scenario.shortened(to: whole)]) != nil
+            {
                 enough = whole
             }
         }
@@ -160,7 +164,9 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         while enough - tooShort > max(enough / 16, .milliseconds(20)), self.canContinue {
             let parts = UInt64(self.runner.parallelism + 1)
             let times = (1..<parts).map { tooShort + (enough - tooShort) / parts * $0 }
-            let index = self.keepFirstFailing(of: times.map { self.scenario.shortened(to: $0) })
+            let index = self.keepFirstFailingScenario(
+                of: times.map { self.scenario.shortened(to: $0) }
+            )
             if let index {
                 enough = times[index]
                 if index > 0 { tooShort = times[index - 1] }
@@ -173,7 +179,9 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
     private mutating func removeFaults() {
         self.step = "faults"
         self.minimizeList(self.scenario.faults) { $0.faults = $1 }
-        self.trySimplifications(self.scenario.faults.indices.prefix(40).map(Scenario.makeFaultShortener))
+        self.trySimplifications(
+            self.scenario.faults.indices.prefix(40).map(Scenario.faultDurationShrinkStep)
+        )
     }
 
     private mutating func removeKeys() {
@@ -193,7 +201,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         var region = self.scenario.plan.regions.count - 1
         while region >= 0, self.scenario.plan.regions.count > 1 {
             if let smaller = self.scenario.removingRegion(region) {
-                _ = self.keepFirstFailing(of: [smaller])
+                _ = self.keepFirstFailingScenario(of: [smaller])
             }
             region -= 1
         }

@@ -32,7 +32,7 @@ public protocol ShrinkTrialRunner {
     /// Finds the first scenario, in the given order, whose result satisfies the predicate.
     ///
     /// - Returns: Its index and result, or nil if there is none or the runner was stopped.
-    mutating func runUntilMatch(
+    mutating func findFirstMatchingScenario(
         _ scenarios: [Scenario],
         options: SimulationOptions,
         where isWanted: (ShrinkTrialResult) -> Bool

@@ -9,12 +9,12 @@ extension ScenarioGenerator {
         // These faults can skip days, but the permission must return before it is lost permanently.
         scenario.faults.removeAll { [.sleep, .reboot].contains($0.fault.kind) }
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xDE_41A1)
-        let gap = swarm.logUniform(.milliseconds(500), .seconds(10))
+        let gap = swarm.randomLogUniformDuration(.milliseconds(500), .seconds(10))
         var at = swarm.random.next(below: min(gap, scenario.duration / 2 + 1))
         for _ in 0..<200 where at < scenario.duration {
             let region = swarm.randomElement(of: Array(regions))
             // Some end before a catalog has noted them.
-            let lasts = swarm.logUniform(.milliseconds(100), .seconds(10))
+            let lasts = swarm.randomLogUniformDuration(.milliseconds(100), .seconds(10))
             scenario.faults += Fault.replicationDenial(of: region, among: regions).map {
                 PlannedFault(at: at, lasts: lasts, fault: $0)
             }
@@ -33,7 +33,9 @@ extension Fault {
 }
 
 extension Scenario {
-    var deniesReplication: Bool { self.faults.contains { if case .deny = $0.fault { true } else { false } } }
+    var deniesReplication: Bool {
+        self.faults.contains { if case .deny = $0.fault { true } else { false } }
+    }
 }
 
 extension SimulatedCluster {
@@ -42,11 +44,14 @@ extension SimulatedCluster {
     /// Always false before the denial timeout can have elapsed, so the checks catch an early
     /// removal.
     var hasLostReplica: Bool {
-        guard self.now.since(Self.start) >= self.plan.time.scaledDuration(of: .denial) else { return false }
+        guard self.now.since(Self.start) >= self.plan.time.scaledDuration(of: .denial) else {
+            return false
+        }
         return self.machines.contains { machine in
             let tables = machine.process?.loop.node.reporter.status(now: self.uptime).tables ?? []
             return tables.contains {
-                $0.name == WorkloadRequestBuilder.table && $0.replicas.count < self.plan.regions.count
+                $0.name == WorkloadRequestBuilder.table
+                    && $0.replicas.count < self.plan.regions.count
             }
         }
     }

@@ -33,36 +33,39 @@ final class MessageTriggeredFaults {
     func allowsSending(_ message: NodeCore.Message, from node: Int) -> Bool {
         guard !self.crashing.contains(node) else { return false }
         guard self.activeCounts[self.regionOfNode[node]] > 0, self.injections < Self.injectionsMax,
-            let odds = Self.faultOdds(for: message), self.random.chance(1, outOf: odds)
+            let odds = Self.messagesPerFault(for: message), self.random.randomBool(1, outOf: odds)
         else { return true }
         self.injections += 1
-        guard self.random.chance(2, outOf: 3) else {
+        guard self.random.randomBool(2, outOf: 3) else {
             let lasts = .milliseconds(300) + self.random.next(below: .seconds(3))
             self.inject(.silence(node: node, inbound: true, outbound: true), lasts)
             return true
         }
         self.crashing.append(node)
         self.inject(.crash(node: node), .milliseconds(1) + self.random.next(below: .seconds(1)))
-        return self.random.chance(1, outOf: 2)
+        return self.random.randomBool(1, outOf: 2)
     }
 
     func nodeDied(_ node: Int) { self.crashing.removeAll { $0 == node } }
 
     /// Returns N such that one in N messages of this kind triggers a fault, favouring rare kinds.
-    private static func faultOdds(for message: NodeCore.Message) -> UInt64? {
+    private static func messagesPerFault(for message: NodeCore.Message) -> UInt64? {
         switch message {
         case .join, .joinResponse, .partitionReady, .partitionLost, .partitionEnded, .survive,
             .raft(_, _, _, .timeoutNow):
             3
-        case .snapshotChunk, .snapshotReceived, .globalTable, .globalTableResponse, .catalogFenced: 8
+        case .snapshotChunk, .snapshotReceived, .globalTable, .globalTableResponse, .catalogFenced:
+            8
         case .lineage(.parent(_, _, .transferred)): 3
         case .lineage: 24
         case .moveReport(_, _, let isDone): isDone ? 6 : 24
         case .raft(_, _, _, .requestVote), .raft(_, _, _, .voteResponse): 24
         case .work(_, _, .transaction), .workDone(_, .transaction): 40
         case .work, .workDone, .replicate, .replicated, .capacity, .quorum: 200
-        case .raft, .heartbeat, .heartbeatResponse, .operation, .operationResponse, .statementRequest,
-            .catalogFence, .partitionReport, .partitionLoad, .probe, .probeResponse, .probeLoad, .clockReading,
+        case .raft, .heartbeat, .heartbeatResponse, .operation, .operationResponse,
+            .statementRequest,
+            .catalogFence, .partitionReport, .partitionLoad, .probe, .probeResponse, .probeLoad,
+            .clockReading,
             .trace:
             nil
         }

@@ -67,11 +67,13 @@ final class SimulatedFaultInjector {
             guard let leader = self.leader?(region, key) else { return }
             let first = self.allMachines(in: region)[0].index
             let trade = { (node: Int) in node == first ? leader : node == leader ? first : node }
-            self.plan[index].fault = fault.renumbered(node: trade, region: { $0 }) ?? fault
+            self.plan[index].fault =
+                fault.renumberingNodesAndRegions(node: trade, region: { $0 }) ?? fault
         }
         let planned = self.plan[index]
         // A message-triggered fault always starts, whatever has happened since.
-        guard index >= self.plannedCount || !self.isStopped && self.isSafeToInject(planned.fault) else {
+        guard index >= self.plannedCount || !self.isStopped && self.isSafeToInject(planned.fault)
+        else {
             self.rejections[index] += 1
             if [.wipe, .nodes].contains(planned.fault.kind), !self.isStopped,
                 self.rejections[index] < Self.retryPolicy.most
@@ -84,7 +86,13 @@ final class SimulatedFaultInjector {
         self.startedFaults.insert(index)
         self.isActive[index] = true
         let text = planned.fault.describe(in: self.world)
-        self.world.trace.recordEvent(at: self.world.now, node: 0, .fault, detail: UInt64(index), text: text)
+        self.world.trace.recordEvent(
+            at: self.world.now,
+            node: 0,
+            .fault,
+            detail: UInt64(index),
+            text: text
+        )
         self.logEvent?(false, text, index)
         self.applyFault(planned.fault, for: planned.lasts)
         self.announceFaultChange(index, isActive: true)
@@ -100,7 +108,13 @@ final class SimulatedFaultInjector {
         self.isActive[index] = false
         let fault = self.plan[index].fault
         let text = fault.describe(in: self.world)
-        self.world.trace.recordEvent(at: self.world.now, node: 0, .heal, detail: UInt64(index), text: text)
+        self.world.trace.recordEvent(
+            at: self.world.now,
+            node: 0,
+            .heal,
+            detail: UInt64(index),
+            text: text
+        )
         self.logEvent?(true, text, index)
         self.revertFault(fault)
         self.announceFaultChange(index, isActive: false)
@@ -111,7 +125,9 @@ final class SimulatedFaultInjector {
         if case .targeted(let fault) = fault {
             self.sendCommand?(.targeted(fault, position: index, isActive: isActive))
         }
-        if [.cache, .region, .reboot].contains(fault.kind) { self.sendCommand?(.caches(self.activeFaults)) }
+        if [.cache, .region, .reboot].contains(fault.kind) {
+            self.sendCommand?(.caches(self.activeFaults))
+        }
     }
 
     /// Ends the faults that affect these regions, or all faults if nil, and replaces failed disks.
@@ -121,7 +137,8 @@ final class SimulatedFaultInjector {
             if let inRegions, !touched.contains(where: inRegions.contains) { continue }
             self.endFault(index)
         }
-        for machine in self.world.machines where inRegions?.contains(Int(machine.region.rank)) ?? true {
+        for machine in self.world.machines
+        where inRegions?.contains(Int(machine.region.rank)) ?? true {
             self.replaceDisk(machine)
         }
     }
@@ -144,25 +161,35 @@ final class SimulatedFaultInjector {
             self.crashMachine(machines[node], kind: .process)
             self.world.loseDisk(machines[node])
         case .regionCrash(let region):
-            for machine in self.allMachines(in: region) { self.crashMachine(machine, kind: .process) }
+            for machine in self.allMachines(in: region) {
+                self.crashMachine(machine, kind: .process)
+            }
         case .freeze(let node): self.world.pauseProcess(on: machines[node])
         case .cut, .isolate, .regionCut, .regionIsolate:
             for position in self.networkPathIndexes(of: fault) { self.world.cutLink(position) }
         case .stall:
             let end = self.world.now + lasts
-            for position in self.networkPathIndexes(of: fault) { self.world.stallLink(position, until: end) }
-        case .silence: for position in self.networkPathIndexes(of: fault) { self.world.holdFrames(position) }
-        case .reset, .regionReset: for position in self.networkPathIndexes(of: fault) { self.world.resetConnection(position) }
+            for position in self.networkPathIndexes(of: fault) {
+                self.world.stallLink(position, until: end)
+            }
+        case .silence:
+            for position in self.networkPathIndexes(of: fault) { self.world.holdFrames(position) }
+        case .reset, .regionReset:
+            for position in self.networkPathIndexes(of: fault) {
+                self.world.resetConnection(position)
+            }
         case .link(let from, let to, _): self.updateLinks(from: from, to: to)
         case .clock, .clockStep, .regionClock: self.updateClocks(fault)
         case .slowDisk(let node, _): self.updateDiskLatency(machines[node])
-        case .fullDisk(let node), .brokenDisk(let node): self.failDiskWrites(on: machines[node], with: fault)
-        case .bitRot(let node, let space, let position): self.corruptDisk(of: machines[node], space: space, near: position)
+        case .fullDisk(let node), .brokenDisk(let node):
+            self.failDiskWrites(on: machines[node], with: fault)
+        case .bitRot(let node, let space, let position):
+            self.corruptDisk(of: machines[node], space: space, near: position)
         case .pauseReplication(let from, _): self.updateReplicationPauses(from: from)
         case .deny(let region): self.sendCommand?(.permit(region: region))
         case .rejoin(let region): self.sendCommand?(.leave(region: region))
         case .endpoint(let region, _): self.updateEndpointFault(in: region)
-        case .ambush(let region): self.ensureMessageTriggers().activeCounts[region] += 1
+        case .ambush(let region): self.enableMessageTriggeredFaults().activeCounts[region] += 1
         case .cache, .targeted, .onLeader: break
         case .sleep(let span): self.world.simulateHostSleep(for: span)
         case .nodes(let change): self.world.membership.beginChange(change)
@@ -184,7 +211,10 @@ final class SimulatedFaultInjector {
         case .freeze(let node): self.world.resumeProcess(on: machines[node])
         case .cut, .isolate, .regionCut, .regionIsolate:
             for position in self.networkPathIndexes(of: fault) { self.world.healLink(position) }
-        case .silence: for position in self.networkPathIndexes(of: fault) { self.world.releaseFrames(position) }
+        case .silence:
+            for position in self.networkPathIndexes(of: fault) {
+                self.world.releaseFrames(position)
+            }
         case .stall, .reset, .regionReset, .bitRot, .sleep, .cache, .targeted, .onLeader: break
         case .nodes(let change): self.world.membership.cancelRemoval(change)
         case .link(let from, let to, _): self.updateLinks(from: from, to: to)
@@ -195,12 +225,12 @@ final class SimulatedFaultInjector {
         case .deny(let region): self.sendCommand?(.permit(region: region))
         case .rejoin(let region): self.sendCommand?(.join(region: region))
         case .endpoint(let region, _): self.updateEndpointFault(in: region)
-        case .ambush(let region): self.ensureMessageTriggers().activeCounts[region] -= 1
+        case .ambush(let region): self.enableMessageTriggeredFaults().activeCounts[region] -= 1
         case .reboot: for machine in machines { self.restartMachine(machine) }
         }
     }
 
-    private func ensureMessageTriggers() -> MessageTriggeredFaults {
+    private func enableMessageTriggeredFaults() -> MessageTriggeredFaults {
         if let ambush = self.world.messageTriggers { return ambush }
         let ambush = MessageTriggeredFaults(self.world) { [unowned self] fault, lasts in
             self.world.eventQueue.schedule(.faultBegins, self.plan.count, at: self.world.now)
@@ -250,7 +280,8 @@ final class SimulatedFaultInjector {
 
     /// Whether a disk may be lost, which requires every replica in its region to be intact.
     private func mayLoseDisk(of node: Int) -> Bool {
-        self.world.isFullyReplicated(self.world.regionOfNode[node]) && self.corruptedNodes(inRegionOf: node).isEmpty
+        self.world.isFullyReplicated(self.world.regionOfNode[node])
+            && self.corruptedNodes(inRegionOf: node).isEmpty
     }
 
     private func corruptedNodes(inRegionOf node: Int) -> [Int] {
@@ -265,8 +296,12 @@ final class SimulatedFaultInjector {
             return min(nodes, self.world.plan.replicationFactor) > 2 && self.mayLoseDisk(of: node)
         case .wipe(let node):
             // A corrupt disk counts as lost.
-            return self.world.canSafelyWipe(node: node, alreadyLost: self.corruptedNodes(inRegionOf: node))
-        case .nodes(let change): return self.world.membership.isChangeSafe(change, lostDisks: self.corrupted)
+            return self.world.canSafelyWipe(
+                node: node,
+                alreadyLost: self.corruptedNodes(inRegionOf: node)
+            )
+        case .nodes(let change):
+            return self.world.membership.isChangeSafe(change, lostDisks: self.corrupted)
         case .crash, .powerLoss, .freeze, .regionCrash, .cut, .isolate, .regionCut,
             .regionIsolate, .stall, .silence, .reset, .regionReset, .link, .clock, .clockStep,
             .regionClock, .slowDisk, .fullDisk, .brokenDisk, .pauseReplication, .deny, .rejoin,
@@ -321,7 +356,7 @@ final class SimulatedFaultInjector {
             machine.clock.setOffsetAndDrift(setting(machine), now: self.world.now)
         case .clockStep(let node, _):
             let machine = self.world.machines[node]
-            machine.clock.step(toOffset: setting(machine).offset)
+            machine.clock.jumpClock(toOffset: setting(machine).offset)
         case .regionClock(let region, _):
             for machine in self.allMachines(in: region) {
                 machine.clock.setOffsetAndDrift(setting(machine), now: self.world.now)
@@ -350,7 +385,8 @@ final class SimulatedFaultInjector {
             return self.networkPathIndexes(from: from, to: to)
         case .regionIsolate(let region):
             return self.world.plan.regions.indices.filter { $0 != region }.flatMap {
-                self.networkPathIndexes(from: region, to: $0) + self.networkPathIndexes(from: $0, to: region)
+                self.networkPathIndexes(from: region, to: $0)
+                    + self.networkPathIndexes(from: $0, to: region)
             }
         case .isolate(let node, let inbound, let outbound),
             .silence(let node, let inbound, let outbound):
@@ -367,7 +403,10 @@ final class SimulatedFaultInjector {
         var settings: LinkSettings?
         for case .link(from, to, let other) in self.activeFaults { settings = other }
         for position in self.networkPathIndexes(from: from, to: to) {
-            self.world.setLinkSettings(at: position, to: settings ?? self.world.paths[position].base)
+            self.world.setLinkSettings(
+                at: position,
+                to: settings ?? self.world.paths[position].base
+            )
         }
     }
 
@@ -390,7 +429,10 @@ final class SimulatedFaultInjector {
     func sendReplicationPermission(to machine: SimulatedMachine) {
         let fault = Fault.deny(region: Int(machine.region.rank))
         guard machine.isAlive, self.plan.contains(where: { $0.fault == fault }) else { return }
-        self.world.enqueue(.deny(self.activeFaults.contains(fault) ? .all : .named([])), to: machine)
+        self.world.enqueue(
+            .deny(self.activeFaults.contains(fault) ? .all : .named([])),
+            to: machine
+        )
     }
 
     /// The regions that a region sends nothing to, for a process that starts meanwhile.
@@ -416,13 +458,16 @@ extension Fault {
         case .isolate(let node, let inbound, let outbound),
             .silence(let node, let inbound, let outbound):
             let direction = inbound && outbound ? "" : inbound ? " inbound" : " outbound"
-            return "\(self.kind == .silence ? "silence" : "isolate") \(world.nodeName(node))\(direction)"
+            return
+                "\(self.kind == .silence ? "silence" : "isolate") \(world.nodeName(node))\(direction)"
         case .regionClock(let region, let difference):
             return "clock \(regions[region]) \(difference / 1_000_000) ms"
         case .regionCut(let from, let to): return "cut \(regions[from]) > \(regions[to])"
         case .regionIsolate(let region): return "isolate \(regions[region])"
-        case .stall(let from, let to): return "stall \(world.nodeName(from)) > \(world.nodeName(to))"
-        case .reset(let from, let to): return "reset \(world.nodeName(from)) > \(world.nodeName(to))"
+        case .stall(let from, let to):
+            return "stall \(world.nodeName(from)) > \(world.nodeName(to))"
+        case .reset(let from, let to):
+            return "reset \(world.nodeName(from)) > \(world.nodeName(to))"
         case .regionReset(let from, let to): return "reset \(regions[from]) > \(regions[to])"
         case .link(let from, let to, let settings):
             var parts = ["link \(regions[from]) > \(regions[to])"]
@@ -462,7 +507,7 @@ extension Fault {
     /// The regions that it touches.
     func affectedRegions(in world: SimulatedCluster) -> [Int] {
         var touched: [Int] = []
-        _ = self.renumbered(
+        _ = self.renumberingNodesAndRegions(
             node: { node in
                 touched.append(world.regionOfNode[node])
                 return node

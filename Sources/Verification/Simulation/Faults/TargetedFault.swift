@@ -11,10 +11,10 @@ public enum TargetedFault: Equatable, Sendable {
     case pauseIndex(IndexKind?, region: Int)
     case pauseStream(region: Int)
     /// Lets pending changes through; a nil source or destination selects all.
-    case deliver(DeliveryChoice, source: Int?, destination: String?)
+    case deliver(ChangesToDeliver, source: Int?, destination: String?)
 
     /// Which of the pending changes are delivered.
-    public enum DeliveryChoice: Equatable, Sendable {
+    public enum ChangesToDeliver: Equatable, Sendable {
         case next, all
         /// A few of them, in random order.
         case random(seed: UInt64)
@@ -85,7 +85,9 @@ public struct RequestFault: Equatable, Sendable {
     public init(_ effect: String) { self.effect = effect }
 
     /// The shared rule, which leaves the region and the keys to its caller.
-    func makeEffectRule(seed: UInt64) throws(RequestFaultRule.ValidationError) -> RequestFaultRule {
+    func makeRequestFaultRule(seed: UInt64) throws(RequestFaultRule.ValidationError)
+        -> RequestFaultRule
+    {
         try RequestFaultRule(
             effect: self.effect,
             operations: self.operations,
@@ -101,7 +103,7 @@ public struct RequestFault: Equatable, Sendable {
 
 // MARK: Scenario files
 
-extension TargetedFault.DeliveryChoice {
+extension TargetedFault.ChangesToDeliver {
     fileprivate var name: String {
         switch self {
         case .next: "next"
@@ -145,11 +147,11 @@ extension TargetedFault {
 
     /// Reads a scenario file's fault; returns nil if `name` is not that of a targeted fault.
     init?(_ name: String, json: JSONValue, regions count: Int) throws(ScenarioError) {
-        func region(_ name: String = "region") throws(ScenarioError) -> Int {
+        func parseRegionIndex(_ name: String = "region") throws(ScenarioError) -> Int {
             try json.requireIndex(name, below: count)
         }
         let keys = json["keys"]?.array?.compactMap(\.int)
-        let optionalRegion = json["region"] == nil ? nil : try region()
+        let optionalRegion = json["region"] == nil ? nil : try parseRegionIndex()
         switch FaultKind(rawValue: name) {
         case .request:
             var fault = RequestFault(json["effect"]?.string ?? "")
@@ -160,26 +162,31 @@ extension TargetedFault {
                 json["sharePpm"]?.uint64, json["latencyUs"]?.uint64
             )
             fault.error = json["error"]?.string
-            guard keys == nil || fault.effect != RequestEffect.duplicateDelivery.rawValue else {
+            guard keys == nil || fault.effect != RequestFaultEffect.duplicateDelivery.rawValue
+            else {
                 throw ScenarioError("duplicate-delivery takes no \"keys\"")
             }
             do throws(RequestFaultRule.ValidationError) {
-                _ = try fault.makeEffectRule(seed: 0)
+                _ = try fault.makeRequestFaultRule(seed: 0)
             } catch {
                 throw ScenarioError(error.message)
             }
             self = .request(fault)
         case .keyPause:
-            self = .pauseKeys(keys ?? [], from: try region("from"), to: try region("to"))
+            self = .pauseKeys(
+                keys ?? [],
+                from: try parseRegionIndex("from"),
+                to: try parseRegionIndex("to")
+            )
         case .indexPause:
             let index = json["index"]?.string.flatMap(IndexKind.init)
             guard index != nil || json["index"] == nil else {
                 throw ScenarioError("\"index\" must be group, height or pair")
             }
-            self = .pauseIndex(index, region: try region())
-        case .streamPause: self = .pauseStream(region: try region())
+            self = .pauseIndex(index, region: try parseRegionIndex())
+        case .streamPause: self = .pauseStream(region: try parseRegionIndex())
         case .deliver:
-            let choices: [DeliveryChoice] = [.next, .all, .random(seed: json.seed ?? 0)]
+            let choices: [ChangesToDeliver] = [.next, .all, .random(seed: json.seed ?? 0)]
             guard let choice = choices.first(where: { $0.name == json["choice"]?.string }) else {
                 throw ScenarioError("\"choice\" must be next, all or random")
             }

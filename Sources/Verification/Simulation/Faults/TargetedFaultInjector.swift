@@ -38,8 +38,13 @@ final class TargetedFaultInjector {
         switch fault {
         case .deliver(let choice, let source, let destination):
             self.deliverPausedChanges(choice, from: source, to: destination, as: faultIndex)
-        case .request(let request) where request.effect != RequestEffect.duplicateDelivery.rawValue:
-            self.clients.requestFaults?.activateFault(request, rule: self.makeEffectRule(request, at: faultIndex), at: faultIndex)
+        case .request(let request)
+        where request.effect != RequestFaultEffect.duplicateDelivery.rawValue:
+            self.clients.requestFaults?.activateFault(
+                request,
+                rule: self.makeRequestFaultRule(request, at: faultIndex),
+                at: faultIndex
+            )
         case .request, .pauseKeys, .pauseIndex, .pauseStream:
             self.active.append((faultIndex, fault))
             self.liveMachines(in: fault.region).forEach(self.sendActiveFaults)
@@ -51,16 +56,24 @@ final class TargetedFaultInjector {
         guard let index = self.active.firstIndex(where: { $0.place == faultIndex }) else { return }
         let fault = self.active.remove(at: index).fault
         for machine in self.liveMachines(in: fault.region) {
-            self.counts[faultIndex, default: 0] += self.countFaultHits(of: fault, at: faultIndex, on: machine)
+            self.counts[faultIndex, default: 0] += self.countFaultHits(
+                of: fault,
+                at: faultIndex,
+                on: machine
+            )
             self.sendActiveFaults(to: machine)
         }
     }
 
     /// A process that starts during a fault gets it too.
-    func processStarted(_ machine: SimulatedMachine) { if !self.active.isEmpty { self.sendActiveFaults(to: machine) } }
+    func processStarted(_ machine: SimulatedMachine) {
+        if !self.active.isEmpty { self.sendActiveFaults(to: machine) }
+    }
 
-    private func makeEffectRule(_ fault: RequestFault, at faultIndex: Int) -> RequestFaultRule {
-        guard let rule = try? fault.makeEffectRule(seed: self.seed &+ UInt64(faultIndex)) else {
+    private func makeRequestFaultRule(_ fault: RequestFault, at faultIndex: Int) -> RequestFaultRule
+    {
+        guard let rule = try? fault.makeRequestFaultRule(seed: self.seed &+ UInt64(faultIndex))
+        else {
             preconditionFailure("a scenario has only valid request faults")
         }
         return rule
@@ -83,13 +96,15 @@ final class TargetedFaultInjector {
             switch fault {
             case .pauseKeys(let keys, _, let to):
                 pauses.keys += keys.compactMap(self.makeKeyPattern).map {
-                    ChangeFeedPauses.Key(table: table, to: RegionID(UInt8(to)), $0)
+                    ChangeFeedPauses.KeyPause(table: table, to: RegionID(UInt8(to)), $0)
                 }
             case .pauseIndex(let index, _):
-                pauses.indexes.append(ChangeFeedPauses.Index(table: table, index: index?.rawValue))
+                pauses.indexes.append(
+                    ChangeFeedPauses.IndexPause(table: table, index: index?.rawValue)
+                )
             case .pauseStream: pauses.streams = [table]
             case .request(let request):
-                let counter = self.makeEffectRule(request, at: faultIndex).counter
+                let counter = self.makeRequestFaultRule(request, at: faultIndex).counter
                 duplicates.append(
                     DuplicateDeliveryRule(id: "\(faultIndex)", RequestFilter(table: table), counter)
                 )
@@ -105,18 +120,24 @@ final class TargetedFaultInjector {
     }
 
     /// The batches that a node has duplicated, or the changes that wait there under a pause.
-    private func countFaultHits(of fault: TargetedFault, at faultIndex: Int, on machine: SimulatedMachine) -> UInt64 {
+    private func countFaultHits(
+        of fault: TargetedFault,
+        at faultIndex: Int,
+        on machine: SimulatedMachine
+    ) -> UInt64 {
         let waiting: [UndeliveredChange]
         switch fault {
         case .request:
             let rules = machine.process?.loop.node.duplicateRules ?? []
             return rules.first { $0.id == "\(faultIndex)" }?.counter.hits ?? 0
         case .pauseKeys(let keys, _, let to):
-            let names = keys.map(self.clients.builder.historyKey(_:))
+            let names = keys.map(self.clients.builder.keyTextForHistory(_:))
             waiting = self.pendingChanges(on: machine, to: self.world.plan.regions[to].name)
-                .filter { names.contains(self.clients.builder.historyKey(of: $0.key)) }
+                .filter { names.contains(self.clients.builder.keyTextForHistory(of: $0.key)) }
         case .pauseIndex(let index, _):
-            waiting = self.pendingChanges(on: machine, to: index?.rawValue).filter { $0.kind == .index }
+            waiting = self.pendingChanges(on: machine, to: index?.rawValue).filter {
+                $0.kind == .index
+            }
         case .pauseStream: waiting = self.pendingChanges(on: machine, to: "stream")
         case .deliver: preconditionFailure("a delivery does not last")
         }
@@ -125,7 +146,9 @@ final class TargetedFaultInjector {
 
     // MARK: Deliveries
 
-    private func pendingChanges(on machine: SimulatedMachine, to destination: String?) -> [UndeliveredChange] {
+    private func pendingChanges(on machine: SimulatedMachine, to destination: String?)
+        -> [UndeliveredChange]
+    {
         let filter = ChangeFilter(table: WorkloadRequestBuilder.table, destination: destination)
         let list = try? machine.process?.loop.node
             .reporter.pendingChanges(filter, limit: Self.listedMax, now: self.world.uptime)
@@ -133,7 +156,7 @@ final class TargetedFaultInjector {
     }
 
     private func deliverPausedChanges(
-        _ choice: TargetedFault.DeliveryChoice,
+        _ choice: TargetedFault.ChangesToDeliver,
         from source: Int?,
         to destination: String?,
         as faultIndex: Int
@@ -149,7 +172,8 @@ final class TargetedFaultInjector {
             let filter = ChangeFilter(table: WorkloadRequestBuilder.table, destination: destination)
             for list in lists { requestDelivery(.all(filter), to: list.machine) }
         case .next:
-            guard let oldest = lists.min(by: { $0.changes[0].timestamp < $1.changes[0].timestamp }) else {
+            guard let oldest = lists.min(by: { $0.changes[0].timestamp < $1.changes[0].timestamp })
+            else {
                 return
             }
             requestDelivery(.ids([oldest.changes[0].id]), to: oldest.machine)

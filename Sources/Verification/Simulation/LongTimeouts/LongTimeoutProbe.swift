@@ -90,16 +90,18 @@ public struct LongTimeoutProbe: Sendable {
         guard self.stages[0] == .effect else {
             if response != .null, response.errorName == nil { self.advanceStage(response) }
             guard now.nanoseconds < begunAt.nanoseconds + Self.setupTimeout else {
-                let said = response["message"]?.string.map { ": " + $0 } ?? ""
+                let detail = response["message"]?.string.map { ": " + $0 } ?? ""
                 let isIdle = self.rule == .replica
                 return .end(
-                    .failed((isIdle ? "no replica was denied" : "the watch could not start") + said)
+                    .failed(
+                        (isIdle ? "no replica was denied" : "the watch could not start") + detail
+                    )
                 )
             }
             return self.nextRequest(now: now)
         }
         let passed = now.nanoseconds - min(now.nanoseconds, self.timeoutStartedAt.nanoseconds)
-        if self.showsTimeoutElapsed(response) { return .end(.tookEffect(after: passed)) }
+        if self.responseShowsExpiry(response) { return .end(.tookEffect(after: passed)) }
         if self.findReplica(in: response)?["ReplicaStatus"] == "ACTIVE" {
             return .end(.notYet(after: passed, why: "the permission was restored in time"))
         }
@@ -111,7 +113,7 @@ public struct LongTimeoutProbe: Sendable {
 
     /// The time after which the probe gives up, which is well beyond the long timeout.
     private var timeout: Nanoseconds {
-        let rule: ScalableTimeout =
+        let rule: TimeScaledTimeout =
             switch self.rule {
             case .replica: .strongDenial
             case .tombstone: .tombstoneAge
@@ -144,11 +146,15 @@ public struct LongTimeoutProbe: Sendable {
         case (.active, _): return self.makeTableRequest("DescribeTable", body: [:])
         case (.enableTTL, _):
             let expiry: JSONValue = ["Enabled": true, "AttributeName": "expires"]
-            return self.makeTableRequest("UpdateTimeToLive", body: ["TimeToLiveSpecification": expiry])
+            return self.makeTableRequest(
+                "UpdateTimeToLive",
+                body: ["TimeToLiveSpecification": expiry]
+            )
         case (.put, _):
             // Items expire by whole seconds, and this one shall be there for a while.
             let second = now.nanoseconds / .seconds(1) + 2
-            self.timeoutStartedAt = self.rule == .expiry ? WallTime(nanoseconds: .seconds(second)) : now
+            self.timeoutStartedAt =
+                self.rule == .expiry ? WallTime(nanoseconds: .seconds(second)) : now
             var item = key
             item["expires"] = ["N": .string("\(second)")]
             return self.makeTableRequest("PutItem", body: ["Item": item])
@@ -158,7 +164,8 @@ public struct LongTimeoutProbe: Sendable {
         case (.awaitTombstone, _), (.effect, .tombstone): return .countTombstones
         case (.denied, _), (.effect, .replica):
             return self.makeTableRequest("DescribeTable", body: [:], in: self.other)
-        case (.shards, _): return self.makeStreamRequest("DescribeStream", body: ["StreamArn": self.stream])
+        case (.shards, _):
+            return self.makeStreamRequest("DescribeStream", body: ["StreamArn": self.stream])
         case (.search(let shards, nil), _):
             return self.makeStreamRequest(
                 "GetShardIterator",
@@ -171,14 +178,21 @@ public struct LongTimeoutProbe: Sendable {
             return self.makeStreamRequest("GetRecords", body: ["ShardIterator": iterator])
         case (.effect, .stream):
             return self.makeStreamRequest("GetRecords", body: ["ShardIterator": self.iterator])
-        case (.effect, .expiry): return self.makeTableRequest("GetItem", body: ["Key": key, "ConsistentRead": true])
+        case (.effect, .expiry):
+            return self.makeTableRequest("GetItem", body: ["Key": key, "ConsistentRead": true])
         }
     }
 
-    private func makeTableRequest(_ operation: String, body: JSONValue, in region: String? = nil) -> Action {
+    private func makeTableRequest(_ operation: String, body: JSONValue, in region: String? = nil)
+        -> Action
+    {
         var body = body
         body["TableName"] = .string(self.table)
-        return .request(target: "DynamoDB_20120810." + operation, body, region: region ?? self.region)
+        return .request(
+            target: "DynamoDB_20120810." + operation,
+            body,
+            region: region ?? self.region
+        )
     }
 
     private func makeStreamRequest(_ operation: String, body: JSONValue) -> Action {
@@ -220,7 +234,7 @@ public struct LongTimeoutProbe: Sendable {
         self.stages[0] = shards.isEmpty ? .shards : .search(shards, iterator: nil)
     }
 
-    private func showsTimeoutElapsed(_ response: JSONValue) -> Bool {
+    private func responseShowsExpiry(_ response: JSONValue) -> Bool {
         switch self.rule {
         case .replica: response["Table"] != nil && self.findReplica(in: response) == nil
         case .tombstone: response.int == 0

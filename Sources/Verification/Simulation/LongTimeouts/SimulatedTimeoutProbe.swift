@@ -14,7 +14,12 @@ public struct PlannedTimeoutProbe: Equatable, Sendable {
     /// The region's name, which unlike its rank survives shrinking.
     var region: String
 
-    public init(at: Nanoseconds, _ rule: LongTimeoutProbe.TimeoutKind, table: String?, in region: String) {
+    public init(
+        at: Nanoseconds,
+        _ rule: LongTimeoutProbe.TimeoutKind,
+        table: String?,
+        in region: String
+    ) {
         self.at = at
         self.rule = rule
         self.table = table
@@ -59,17 +64,23 @@ final class SimulatedTimeoutProbe {
         )
     }
 
-    func start() { self.requests.schedule(after: self.at) { [unowned self] in self.runNextAction(after: .null) } }
+    func start() {
+        self.requests.schedule(after: self.at) { [unowned self] in self.runNextAction(after: .null)
+        }
+    }
 
     private func runNextAction(after encoded: JSONValue) {
         let move = self.probe.nextAction(after: encoded, now: self.requests.now)
         switch move {
         case .end(let outcome): self.result = (outcome, self.requests.world.now)
         case .countTombstones:
-            self.requests.schedule(after: LongTimeoutProbe.pause) { [unowned self] in self.runNextAction(after: self.tombstones)
+            self.requests.schedule(after: LongTimeoutProbe.pause) { [unowned self] in
+                self.runNextAction(after: self.tombstones)
             }
         case .request(let target, let body, let region):
-            self.requests.schedule(after: LongTimeoutProbe.pause) { [unowned self] in self.send(target: target, body: body, region: region) }
+            self.requests.schedule(after: LongTimeoutProbe.pause) { [unowned self] in
+                self.send(target: target, body: body, region: region)
+            }
         }
     }
 

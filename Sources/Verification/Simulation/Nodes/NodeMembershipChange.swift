@@ -38,7 +38,11 @@ public struct NodeMembershipChange: Equatable, Sendable {
         guard adding.count + removing.count == self.adding.count + self.removing.count else {
             return nil
         }
-        return NodeMembershipChange(adding: adding, removing: removing, removalMode: self.removalMode)
+        return NodeMembershipChange(
+            adding: adding,
+            removing: removing,
+            removalMode: self.removalMode
+        )
     }
 
     var json: JSONValue {
@@ -50,11 +54,18 @@ public struct NodeMembershipChange: Equatable, Sendable {
     }
 
     init(json: JSONValue, _ plan: ClusterPlan) throws(ScenarioError) {
-        func nodes(_ name: String) -> [Int] { (json[name]?.array ?? []).map { $0.int ?? -1 } }
-        guard let end = RemovalMode(rawValue: json["end"]?.string ?? RemovalMode.drained.rawValue) else {
+        func parseNodeIndexes(_ name: String) -> [Int] {
+            (json[name]?.array ?? []).map { $0.int ?? -1 }
+        }
+        guard let end = RemovalMode(rawValue: json["end"]?.string ?? RemovalMode.drained.rawValue)
+        else {
             throw ScenarioError("\"end\" must be drained, dead or gone")
         }
-        self.init(adding: nodes("add"), removing: nodes("remove"), removalMode: end)
+        self.init(
+            adding: parseNodeIndexes("add"),
+            removing: parseNodeIndexes("remove"),
+            removalMode: end
+        )
         let (all, regions) = (self.adding + self.removing, plan.regionOfNode)
         guard all.allSatisfy(regions.indices.contains), Set(all.map { regions[$0] }).count == 1
         else { throw ScenarioError("\"add\" and \"remove\" must name nodes of one region") }

@@ -36,11 +36,16 @@ struct RebalanceSafetyChecks {
     mutating func forgetReplicas(on machine: SimulatedMachine) { self.hosted[machine.index] = nil }
 
     /// - Returns: A violation, if any.
-    mutating func checkInvariants(on machine: SimulatedMachine, in world: SimulatedCluster) -> String? {
+    mutating func checkInvariants(on machine: SimulatedMachine, in world: SimulatedCluster)
+        -> String?
+    {
         guard let process = machine.process else { return nil }
-        if let text = self.checkErasedReplicas(on: machine, process: process, world: world) { return text }
+        if let text = self.checkErasedReplicas(on: machine, process: process, world: world) {
+            return text
+        }
         for slot in process.loop.withNode({ $0.flushedSlots }) {
-            guard let view = process.loop.withNode({ $0.inspector.groupView(at: slot) }), view.id != .catalog
+            guard let view = process.loop.withNode({ $0.inspector.raftReplicaView(at: slot) }),
+                view.id != .catalog
             else {
                 continue
             }
@@ -53,7 +58,9 @@ struct RebalanceSafetyChecks {
             {
                 text = self.checkMembership(view, members: members, key: key, world: world)
             }
-            if let text { return "\(world.nodeName(machine.index)), group \(view.id.number): \(text)" }
+            if let text {
+                return "\(world.nodeName(machine.index)), group \(view.id.number): \(text)"
+            }
         }
         return nil
     }
@@ -66,10 +73,17 @@ struct RebalanceSafetyChecks {
         let version = process.loop.withNode { $0.catalogVersion }
         let before = self.hosted[machine.index] ?? HostedReplicas()
         guard before.versions != (version, version) else { return nil }
-        let names = process.loop.withNode { $0.reporter.groupViews }.map { (id: $0.id, replica: $0.replica) }
-        self.hosted[machine.index] = HostedReplicas(names: names, versions: (before.versions.1, version))
+        let names = process.loop.withNode { $0.reporter.groupViews }.map {
+            (id: $0.id, replica: $0.replica)
+        }
+        self.hosted[machine.index] = HostedReplicas(
+            names: names,
+            versions: (before.versions.1, version)
+        )
         for name in before.names
-        where !names.contains(where: { $0 == name }) && process.loop.node.reporter.isPlaced(name.id) {
+        where !names.contains(where: { $0 == name })
+            && process.loop.node.reporter.isPartitionAssigned(name.id)
+        {
             let key = GroupKey(region: machine.region, group: name.id)
             self.records[key, default: GroupObservations()].erased.append(name.replica)
             guard self.records[key]!.members.voters.contains(name.replica) else { continue }
@@ -105,7 +119,8 @@ struct RebalanceSafetyChecks {
         for voter in members.voters where !before.members.voters.contains(voter) {
             // At least the leader's first entry was committed before the replica arrived.
             let needed = max(before.learners[voter] ?? view.commit, LogIndex(1))
-            guard let held = Self.lastLogIndex(of: voter, in: view.id, world: world), held < needed else {
+            guard let held = Self.lastLogIndex(of: voter, in: view.id, world: world), held < needed
+            else {
                 continue
             }
             return "\(world.nodeName(Int(voter.node.index))) votes with \(held.value) of "
@@ -122,14 +137,19 @@ struct RebalanceSafetyChecks {
     }
 
     /// Returns a replica's last log index, or nil if it cannot be inspected.
-    private static func lastLogIndex(of replica: ReplicaID, in id: PartitionID, world: SimulatedCluster) -> LogIndex?
-    {
+    private static func lastLogIndex(
+        of replica: ReplicaID,
+        in id: PartitionID,
+        world: SimulatedCluster
+    ) -> LogIndex? {
         let machine = world.machines[Int(replica.node.index)]
         guard machine.incarnation == replica.incarnation, let process = machine.process,
             // Its catalog may know that the table is gone.
-            process.loop.node.reporter.isPlaced(id)
+            process.loop.node.reporter.isPartitionAssigned(id)
         else { return nil }
-        let view = process.loop.node.reporter.groupViews.first { $0.id == id && $0.replica == replica }
+        let view = process.loop.node.reporter.groupViews.first {
+            $0.id == id && $0.replica == replica
+        }
         return view?.last.index ?? .zero
     }
 }

@@ -7,14 +7,19 @@ import RaftGroups
 /// Checks the final placement after nodes were added and removed.
 extension SimulatedCluster {
     /// The machines that were added and are not gone.
-    var memberMachines: [SimulatedMachine] { self.machines.filter { self.membership.isMember($0.index) } }
+    var memberMachines: [SimulatedMachine] {
+        self.machines.filter { self.membership.isMember($0.index) }
+    }
 
     /// A spare was added: it starts unless a fault keeps it down, and the others dial it.
     func startSpareNode(_ machine: SimulatedMachine) {
         machine.downReasons -= 1
         if machine.downReasons == 0, !machine.hasFailed { self.startProcess(on: machine) }
         for other in self.memberMachines where other !== machine {
-            self.scheduleDial(self.pathIndex(from: other.index, to: machine.index), after: .zero)
+            self.scheduleConnectionAttempt(
+                self.pathIndex(from: other.index, to: machine.index),
+                after: .zero
+            )
         }
     }
 
@@ -23,7 +28,8 @@ extension SimulatedCluster {
         let version = self.membership.layout.version
         guard version > 0 else { return true }
         return self.machines(in: region).allSatisfy { machine in
-            guard let status = machine.process?.loop.node.reporter.ringStatus(now: self.uptime) else {
+            guard let status = machine.process?.loop.node.reporter.ringStatus(now: self.uptime)
+            else {
                 return false
             }
             return status.adoptedVersion == version && status.isBalanced
@@ -35,7 +41,7 @@ extension SimulatedCluster {
     ///
     /// Leaders must be balanced only if `tablesStay`, because deleting a table does not rebalance
     /// them.
-    func findRingViolation(noTablesDeleted tablesStay: Bool) -> String? {
+    func findPlacementViolation(noTablesDeleted tablesStay: Bool) -> String? {
         for region in self.plan.regions.indices {
             guard let groups = self.membership.groupsAtChange[region] else { continue }
             let name = self.plan.regions[region].name
@@ -54,7 +60,9 @@ extension SimulatedCluster {
         return nil
     }
 
-    private func checkReplicaPlacement(on machine: SimulatedMachine, requiresBalance: Bool) -> String? {
+    private func checkReplicaPlacement(on machine: SimulatedMachine, requiresBalance: Bool)
+        -> String?
+    {
         guard let process = machine.process else { return nil }
         let name = self.nodeName(machine.index)
         let ring = self.membership.layout.ring(of: machine.region)
@@ -65,7 +73,8 @@ extension SimulatedCluster {
         }
         // Exclude the catalog's replica.
         let (held, share) = (
-            process.loop.node.reporter.groupViews.count - 1, wanted.count { $0.contains(machine.id) }
+            process.loop.node.reporter.groupViews.count - 1,
+            wanted.count { $0.contains(machine.id) }
         )
         guard held == share else {
             return "\(name) holds \(held) replicas instead of \(share)"
@@ -74,7 +83,8 @@ extension SimulatedCluster {
         guard status.leadsForOthers == 0 else {
             return "\(name) leads partitions assigned to other leaders"
         }
-        guard requiresBalance, status.members.reduce(0, { $0 + $1.preferred }) == groups.count else {
+        guard requiresBalance, status.members.reduce(0, { $0 + $1.preferred }) == groups.count
+        else {
             return nil
         }
         func leaderCount(_ node: NodeID) -> Int { groups.count { $0.nodes[0] == node } }
@@ -87,7 +97,9 @@ extension SimulatedCluster {
     /// Reports records on a live machine's disk that belong to none of its replicas.
     func findOrphanedRecords(on machine: SimulatedMachine) -> String? {
         guard let process = machine.process else { return nil }
-        let prefixes = process.loop.node.reporter.groupViews.map { PartitionStoreKeys.prefix($0.id) }
+        let prefixes = process.loop.node.reporter.groupViews.map {
+            PartitionStoreKeys.prefix($0.id)
+        }
         var count = 0
         for space in StoreKeyspace.allCases where space != .meta {
             machine.disk.items.forEachRecord(space, from: [], to: nil) { key, _ in

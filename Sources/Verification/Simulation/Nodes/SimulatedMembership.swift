@@ -56,7 +56,7 @@ final class SimulatedMembership {
     func isDead(_ node: Int) -> Bool { self.dead.contains(node) }
 
     /// Whether a node's layout includes another node, since hosts reject unknown peers.
-    func isNode(_ node: Int, awareOf other: Int) -> Bool {
+    func layoutIncludesPeer(onNode node: Int, peer other: Int) -> Bool {
         self.world.layout.members[other].isInitialMember
             || self.knownLayoutVersions[node] >= self.addedAt[other, default: .max]
     }
@@ -69,7 +69,7 @@ final class SimulatedMembership {
 
     // MARK: Changes
 
-    /// Whether an operator would make the change now, counting the disks in `lost` as gone.
+    /// Whether an operator would make the change now, counting the disks in `lostDisks` as gone.
     func isChangeSafe(_ change: NodeMembershipChange, lostDisks: [Int]) -> Bool {
         guard let first = (change.adding + change.removing).first,
             change.adding.allSatisfy({ self.memberState(of: $0) == nil }),
@@ -119,7 +119,7 @@ final class SimulatedMembership {
     }
 
     /// Removes drained nodes from the layout, and sends it to nodes that lack it.
-    func reconcile() {
+    func reconcileClusterLayout() {
         guard self.layout.version > 0 else { return }
         for node in self.layout.members.indices where self.isLeaving(node) && self.isDrained(node) {
             if let text = self.world.findOrphanedRecords(on: self.world.machines[node]) {
@@ -165,7 +165,7 @@ final class SimulatedMembership {
     private func distributeLayout(skippingOneIn oneOf: UInt64) {
         for machine in self.world.machines
         where machine.isAlive && self.knownLayoutVersions[machine.index] < self.layout.version {
-            guard !self.random.chance(1, outOf: oneOf) else { continue }
+            guard !self.random.randomBool(1, outOf: oneOf) else { continue }
             self.knownLayoutVersions[machine.index] = self.layout.version
             self.world.enqueue(.layout(self.layout), to: machine)
         }

@@ -28,7 +28,9 @@ final class BankWorkload {
         /// The number of operations with unknown outcomes.
         var open = 0
 
-        func isPossibleCount(_ count: Int) -> Bool { (self.done...self.done + self.open).contains(count) }
+        func isPossibleCommitCount(_ count: Int) -> Bool {
+            (self.done...self.done + self.open).contains(count)
+        }
     }
 
     /// The totals over all accounts.
@@ -73,21 +75,30 @@ final class BankWorkload {
 
     /// The requests that create the tables; `deposits` then opens every second account.
     var setup: [DynamoAPI.Operation] {
-        let schema = KeySchema(partitionKey: KeyAttribute(name: AttributeNames.account, type: .string))
+        let schema = KeySchema(
+            partitionKey: KeyAttribute(name: AttributeNames.account, type: .string)
+        )
         return Self.tables.map { .table(.create(.init(onDemand: $0, schema: schema))) }
     }
 
     var deposits: [DynamoAPI.Operation] {
         stride(from: 0, to: 2 * self.plan.slots, by: 2).map { slot in
-            .write(ItemWrite(table: self.tableName(ofAccount: slot), action: .put(self.initialAccount(slot))))
+            .write(
+                ItemWrite(
+                    table: self.tableName(ofAccount: slot),
+                    action: .put(self.initialAccount(slot))
+                )
+            )
         }
     }
 
     private func initialAccount(_ slot: Int) -> Item {
         Item(
             AttributeMap([
-                (AttributeNames.account, self.accountID(slot)), (AttributeNames.balance, Self.makeNumberValue(Self.openingBalance)),
-                (AttributeNames.transfers, Self.makeNumberValue(0)), (AttributeNames.increments, Self.makeNumberValue(0)),
+                (AttributeNames.account, self.accountID(slot)),
+                (AttributeNames.balance, Self.makeNumberValue(Self.openingBalance)),
+                (AttributeNames.transfers, Self.makeNumberValue(0)),
+                (AttributeNames.increments, Self.makeNumberValue(0)),
             ])
         )
     }
@@ -98,9 +109,13 @@ final class BankWorkload {
 
     private func accountID(_ slot: Int) -> AttributeValue { .string(Array("a\(slot)".utf8)) }
 
-    private func accountKey(_ slot: Int) -> Item { Item(AttributeMap([(AttributeNames.account, self.accountID(slot))])) }
+    private func accountKey(_ slot: Int) -> Item {
+        Item(AttributeMap([(AttributeNames.account, self.accountID(slot))]))
+    }
 
-    private static func makeNumberValue(_ value: Int) -> AttributeValue { .number(DecimalNumber(value)) }
+    private static func makeNumberValue(_ value: Int) -> AttributeValue {
+        .number(DecimalNumber(value))
+    }
 
     private static func readInteger(_ name: [UInt8], of item: Item?) -> Int {
         guard case .number(let number)? = item?[name]?.unpacked() else { return 0 }
@@ -114,7 +129,9 @@ final class BankWorkload {
     func stop() { self.isStopped = true }
 
     private func scheduleNextStep(_ number: Int) {
-        self.world.schedule(after: self.tellers[number].nextInterval()) { [unowned self] in self.runStep(number) }
+        self.world.schedule(after: self.tellers[number].nextInterval()) { [unowned self] in
+            self.runStep(number)
+        }
     }
 
     /// Runs a teller's next step, and schedules another after the response.
@@ -128,22 +145,28 @@ final class BankWorkload {
             self.tokens += 1
             self.waiting += 1
             self.transfers.open += 1
-            let changes = [self.makeBalanceUpdate(from, by: -amount), self.makeBalanceUpdate(to, by: amount)]
+            let changes = [
+                self.makeBalanceUpdate(from, by: -amount), self.makeBalanceUpdate(to, by: amount),
+            ]
             self.sendTransfer(self.makeTransaction(changes), teller: number, attempt: 1)
         case .move(let from, let to):
-            guard let request = self.makeMoveAccountRequest(from: from, to: to) else { return self.scheduleNextStep(number) }
+            guard let request = self.makeMoveAccountRequest(from: from, to: to) else {
+                return self.scheduleNextStep(number)
+            }
             self.sendRequest(.transactWriteItems(request), teller: number) { [unowned self] _ in
                 self.scheduleNextStep(number)
             }
         case .increment(let slot): self.sendIncrement(account: slot, teller: number)
-        case .acquireLock: self.raceForLock(teller: number)
+        case .acquireLock: self.sendCompetingLockWrites(teller: number)
         case .releaseLock(let isInFirst):
             let table = Self.tables[isInFirst ? 0 : 1]
             let request = ItemWrite(table: table, action: .delete(key: Self.lockItem))
-            self.sendRequest(.write(request), teller: number) { [unowned self] _ in self.scheduleNextStep(number) }
+            self.sendRequest(.write(request), teller: number) { [unowned self] _ in
+                self.scheduleNextStep(number)
+            }
         case .audit:
             self.sendRequest(self.audit, teller: number) { [unowned self] reply in
-                self.checkAudit(reply)
+                self.checkBalanceAudit(reply)
                 self.scheduleNextStep(number)
             }
         }
@@ -166,7 +189,11 @@ final class BankWorkload {
     }
 
     /// Retries a transfer with the same idempotency token until its outcome is known.
-    private func sendTransfer(_ request: TransactWriteItemsRequest, teller number: Int, attempt: Int) {
+    private func sendTransfer(
+        _ request: TransactWriteItemsRequest,
+        teller number: Int,
+        attempt: Int
+    ) {
         self.sendRequest(.transactWriteItems(request), teller: number) { [unowned self] reply in
             switch reply {
             case .success where attempt > Self.replayAttemptBase: break
@@ -175,7 +202,11 @@ final class BankWorkload {
                 self.transfers.done += 1
                 // Sometimes act as if the response was lost.
                 if self.tellers[number].randomNumber(below: 4) == 0 {
-                    return self.retryTransferLater(request, teller: number, attempt: Self.replayAttemptBase + 1)
+                    return self.retryTransferLater(
+                        request,
+                        teller: number,
+                        attempt: Self.replayAttemptBase + 1
+                    )
                 }
             case .failure(let error) where attempt > Self.replayAttemptBase:
                 guard error.kind != .transactionCancelled else {
@@ -195,7 +226,11 @@ final class BankWorkload {
         }
     }
 
-    private func retryTransferLater(_ request: TransactWriteItemsRequest, teller number: Int, attempt: Int) {
+    private func retryTransferLater(
+        _ request: TransactWriteItemsRequest,
+        teller number: Int,
+        attempt: Int
+    ) {
         let pause = Nanoseconds(min(10, 1 + attempt % Self.replayAttemptBase)) * .milliseconds(50)
         self.world.schedule(after: pause) { [unowned self] in
             self.sendTransfer(request, teller: number, attempt: attempt)
@@ -236,7 +271,9 @@ final class BankWorkload {
             action: .update(key: self.accountKey(slot), Array("ADD b :amount, n :one".utf8)),
             condition: Array((amount < 0 ? "b >= :need" : "attribute_exists(a)").utf8)
         )
-        var values = [ValueBinding(":amount", Self.makeNumberValue(amount)), ValueBinding(":one", 1)]
+        var values = [
+            ValueBinding(":amount", Self.makeNumberValue(amount)), ValueBinding(":one", 1),
+        ]
         if amount < 0 { values.append(ValueBinding(":need", Self.makeNumberValue(-amount))) }
         action.options.bindings.values = values
         return action
@@ -250,8 +287,13 @@ final class BankWorkload {
             action: .delete(key: self.accountKey(from)),
             condition: Array("b = :b AND n = :n AND g = :g".utf8)
         )
-        close.options.bindings.values = [AttributeNames.balance, AttributeNames.transfers, AttributeNames.increments].map {
-            .init(placeholder: [0x3A] + $0, value: Self.makeNumberValue(Self.readInteger($0, of: item)))
+        close.options.bindings.values = [
+            AttributeNames.balance, AttributeNames.transfers, AttributeNames.increments,
+        ].map {
+            .init(
+                placeholder: [0x3A] + $0,
+                value: Self.makeNumberValue(Self.readInteger($0, of: item))
+            )
         }
         let open = ItemWrite(
             table: self.tableName(ofAccount: to),
@@ -262,13 +304,18 @@ final class BankWorkload {
         return self.makeTransaction([close, open])
     }
 
-    private static let lockItem = Item(AttributeMap([(AttributeNames.account, .string(Array("vault".utf8)))]))
+    private static let lockItem = Item(
+        AttributeMap([(AttributeNames.account, .string(Array("vault".utf8)))])
+    )
 
     /// Tries to put the lock item into both tables at once, of which at most one may succeed.
-    private func raceForLock(teller number: Int) {
+    private func sendCompetingLockWrites(teller number: Int) {
         var waiting = Self.tables.count
         for table in Self.tables.indices {
-            self.sendRequest(.transactWriteItems(self.makeLockRequest(table: table)), teller: number) { [unowned self] _ in
+            self.sendRequest(
+                .transactWriteItems(self.makeLockRequest(table: table)),
+                teller: number
+            ) { [unowned self] _ in
                 waiting -= 1
                 if waiting == 0 { self.scheduleNextStep(number) }
             }
@@ -299,22 +346,22 @@ final class BankWorkload {
     // MARK: Invariants
 
     /// Checks an audit's response, with `isLast` set if all tellers had stopped before it.
-    private func checkAudit(_ reply: OperationOutcome, isLast: Bool = false) {
+    private func checkBalanceAudit(_ reply: OperationOutcome, isLast: Bool = false) {
         guard case .success(.transactGetItems(let response), _) = reply else { return }
         self.audits += 1
         self.seen = Array(response.items.prefix(self.seen.count))
         let items = response.items.compactMap { $0 }
-        if let fault = self.checkSnapshot(items) {
+        if let fault = self.findSnapshotViolation(items) {
             self.violation = "money: \(fault)"
             return
         }
         guard isLast else { return }
         let sum = Self.accountTotals(of: items)
-        if !self.transfers.isPossibleCount(sum.transfers / 2) {
+        if !self.transfers.isPossibleCommitCount(sum.transfers / 2) {
             self.violation =
                 "money: \(sum.transfers / 2) transfers are in the accounts, "
                 + "\(self.transfers.done) succeeded, \(self.transfers.open) are unknown"
-        } else if !self.increments.isPossibleCount(sum.increments) {
+        } else if !self.increments.isPossibleCommitCount(sum.increments) {
             self.violation =
                 "money: \(sum.increments) single updates are in the accounts, "
                 + "\(self.increments.done) succeeded, \(self.increments.open) are unknown"
@@ -322,7 +369,7 @@ final class BankWorkload {
     }
 
     /// Returns the violation in a snapshot of both tables, if any.
-    func checkSnapshot(_ items: [Item]) -> String? {
+    func findSnapshotViolation(_ items: [Item]) -> String? {
         if items.count(where: { $0 == Self.lockItem }) > 1 {
             return "the key of the vault is in both tables"
         }
@@ -349,7 +396,7 @@ final class BankWorkload {
         self.isAuditing = true
         self.sendRequest(self.audit, teller: 0) { [unowned self] reply in
             self.isAuditing = false
-            self.checkAudit(reply, isLast: true)
+            self.checkBalanceAudit(reply, isLast: true)
             if case .success = reply { self.isAudited = true }
         }
         return self.isAudited

@@ -15,14 +15,16 @@ public struct BankWorkloadPlan: Equatable, Sendable {
 
 extension ScenarioGenerator {
     /// Generates a bank for one seed in three, except with raw wall clocks, which can lose money.
-    mutating func generateBankPlan(requests: RequestKinds, cluster plan: ClusterPlan) -> BankWorkloadPlan? {
-        let isDrawn = self.random.chance(1, outOf: 3)
+    mutating func generateBankPlan(requests: RequestKinds, cluster plan: ClusterPlan)
+        -> BankWorkloadPlan?
+    {
+        let isDrawn = self.random.randomBool(1, outOf: 3)
         let bank = BankWorkloadPlan(
             seed: self.random.next(),
             region: self.randomRegion(in: plan),
-            slots: Int(self.logUniform(4, 40)),
-            tellers: Int(self.logUniform(1, 16)),
-            pause: self.logUniform(5_000_000, 500_000_000)
+            slots: Int(self.randomLogUniformDuration(4, 40)),
+            tellers: Int(self.randomLogUniformDuration(1, 16)),
+            pause: self.randomLogUniformDuration(5_000_000, 500_000_000)
         )
         guard plan.usesHybridClocks else { return nil }
         switch requests {
@@ -34,7 +36,7 @@ extension ScenarioGenerator {
 
     /// Returns the percentage of client transactions, which is nonzero for one seed in three.
     mutating func randomTransactionPercent(_ requests: RequestKinds) -> UInt64 {
-        let isDrawn = self.random.chance(1, outOf: 3)
+        let isDrawn = self.random.randomBool(1, outOf: 3)
         let percent: UInt64 = self.randomElement(of: [5, 20, 60])
         switch requests {
         case .single, .wide: return 0

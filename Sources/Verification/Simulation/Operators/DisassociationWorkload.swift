@@ -51,7 +51,9 @@ extension ScenarioGenerator {
             staying.removeAll { $0 == region }
             scenario.disassociations.append(PlannedDisassociation(at: at, region: region))
             // Half of the pairs race each other.
-            if swarm.random.chance(1, outOf: 2) { at = swarm.random.next(below: scenario.duration + 1) }
+            if swarm.random.randomBool(1, outOf: 2) {
+                at = swarm.random.next(below: scenario.duration + 1)
+            }
         }
     }
 }
@@ -73,7 +75,9 @@ final class DisassociationWorkload {
 
     func start() {
         for plan in self.plans {
-            self.requests.schedule(after: plan.at) { [unowned self] in self.sendNextRequest(in: plan.region) }
+            self.requests.schedule(after: plan.at) { [unowned self] in
+                self.sendNextRequest(in: plan.region)
+            }
         }
     }
 
@@ -87,7 +91,9 @@ final class DisassociationWorkload {
             guard let isProtected = table.isDisassociationProtected else { return }
             var request = UpdateTableRequest(table: WorkloadRequestBuilder.table)
             request.disassociation = isProtected ? .protect(false) : .start(region: table.region)
-            if !isProtected, let name = self.clients.history?.names.internTable(WorkloadRequestBuilder.table) {
+            if !isProtected,
+                let name = self.clients.history?.names.internTable(WorkloadRequestBuilder.table)
+            {
                 let time = self.world.now.nanoseconds
                 let event = ReplicaDisassociation(name, in: RegionRank(region), time: time)
                 self.clients.history?.append(.disassociate(event))
@@ -99,7 +105,9 @@ final class DisassociationWorkload {
     }
 
     private func scheduleNextRequest(in region: Int) {
-        self.requests.schedule(after: .milliseconds(100)) { [unowned self] in self.sendNextRequest(in: region) }
+        self.requests.schedule(after: .milliseconds(100)) { [unowned self] in
+            self.sendNextRequest(in: region)
+        }
     }
 
     /// Whether every node shows the table as active, with exactly the replicas that it should have.
@@ -107,7 +115,9 @@ final class DisassociationWorkload {
         let staying = self.world.plan.regions.indices.filter { !self.departing.contains($0) }
         return self.world.plan.regions.indices.allSatisfy { region in
             self.world.machines(in: region).allSatisfy { machine in
-                let table = machine.process?.loop.node.reporter.regionalTableState(WorkloadRequestBuilder.table)
+                let table = machine.process?.loop.node.reporter.regionalTableState(
+                    WorkloadRequestBuilder.table
+                )
                 return table?.status == .active
                     && table?.regions.map { Int($0.rank) }
                         == (staying.contains(region) ? staying : [region])

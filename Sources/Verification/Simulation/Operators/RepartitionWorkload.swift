@@ -16,15 +16,20 @@ public struct RepartitionWorkloadPlan: Equatable, Sendable {
 
 extension ScenarioGenerator {
     /// Generates splits and merges for one seed in three, unless overridden.
-    static func generateRepartitionPlan(seed: UInt64, overrides given: Overrides) -> RepartitionWorkloadPlan? {
+    static func generateRepartitionPlan(seed: UInt64, overrides given: Overrides)
+        -> RepartitionWorkloadPlan?
+    {
         var swarm = ScenarioGenerator(seed: seed ^ 0x5B11_7AD5)
-        let isDrawn = swarm.random.chance(1, outOf: 3) && given.faults == .swarm
+        let isDrawn = swarm.random.randomBool(1, outOf: 3) && given.faults == .swarm
         guard given.repartitions ?? isDrawn else { return nil }
         return RepartitionWorkloadPlan(
             seed: swarm.random.next(),
-            pause: swarm.logUniform(100_000_000, given.repartitions == nil ? 3_200_000_000 : 800_000_000),
+            pause: swarm.randomLogUniformDuration(
+                100_000_000,
+                given.repartitions == nil ? 3_200_000_000 : 800_000_000
+            ),
             partitionsMax: swarm.randomElement(of: [2, 3, 5, 8]),
-            limits: swarm.random.chance(1, outOf: 4) ? swarm.randomSplitLimits() : nil
+            limits: swarm.random.randomBool(1, outOf: 4) ? swarm.randomSplitLimits() : nil
         )
     }
 
@@ -82,18 +87,21 @@ final class RepartitionWorkload {
         guard !map.tables.isEmpty else { return nil }
         // The first table is that of the clients.
         let table =
-            self.random.chance(1, outOf: 3) ? 0 : self.random.nextInt(below: map.tables.count)
+            self.random.randomBool(1, outOf: 3) ? 0 : self.random.nextInt(below: map.tables.count)
         let partitions = map.tables[table].partitions
         let index = self.random.nextInt(below: partitions.count)
         let isCrowded =
             self.random.nextInt(below: self.plan.partitionsMax - 1) < partitions.count - 1
         if isCrowded,
-            partitions.count >= 2 * self.plan.partitionsMax || self.random.chance(3, outOf: 4)
+            partitions.count >= 2 * self.plan.partitionsMax || self.random.randomBool(3, outOf: 4)
         {
             let lower = min(index, partitions.count - 2)
             return .merge(partitions[lower].id, partitions[lower + 1].id)
         }
-        return .split(partitions[index].id, at: self.randomSplitPoint(in: partitions[index], region: region))
+        return .split(
+            partitions[index].id,
+            at: self.randomSplitPoint(in: partitions[index], region: region)
+        )
     }
 
     /// Picks a split point before an item, before its item collection, or anywhere in the range.
@@ -104,11 +112,13 @@ final class RepartitionWorkload {
             self.world.forEachStoredVersion(on: machine, in: partition.id) { keys.append($0.key) }
         }
         let range = partition.range
-        guard !keys.isEmpty, self.random.chance(3, outOf: 4) else {
-            return KeyBoundary(range.first + self.random.next(below: max(1, range.last - range.first)))
+        guard !keys.isEmpty, self.random.randomBool(3, outOf: 4) else {
+            return KeyBoundary(
+                range.first + self.random.next(below: max(1, range.last - range.first))
+            )
         }
         let boundary = KeyBoundary(key: self.random.pick(from: keys))
-        return self.random.chance(2, outOf: 3) ? boundary : KeyBoundary(boundary.token)
+        return self.random.randomBool(2, outOf: 3) ? boundary : KeyBoundary(boundary.token)
     }
 }
 
@@ -116,7 +126,9 @@ extension SimulatedCluster {
     /// Describes an unfinished split or merge in these regions, if any.
     func unfinishedRepartition(in regions: [Int]) -> String? {
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
-            guard let text = machine.process?.loop.node.reporter.unfinishedRepartition else { continue }
+            guard let text = machine.process?.loop.node.reporter.unfinishedRepartition else {
+                continue
+            }
             return "\(self.nodeName(machine.index)): \(text)"
         }
         return nil

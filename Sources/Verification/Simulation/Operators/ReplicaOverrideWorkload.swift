@@ -28,20 +28,20 @@ struct ReplicaOverrideWorkload {
         case .throughput:
             request.throughput = nil
             request.onDemand = OnDemandThroughput(readUnitsMax: self.randomReadLimit())
-        case .overrides where self.random.chance(1, outOf: 2):
+        case .overrides where self.random.randomBool(1, outOf: 2):
             request.replicas.append(.update(region: self.layout.name(of: own)))
         default: break
         }
         for update in request.replicas where update != .delete(region: update.region) {
             var settings = ReplicaSettings(region: update.region)
-            if update == .create(region: update.region) || self.random.chance(1, outOf: 2) {
+            if update == .create(region: update.region) || self.random.randomBool(1, outOf: 2) {
                 settings.key = self.randomKMSKey()
             }
-            if self.random.chance(1, outOf: 3) {
-                let isStandard = self.random.chance(1, outOf: 2)
+            if self.random.randomBool(1, outOf: 3) {
+                let isStandard = self.random.randomBool(1, outOf: 2)
                 settings.tableClass = isStandard ? .standard : .standardInfrequentAccess
             }
-            if self.random.chance(1, outOf: 2) {
+            if self.random.randomBool(1, outOf: 2) {
                 settings.reads = [ReplicaReadCapacity(index: nil, unitsMax: self.randomReadLimit())]
             }
             request.replicaSettings.append(settings)
@@ -53,7 +53,7 @@ struct ReplicaOverrideWorkload {
 
     /// Returns -1, or a limit that is too high to throttle the operators.
     private mutating func randomReadLimit() -> Int {
-        self.random.chance(1, outOf: 4) ? -1 : 10_000 + self.random.nextInt(below: 100)
+        self.random.randomBool(1, outOf: 4) ? -1 : 10_000 + self.random.nextInt(below: 100)
     }
 
     /// Names a replica's setting that differs between two regions' records of a table.
@@ -66,7 +66,9 @@ struct ReplicaOverrideWorkload {
             if first.tableClass(in: region) != second.tableClass(in: region) {
                 return "the table class in \(name)"
             }
-            if first.options.encryption?.keyARN(in: name) != second.options.encryption?.keyARN(in: name) {
+            if first.options.encryption?.keyARN(in: name)
+                != second.options.encryption?.keyARN(in: name)
+            {
                 return "the KMS key in \(name)"
             }
             let limits = [first, second].map { $0.capacity(of: $0.id, in: region)?.maxima }

@@ -10,7 +10,8 @@ public struct TableChurnPlan: Equatable, Sendable {
     public var pause: Nanoseconds
     public var operatorsPerRegion: Int
     public var strategy = Strategy.free
-    /// Whether writes are transactions that include a permanent table; see ``TransactionAtomicityMonitor``.
+    /// Whether writes are transactions that include a permanent table; see
+    /// ``TransactionAtomicityMonitor``.
     public var keepsReceipts = false
     /// Replicas get their own keys, classes and read limits: see ``ReplicaOverrideWorkload``.
     public var changesOverrides = false
@@ -29,10 +30,10 @@ public struct TableChurnPlan: Equatable, Sendable {
 extension ScenarioGenerator {
     /// Generates table churn for one seed in four, unless overridden.
     mutating func generateChurnPlan(_ given: TableFeatures) -> TableChurnPlan? {
-        let isDrawn = self.random.chance(1, outOf: 4)
+        let isDrawn = self.random.randomBool(1, outOf: 4)
         var plan = TableChurnPlan(
             seed: self.random.next(),
-            pause: self.logUniform(50_000_000, 1_600_000_000),
+            pause: self.randomLogUniformDuration(50_000_000, 1_600_000_000),
             operatorsPerRegion: self.randomElement(of: [1, 2, 2])
         )
         plan.strategy = self.randomElement(of: TableChurnPlan.Strategy.allCases)
@@ -73,7 +74,7 @@ struct TableChurnGenerator {
 
     /// Returns the time of the next step, usually late enough for the last one to have propagated.
     mutating func nextStepTime(after now: Instant) -> Instant {
-        let isShort = self.random.chance(1, outOf: 3)
+        let isShort = self.random.randomBool(1, outOf: 3)
         let pause = 1 + self.random.next(below: 2 * self.plan.pause)
         let at = now + (isShort ? pause / 16 + 1 : pause)
         guard self.plan.strategy == .together else { return at }

@@ -119,7 +119,9 @@ final class TableChurnWorkload {
         if case .delete = step { self.scanDuringDeletion(at: machines[choice % machines.count]) }
         self.clients.sendAdminRequest(operation, at: machine) { [unowned self] response in
             defer { self.scheduleNextStep(number) }
-            if let write { self.receipts?.recordResponse(Array("u\(write)".utf8), in: region, response) }
+            if let write {
+                self.receipts?.recordResponse(Array("u\(write)".utf8), in: region, response)
+            }
             guard case .success = response else { return }
             guard let write, case .write(let key) = step else { return }
             self.acknowledged[write] = (self.world.now, region)
@@ -146,7 +148,9 @@ final class TableChurnWorkload {
                 return
             }
             let keys = (page.items ?? []).compactMap { item -> [UInt8]? in
-                guard case .string(let key)? = item[TablePlan.AttributeNames.partition]?.unpacked()
+                guard
+                    case .string(let key)? = item[SimulatedTableConfig.AttributeNames.partition]?
+                        .unpacked()
                 else { return nil }
                 return key
             }
@@ -155,11 +159,16 @@ final class TableChurnWorkload {
         }
     }
 
-    private func makeRequest(for step: TableChurnStep, choice: Int, write: UInt64) -> DynamoAPI.Operation {
+    private func makeRequest(for step: TableChurnStep, choice: Int, write: UInt64)
+        -> DynamoAPI.Operation
+    {
         var update = UpdateTableRequest(table: Self.table)
         switch step {
         case .create:
-            var request = CreateTableRequest(table: Self.table, schema: TablePlan().schema)
+            var request = CreateTableRequest(
+                table: Self.table,
+                schema: SimulatedTableConfig().schema
+            )
             request.throughput = ProvisionedThroughput(readUnits: 1, writeUnits: 1)
             request.stream = .newAndOldImages
             return .table(.create(request))
@@ -185,11 +194,15 @@ final class TableChurnWorkload {
             return .table(.option(change))
         case .write(let key):
             var item = AttributeMap()
-            item[TablePlan.AttributeNames.partition] = .string(Array("k\(key)".utf8))
-            item[TablePlan.AttributeNames.write] = .string(Array("u\(write)".utf8))
+            item[SimulatedTableConfig.AttributeNames.partition] = .string(Array("k\(key)".utf8))
+            item[SimulatedTableConfig.AttributeNames.write] = .string(Array("u\(write)".utf8))
             let put = ItemWrite(table: Self.table, action: .put(Item(item)))
             guard self.receipts != nil else { return .write(put) }
-            return TransactionAtomicityMonitor.makeTransaction(put, writeID: Array("u\(write)".utf8), isPutFirst: choice > 0)
+            return TransactionAtomicityMonitor.makeTransaction(
+                put,
+                writeID: Array("u\(write)".utf8),
+                isPutFirst: choice > 0
+            )
         }
         return .table(.update(update))
     }
@@ -203,7 +216,10 @@ final class TableChurnWorkload {
         let version = process.loop.withNode { $0.reporter.tableVersion(Self.table) }
         if version != self.seen[machine.index] {
             self.seen[machine.index] = version
-            if let violation = self.checkTable(process.loop.node.reporter.regionalTableState(Self.table), on: machine) {
+            if let violation = self.findTableStateViolation(
+                process.loop.node.reporter.regionalTableState(Self.table),
+                on: machine
+            ) {
                 return violation
             }
         }
@@ -213,15 +229,26 @@ final class TableChurnWorkload {
                 ? self.world.findStreamViolation(inTablesNamed: Self.table, on: machine) : nil)
     }
 
-    private func checkTable(_ table: RegionalTableState?, on machine: SimulatedMachine) -> String? {
+    private func findTableStateViolation(_ table: RegionalTableState?, on machine: SimulatedMachine)
+        -> String?
+    {
         guard let table else {
             self.recordDeletedIncarnations()
             return nil
         }
-        self.nameMonitors[Int(machine.region.rank)]?.observeTable(table.id, isActive: table.status == .active)
-        if self.creationTimes[table.incarnation] == nil { self.creationTimes[table.incarnation] = self.world.now }
+        self.nameMonitors[Int(machine.region.rank)]?.observeTable(
+            table.id,
+            isActive: table.status == .active
+        )
+        if self.creationTimes[table.incarnation] == nil {
+            self.creationTimes[table.incarnation] = self.world.now
+        }
         if let joined = table.joined {
-            let member = ReplicaMembership(incarnation: table.incarnation, region: machine.region, joined: joined)
+            let member = ReplicaMembership(
+                incarnation: table.incarnation,
+                region: machine.region,
+                joined: joined
+            )
             if let former = self.served[member], former < table.id {
                 return "\(self.world.nodeName(machine.index)) recreated a deleted replica"
             }
@@ -247,13 +274,16 @@ final class TableChurnWorkload {
         let incarnations = self.world.machines.compactMap {
             $0.process?.loop.node.reporter.regionalTableState(Self.table)?.incarnation
         }
-        for incarnation in self.creationTimes.keys where !incarnations.contains(incarnation) { self.deletedEverywhere.insert(incarnation) }
+        for incarnation in self.creationTimes.keys where !incarnations.contains(incarnation) {
+            self.deletedEverywhere.insert(incarnation)
+        }
     }
 
     /// An item that was acknowledged before its table was made.
     private func findResurrectedItem(on machine: SimulatedMachine) -> String? {
         guard !machine.isSyncing,
-            let incarnation = machine.process?.loop.node.reporter.regionalTableState(Self.table)?.incarnation,
+            let incarnation = machine.process?.loop.node.reporter.regionalTableState(Self.table)?
+                .incarnation,
             let createdAt = self.creationTimes[incarnation]
         else { return nil }
         for version in self.world.storedVersions(on: machine, of: Self.table) {
@@ -290,7 +320,9 @@ final class TableChurnWorkload {
             }
         }
         for region in tables.indices {
-            if let table = tables[region], let violation = self.checkReplicasAgree(of: table, region: region, tables: tables) {
+            if let table = tables[region],
+                let violation = self.checkReplicasAgree(of: table, region: region, tables: tables)
+            {
                 return violation
             }
             if let violation = self.findMissingStreamRecord(in: region) { return violation }
@@ -314,7 +346,11 @@ final class TableChurnWorkload {
         }
     }
 
-    private func checkReplicasAgree(of table: RegionalTableState, region: Int, tables: [RegionalTableState?]) -> String? {
+    private func checkReplicasAgree(
+        of table: RegionalTableState,
+        region: Int,
+        tables: [RegionalTableState?]
+    ) -> String? {
         let name = self.world.plan.regions[region].name
         for other in tables.indices where other != region {
             let isListed = table.regions.contains(RegionID(UInt8(other)))

@@ -32,7 +32,7 @@ struct TableNameReuseMonitor {
     var snapshot: Snapshot { Snapshot(active: self.active, keys: self.keys) }
 
     /// Whether no other table had the name while the request was in flight.
-    private func isSameTable(since snapshot: Snapshot) -> Bool {
+    private func isTableIDUnchanged(since snapshot: Snapshot) -> Bool {
         snapshot.active != nil && snapshot.active == self.known
     }
 
@@ -44,10 +44,13 @@ struct TableNameReuseMonitor {
         on machines: [SimulatedMachine],
         in world: SimulatedCluster
     ) -> String? {
-        if self.isSameTable(since: snapshot) { self.keys.insert(key) }
+        if self.isTableIDUnchanged(since: snapshot) { self.keys.insert(key) }
         guard let active = snapshot.active else { return nil }
         for machine in machines {
-            guard let table = machine.process?.loop.node.reporter.regionalTableState(TableChurnWorkload.table),
+            guard
+                let table = machine.process?.loop.node.reporter.regionalTableState(
+                    TableChurnWorkload.table
+                ),
                 table.id < active,
                 world.storedVersions(on: machine, of: TableChurnWorkload.table)
                     .contains(where: { $0.record.item?.writeID == write })
@@ -62,7 +65,9 @@ struct TableNameReuseMonitor {
 
     /// Checks the keys that a complete, strongly consistent scan returned.
     func checkScan(_ shown: Set<[UInt8]>, since snapshot: Snapshot) -> String? {
-        guard self.isSameTable(since: snapshot), !snapshot.keys.isSubset(of: shown) else { return nil }
+        guard self.isTableIDUnchanged(since: snapshot), !snapshot.keys.isSubset(of: shown) else {
+            return nil
+        }
         return "a scan of \(TableChurnWorkload.table) completed with \(shown.count) items, but "
             + "\(snapshot.keys.count) were acknowledged before it"
     }

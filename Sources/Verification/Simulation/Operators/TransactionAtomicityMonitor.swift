@@ -25,8 +25,8 @@ struct TransactionAtomicityMonitor {
         -> DynamoAPI.Operation
     {
         var item = AttributeMap()
-        item[TablePlan.AttributeNames.partition] = .string(write)
-        item[TablePlan.AttributeNames.write] = .string(write)
+        item[SimulatedTableConfig.AttributeNames.partition] = .string(write)
+        item[SimulatedTableConfig.AttributeNames.write] = .string(write)
         let receipt = ItemWrite(table: Self.table, action: .put(Item(item)))
         let actions = isPutFirst ? [put, receipt] : [receipt, put]
         return .transactWriteItems(TransactWriteItemsRequest(actions: actions, token: nil))

@@ -32,9 +32,11 @@ enum VectorSearchOracle {
         init(write: Int) {
             var random = SplitMix64(seed: UInt64(write))
             self.key = random.nextInt(below: 40)
-            self.vector = random.chance(7, outOf: 8) ? VectorSearchOracle.randomVector(using: &random) : nil
-            self.hash = random.chance(7, outOf: 8) ? random.nextInt(below: 3) : nil
-            self.filter = random.chance(7, outOf: 8) ? random.nextInt(below: 2) : nil
+            self.vector =
+                random.randomBool(7, outOf: 8)
+                ? VectorSearchOracle.randomVector(using: &random) : nil
+            self.hash = random.randomBool(7, outOf: 8) ? random.nextInt(below: 3) : nil
+            self.filter = random.randomBool(7, outOf: 8) ? random.nextInt(below: 2) : nil
         }
     }
 
@@ -50,7 +52,7 @@ enum VectorSearchOracle {
             self.vector = VectorSearchOracle.randomVector(using: &random)
             self.topK = random.pick(from: [1, 3, 10, 100])
             self.hash = index == .cosine ? random.nextInt(below: 3) : nil
-            let hasFilter = index != .dot && random.chance(1, outOf: 2)
+            let hasFilter = index != .dot && random.randomBool(1, outOf: 2)
             self.filter = hasFilter ? random.nextInt(below: 2) : nil
         }
     }
@@ -108,7 +110,9 @@ enum VectorSearchOracle {
         ] {
             item.setAttribute(Array(name.utf8), to: self.makeNumberValue(value))
         }
-        if let vector = version.vector { item.setAttribute(Array("v".utf8), to: .list(vector.map(self.makeNumberValue))) }
+        if let vector = version.vector {
+            item.setAttribute(Array("v".utf8), to: .list(vector.map(self.makeNumberValue)))
+        }
         return .write(ItemWrite(table: self.table, action: .put(item)))
     }
 
@@ -132,7 +136,9 @@ enum VectorSearchOracle {
         return .searchVectors(request)
     }
 
-    private static func makeNumberValue(_ value: Int) -> AttributeValue { .number(DecimalNumber(value)) }
+    private static func makeNumberValue(_ value: Int) -> AttributeValue {
+        .number(DecimalNumber(value))
+    }
 
     // MARK: Results
 
@@ -178,7 +184,8 @@ enum VectorSearchOracle {
             distances.append(reported)
         }
         guard let stored else { return nil }
-        let closest = stored.compactMap { self.distance(of: ItemVersion(write: $0), for: search) }.sorted()
+        let closest = stored.compactMap { self.distance(of: ItemVersion(write: $0), for: search) }
+            .sorted()
             .prefix(search.topK)
         let isEqual = closest.elementsEqual(distances) { abs($0 - $1) <= 1e-5 }
         return isEqual ? nil : "the results omit one of the closest items"

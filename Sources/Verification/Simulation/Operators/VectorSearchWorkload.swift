@@ -5,8 +5,8 @@ import Primitives
 
 /// Clients that write vectors to a global table and search them while faults occur.
 ///
-/// ``VectorSearchOracle`` judges every result. After all faults are healed, each index in each region
-/// must come to return exactly the closest items of that region's table.
+/// ``VectorSearchOracle`` judges every result. After all faults are healed, each index in each
+/// region must come to return exactly the closest items of that region's table.
 final class VectorSearchWorkload {
     private static let requestsMax = 16
 
@@ -39,7 +39,8 @@ final class VectorSearchWorkload {
     }
 
     func start() {
-        self.world.schedule(after: 1 + self.random.next(below: .milliseconds(20))) { [unowned self] in
+        self.world.schedule(after: 1 + self.random.next(below: .milliseconds(20))) {
+            [unowned self] in
             guard !self.isStopped else { return }
             if self.inFlight < Self.requestsMax { self.sendRandomRequest() }
             self.start()
@@ -56,8 +57,11 @@ final class VectorSearchWorkload {
         case 0 where !self.isIndexAdded && self.writes > 40: self.addIndex()
         case ..<12:
             self.writes += 1
-            let isDelete = self.random.chance(1, outOf: 6)
-            self.sendRequest(VectorSearchOracle.makeWriteRequest(write: self.writes, isDelete: isDelete), to: region) {
+            let isDelete = self.random.randomBool(1, outOf: 6)
+            self.sendRequest(
+                VectorSearchOracle.makeWriteRequest(write: self.writes, isDelete: isDelete),
+                to: region
+            ) {
                 [unowned self] in self.failOnValidationError($0)
             }
         default:
@@ -106,8 +110,9 @@ final class VectorSearchWorkload {
     ) {
         var search = VectorSearchOracle.Search(index, &self.random)
         // Half of the final searches compare all entries.
-        if stored != nil, self.random.chance(1, outOf: 2) { search.topK = 100 }
-        self.sendRequest(VectorSearchOracle.makeSearchRequest(search), to: region) { [unowned self] response in
+        if stored != nil, self.random.randomBool(1, outOf: 2) { search.topK = 100 }
+        self.sendRequest(VectorSearchOracle.makeSearchRequest(search), to: region) {
+            [unowned self] response in
             guard case .success(.preencoded(let body), _) = response else {
                 // The added index is missing or backfilling for a while.
                 if index != .dot { self.failOnValidationError(response) }
@@ -115,7 +120,11 @@ final class VectorSearchWorkload {
             }
             if body.contains(UInt8(ascii: "N")) { self.searches += 1 }
             let location = "vector index \(index) in \(self.world.plan.regions[region].name): "
-            judged(VectorSearchOracle.checkResults(in: body, of: search, stored: stored).map { location + $0 })
+            judged(
+                VectorSearchOracle.checkResults(in: body, of: search, stored: stored).map {
+                    location + $0
+                }
+            )
         }
     }
 
@@ -167,9 +176,13 @@ extension SimulationRun {
         for region in vectors.regions where !self.hasFailed {
             var request = UpdateTableRequest(table: table)
             request.replicas = [.create(region: self.world.plan.regions[region].name)]
-            self.sendUntilSuccess(region == 0 ? VectorSearchOracle.createTableRequest : .table(.update(request)), in: 0)
+            self.sendUntilSuccess(
+                region == 0 ? VectorSearchOracle.createTableRequest : .table(.update(request)),
+                in: 0
+            )
             self.waitOrFail(within: .seconds(60), message: "the table of vectors was not created") {
-                self.world.isTableActive(table, in: 0) && self.world.isTableActive(table, in: region)
+                self.world.isTableActive(table, in: 0)
+                    && self.world.isTableActive(table, in: region)
             }
         }
     }
@@ -177,8 +190,15 @@ extension SimulationRun {
     /// Requires that every vector index comes to match its table.
     func verifyVectorIndexes() {
         guard let vectors = self.vectors,
-            !self.wait(self.scenario.livenessTimeout, every: .milliseconds(100), until: vectors.pollFinalVerification)
+            !self.wait(
+                self.scenario.livenessTimeout,
+                every: .milliseconds(100),
+                until: vectors.pollFinalVerification
+            )
         else { return }
-        self.recordFailure(.index, "searches do not match the table of vectors: \(vectors.difference)")
+        self.recordFailure(
+            .index,
+            "searches do not match the table of vectors: \(vectors.difference)"
+        )
     }
 }

@@ -32,13 +32,13 @@ public struct SentMessage: Sendable {
     public var last: UInt64 = 0
 
     /// Whether this is an append that carried the entry.
-    public func carries(entry index: UInt64, of group: UInt64) -> Bool {
+    public func containsLogEntry(at index: UInt64, of group: UInt64) -> Bool {
         self.kind == .append && self.group == group && self.first <= index && index <= self.last
     }
 
     /// Whether the message replicated a change, given that timestamps increase along a partition's
     /// log.
-    public func carries(timestamp time: UInt64, from partition: UInt64) -> Bool {
+    public func containsChange(timestamp time: UInt64, from partition: UInt64) -> Bool {
         self.kind == .replicate && self.group == partition && self.first <= time
             && time <= self.last
     }
@@ -117,7 +117,8 @@ struct MessageLog {
         case .hello, .bytes: return false
         case .operation: described.kind = .request
         case .response: described.kind = .answer
-        case .message(let message): return self.classifyMessage(message, path: path, into: &described)
+        case .message(let message):
+            return self.classifyMessage(message, path: path, into: &described)
         }
         return true
     }
@@ -146,7 +147,8 @@ struct MessageLog {
         case .operationResponse: described.kind = .answer
         case .work: described.kind = .work
         case .workDone: described.kind = .workDone
-        case .snapshotReceived, .join, .joinResponse, .catalogFence, .catalogFenced, .partitionReady,
+        case .snapshotReceived, .join, .joinResponse, .catalogFence, .catalogFenced,
+            .partitionReady,
             .partitionReport, .partitionLost, .partitionEnded, .survive, .lineage, .partitionLoad,
             .moveReport,
             .capacity, .globalTable,
@@ -182,7 +184,10 @@ struct MessageLog {
     }
 
     /// Fills in the range of changes that a replication batch carries.
-    private static func copyTimestampRange(of batch: ReplicationBatch, into described: inout SentMessage) {
+    private static func copyTimestampRange(
+        of batch: ReplicationBatch,
+        into described: inout SentMessage
+    ) {
         var reader = ByteReader(batch.batch)
         guard let changes = try? ChangeBatch(from: &reader) else { return }
         described.group = changes.epoch

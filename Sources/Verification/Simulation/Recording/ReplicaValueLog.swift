@@ -12,7 +12,12 @@ struct ReplicaValueLog {
     func hasItems(onNode node: Int) -> Bool { self.held[node].contains { $0 != nil } }
 
     /// Records a node's new value for a key, with nil for an absent item.
-    mutating func recordValue(of key: InternedKey, as write: InternedWriteID?, onNode node: Int, at now: Instant) {
+    mutating func recordValue(
+        of key: InternedKey,
+        as write: InternedWriteID?,
+        onNode node: Int,
+        at now: Instant
+    ) {
         let index = Int(key.number)
         while self.held[node].count <= index { self.held[node].append(nil) }
         let old = self.held[node][index]

@@ -61,7 +61,7 @@ final class RunSampler {
         }
         for slot in process.loop.node.flushedSlots {
             let old = self.seen[machine.index][slot]
-            let view = process.loop.node.inspector.groupView(at: slot)
+            let view = process.loop.node.inspector.raftReplicaView(at: slot)
             self.seen[machine.index][slot] = view
             if let old, old.id != view?.id { changed.append(old.id) }
             guard let view else { continue }

@@ -26,12 +26,16 @@ extension SimulatedCluster {
     }
 
     /// Returns the node's state as `atoll status` names it.
-    private func nodeState(of machine: SimulatedMachine, replicas views: [RaftReplicaView]) -> SimulationSample.NodeState {
+    private func nodeState(of machine: SimulatedMachine, replicas views: [RaftReplicaView])
+        -> SimulationSample.NodeState
+    {
         guard machine.isAlive else { return .dead }
         guard !machine.isPaused else { return .frozen }
         guard !machine.isSuspended else { return .isDiskFull }
         let others = self.machines.indices.filter { $0 != machine.index }
-        let isSilent = others.allSatisfy { self.paths[self.pathIndex(from: machine.index, to: $0)].isHeld }
+        let isSilent = others.allSatisfy {
+            self.paths[self.pathIndex(from: machine.index, to: $0)].isHeld
+        }
         guard others.isEmpty || !isSilent else { return .silent }
         guard machine.incarnation > 0,
             machine.incarnation == 1 || !views.contains(where: \.isInstalling)
@@ -41,7 +45,9 @@ extension SimulatedCluster {
 
     // MARK: Links
 
-    private func replicationBacklog(from: Int, to: Int, views: [[RaftReplicaView]]) -> SimulationSample.RegionLink {
+    private func replicationBacklog(from: Int, to: Int, views: [[RaftReplicaView]])
+        -> SimulationSample.RegionLink
+    {
         var route = SimulationSample.RegionLink(from: from, to: to, link: .open, isPartial: false)
         let running = self.machines(in: from).filter { $0.isAlive && !$0.isPaused }
         for machine in running {

@@ -33,7 +33,9 @@ extension SimulationRun {
         guard let sampler = self.world.sampler else { return }
         let changed = sampler.recordReplicaChanges(on: machine, at: self.world.now)
         // Child partitions and moved replicas gain or lose items without applying a version.
-        let replicas = machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
+        let replicas =
+            machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table)
+            ?? []
         let served = replicas.filter(\.isOpen).map(\.id)
         let before = sampler.served.updateValue(served, forKey: machine.index)
         if before != served || changed.contains(where: { $0 != .catalog }) {
@@ -87,7 +89,7 @@ extension Fault {
     func affectedNodes(in world: SimulatedCluster) -> [Int] {
         guard self.kind != .cache, self.kind != .request else { return [] }
         var touched: Set<Int> = []
-        _ = self.renumbered(
+        _ = self.renumberingNodesAndRegions(
             node: { node in
                 touched.insert(node)
                 return node

@@ -63,7 +63,10 @@ extension GlobalEndpointPlan {
         settings.negativeTimeToLive = try json.requireUInt64("negativeTtl")
         settings.order = (json["order"]?.array ?? []).compactMap(\.string)
         for entry in json["weights"]?.array ?? [] {
-            settings.weights[entry["region"]?.string ?? ""] = try entry.requireIndex("weight", below: 256)
+            settings.weights[entry["region"]?.string ?? ""] = try entry.requireIndex(
+                "weight",
+                below: 256
+            )
         }
         self.init(settings)
         self.reconnectPercent = min(100, try json.requireUInt64("reconnects"))
@@ -72,7 +75,9 @@ extension GlobalEndpointPlan {
                 throw ScenarioError("a route change must be off, on, emptied or restored")
             }
             let region = try change.requireIndex("region", below: count)
-            self.changes.append(RoutingChange(at: try change.requireUInt64("at"), kind, region: region))
+            self.changes.append(
+                RoutingChange(at: try change.requireUInt64("at"), kind, region: region)
+            )
         }
     }
 }

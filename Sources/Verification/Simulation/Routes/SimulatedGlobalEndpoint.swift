@@ -51,18 +51,22 @@ final class SimulatedGlobalEndpoint {
         let phase = self.scheduler.random.next(below: plan.settings.interval)
         self.scheduler.schedule(after: phase) { [unowned self] in self.runHealthChecks() }
         for change in plan.changes {
-            self.scheduler.schedule(after: change.at) { [unowned self] in self.applyRoutingChange(change) }
+            self.scheduler.schedule(after: change.at) { [unowned self] in
+                self.applyRoutingChange(change)
+            }
         }
     }
 
     private var now: Instant { self.scheduler.world.now }
 
-    var report: GlobalEndpointReport { GlobalEndpointReport(requests: self.requests, events: self.router.events) }
+    var report: GlobalEndpointReport {
+        GlobalEndpointReport(requests: self.requests, events: self.router.events)
+    }
 
     /// The region that an operation goes to; nil when its client finds none.
     func resolveRegion(for drawn: GeneratedOperation) -> Int? {
         let origin = drawn.region
-        let isNew = self.scheduler.random.chance(self.plan.reconnectPercent, outOf: 100)
+        let isNew = self.scheduler.random.randomBool(self.plan.reconnectPercent, outOf: 100)
         let kept = isNew ? nil : self.connected[origin]
         let region = self.router.route(from: self.names[origin], connectedTo: kept, now: self.now)
         if !isNew { self.connected[origin] = region }
@@ -83,7 +87,11 @@ final class SimulatedGlobalEndpoint {
         case .off, .on: self.router.setRoutingControl(name, isOn: change.kind == .on, now: self.now)
         case .emptied, .restored:
             self.emptied[change.region] += change.kind == .emptied ? 1 : -1
-            self.router.setDNSRecord(of: name, isEmpty: self.emptied[change.region] > 0, now: self.now)
+            self.router.setDNSRecord(
+                of: name,
+                isEmpty: self.emptied[change.region] > 0,
+                now: self.now
+            )
         }
     }
 
@@ -95,7 +103,9 @@ final class SimulatedGlobalEndpoint {
                 self.router.recordHealthCheck(name, passed: passed && wait < timeout, now: self.now)
             }
         }
-        self.scheduler.schedule(after: self.plan.settings.interval) { [unowned self] in self.runHealthChecks() }
+        self.scheduler.schedule(after: self.plan.settings.interval) { [unowned self] in
+            self.runHealthChecks()
+        }
     }
 
     /// Returns the result and the duration of a health check that begins now.

@@ -26,10 +26,12 @@ public struct MessageCount: Sendable {
             case .raft(let group, _, _, _), .snapshotReceived(let group, _, _, _):
                 self = group == .catalog ? .catalog : .partitions
             case .snapshotChunk(let chunk): self = chunk.group == .catalog ? .catalog : .partitions
-            case .join, .joinResponse, .catalogFence, .catalogFenced, .partitionReady, .partitionReport,
+            case .join, .joinResponse, .catalogFence, .catalogFenced, .partitionReady,
+                .partitionReport,
                 .partitionLost, .partitionEnded, .moveReport, .lineage, .partitionLoad, .capacity:
                 self = .catalog
-            case .operation, .operationResponse, .statementRequest, .work, .workDone: self = .forwarded
+            case .operation, .operationResponse, .statementRequest, .work, .workDone:
+                self = .forwarded
             case .replicate, .replicated, .quorum, .survive: self = .replication
             case .globalTable, .globalTableResponse: self = .records
             case .clockReading, .trace, .probe, .probeResponse, .probeLoad: self = .hosts

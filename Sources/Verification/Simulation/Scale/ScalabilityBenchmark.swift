@@ -37,7 +37,7 @@ public final class ScalabilityBenchmark {
     }
 
     /// The steps of a study in order, of which those without work are skipped.
-    public enum Step: String, CaseIterable, Sendable {
+    public enum BenchmarkPhase: String, CaseIterable, Sendable {
         /// From empty disks until every region has a catalog.
         case found
         /// The idle tables are made, one after the other.
@@ -54,7 +54,7 @@ public final class ScalabilityBenchmark {
     }
 
     public struct StepCost: Sendable {
-        public var step: Step
+        public var step: BenchmarkPhase
         /// The time until the step completed.
         public var took: Nanoseconds
         /// The time for which messages were counted, including the step's follow-up traffic.
@@ -98,7 +98,7 @@ public final class ScalabilityBenchmark {
 
     /// Runs all steps, and reports each one's cost when it completes.
     public func run(_ report: (StepCost) -> Void) throws(Failure) {
-        for step in Step.allCases where self.isStepNeeded(step) {
+        for step in BenchmarkPhase.allCases where self.isStepNeeded(step) {
             // Nodes slow their heartbeats two seconds after their last work.
             if step == .idle { self.cluster.run(for: .seconds(3)) }
             self.sent = MessageCount()
@@ -128,7 +128,7 @@ public final class ScalabilityBenchmark {
 
     // MARK: Steps
 
-    private func isStepNeeded(_ step: Step) -> Bool {
+    private func isStepNeeded(_ step: BenchmarkPhase) -> Bool {
         switch step {
         case .found, .table, .idle, .writes: true
         case .tables: self.size.idleTables > 0
@@ -137,13 +137,16 @@ public final class ScalabilityBenchmark {
         }
     }
 
-    private func runStep(_ step: Step) throws(Failure) {
+    private func runStep(_ step: BenchmarkPhase) throws(Failure) {
         switch step {
         case .found:
             for region in 0..<self.size.regions {
-                try self.wait("region \(region) is initialised") { self.cluster.isFullyReplicated(region) }
+                try self.wait("region \(region) is initialised") {
+                    self.cluster.isFullyReplicated(region)
+                }
             }
-        case .tables: for number in 0..<self.size.idleTables { try self.createTable("idle-\(number)") }
+        case .tables:
+            for number in 0..<self.size.idleTables { try self.createTable("idle-\(number)") }
         case .table: try self.createTable(WorkloadRequestBuilder.table)
         case .replicas: try self.addReplicas(upTo: self.size.replicas - 1)
         case .replica: try self.addReplicas(upTo: self.size.replicas)
@@ -167,18 +170,27 @@ public final class ScalabilityBenchmark {
             for (backfillSource, region) in added.enumerated() {
                 var request = UpdateTableRequest(table: table)
                 request.replicas = [.create(region: self.cluster.plan.regions[region].name)]
-                self.sendRequest(.table(.update(request)), to: backfillSource * self.size.nodesPerRegion)
+                self.sendRequest(
+                    .table(.update(request)),
+                    to: backfillSource * self.size.nodesPerRegion
+                )
             }
             self.replicaCount = added.upperBound
             try self.wait("\(self.replicaCount) regions have the table", every: .milliseconds(10)) {
-                (0..<self.replicaCount).reversed().allSatisfy { self.cluster.isActive(table, in: $0) }
+                (0..<self.replicaCount).reversed().allSatisfy {
+                    self.cluster.isActive(table, in: $0)
+                }
             }
         }
     }
 
     private func runWrites() throws(Failure) {
         let count = self.size.writesPerSecond * Self.writeSeconds
-        let builder = WorkloadRequestBuilder(keys: count, padding: Self.itemPadding, TablePlan())
+        let builder = WorkloadRequestBuilder(
+            keys: count,
+            padding: Self.itemPadding,
+            SimulatedTableConfig()
+        )
         let plain = IndexAndTTLAttributes(builder.plan, write: 0, isUpdate: false, second: 0)
         self.successes = 0
         for key in 0..<count {
@@ -187,7 +199,10 @@ public final class ScalabilityBenchmark {
             let offset = self.cluster.random.nextInt(below: self.size.nodesPerRegion)
             let node = key % self.size.replicas * self.size.nodesPerRegion + offset
             self.cluster.schedule(after: at) { [unowned self] in
-                self.sendRequest(.write(builder.makePut(key: key, writeID: [], attributes: plain)), to: node)
+                self.sendRequest(
+                    .write(builder.makePut(key: key, writeID: [], attributes: plain)),
+                    to: node
+                )
             }
         }
         try self.wait("all writes succeed") { self.successes == count }

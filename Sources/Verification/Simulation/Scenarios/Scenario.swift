@@ -27,7 +27,7 @@ public struct Scenario: Equatable, Sendable {
     /// Operators split and merge partitions.
     public var repartitions: RepartitionWorkloadPlan?
     /// The fraction of DynamoDB's capacity that tables have while faults are injected.
-    public var capacity: CapacityScale?
+    public var capacity: CapacityScaleFactor?
     /// The backups and point-in-time restores.
     public var backups: BackupPlan?
     /// The caches that clients use.
@@ -35,7 +35,7 @@ public struct Scenario: Equatable, Sendable {
     /// A long timeout whose effect the run waits for.
     public var timeoutProbe: PlannedTimeoutProbe?
     /// The table is strongly consistent over the cluster's three regions.
-    public var strong: StrongTablePlan?
+    public var strong: MRSCTablePlan?
     /// Replicas that operators disassociate from the clients' table.
     public var disassociations: [PlannedDisassociation] = []
     /// The global endpoint that clients use.

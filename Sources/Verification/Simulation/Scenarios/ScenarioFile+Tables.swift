@@ -2,7 +2,7 @@ import JSON
 import Primitives
 
 /// The JSON form of a table's indexes, stream and TTL.
-extension TablePlan {
+extension SimulatedTableConfig {
     var json: JSONValue {
         var value: JSONValue = [
             "sortKey": .bool(self.hasSortKey), "backfillRecords": .integer(self.backfillRecords),
@@ -60,7 +60,7 @@ extension TablePlan {
     }
 }
 
-extension TablePlan.Index {
+extension SimulatedTableConfig.Index {
     fileprivate var json: JSONValue {
         var value: JSONValue = [
             "index": .string(self.kind.rawValue), "projection": .string(self.projection.rawValue),
@@ -72,7 +72,9 @@ extension TablePlan.Index {
 
     fileprivate init(json: JSONValue) throws(ScenarioError) {
         guard let kind = json["index"]?.string.flatMap(IndexKind.init(rawValue:)),
-            let projection = json["projection"]?.string.flatMap(TablePlan.Projection.init)
+            let projection = json["projection"]?.string.flatMap(
+                SimulatedTableConfig.Projection.init
+            )
         else {
             let kinds = IndexKind.allCases.map(\.rawValue).joined(separator: ", ")
             throw ScenarioError("an index is one of \(kinds), with a \"projection\"")
@@ -170,7 +172,9 @@ extension RepartitionWorkloadPlan {
             )
         }
         self.init(seed: seed, pause: pause, partitionsMax: partitionsMax)
-        if let limits = json["limits"], limits != .null { self.limits = PartitionSplitLimits(json: limits) }
+        if let limits = json["limits"], limits != .null {
+            self.limits = PartitionSplitLimits(json: limits)
+        }
     }
 }
 

@@ -65,9 +65,11 @@ extension Scenario {
         self.losesPower = json["losesPower"]?.bool ?? false
         self.hasVectors = json["vectors"]?.bool ?? false
         if let churn = json["churn"] { self.churn = try TableChurnPlan(json: churn) }
-        if let plan = json["reshaping"] { self.repartitions = try RepartitionWorkloadPlan(json: plan) }
+        if let plan = json["reshaping"] {
+            self.repartitions = try RepartitionWorkloadPlan(json: plan)
+        }
         if let text = json["capacity"] {
-            self.capacity = text.string.flatMap { CapacityScale($0) }
+            self.capacity = text.string.flatMap { CapacityScaleFactor($0) }
             guard self.capacity != nil else {
                 throw ScenarioError("\"capacity\" must be like \"x0.01\"")
             }
@@ -77,12 +79,18 @@ extension Scenario {
         }
         if let plan = json["watch"] { self.timeoutProbe = try PlannedTimeoutProbe(json: plan) }
         if let plan = json["caches"] { self.caches = try CachePlan(json: plan, regions: regions) }
-        if let plan = json["routes"] { self.globalEndpoint = try GlobalEndpointPlan(json: plan, regions: regions) }
-        if let plan = json["strong"] { self.strong = try StrongTablePlan(json: plan, regions: regions) }
+        if let plan = json["routes"] {
+            self.globalEndpoint = try GlobalEndpointPlan(json: plan, regions: regions)
+        }
+        if let plan = json["strong"] {
+            self.strong = try MRSCTablePlan(json: plan, regions: regions)
+        }
         if let plans = json["disassociations"] {
             self.disassociations = try PlannedDisassociation.parseList(json: plans, in: self)
         }
-        if let plan = json["bank"] { self.bank = try BankWorkloadPlan(json: plan, regions: regions) }
+        if let plan = json["bank"] {
+            self.bank = try BankWorkloadPlan(json: plan, regions: regions)
+        }
         for (index, fault) in (json["faults"]?.array ?? []).enumerated() {
             do throws(ScenarioError) {
                 self.faults.append(try PlannedFault(json: fault, cluster))
@@ -148,7 +156,10 @@ extension ClusterPlan.ClockSetting {
     }
 
     fileprivate init(json: JSONValue) {
-        self.init(offset: json.int64OrZero("offset"), drift: Int32(clamping: json.int64OrZero("drift")))
+        self.init(
+            offset: json.int64OrZero("offset"),
+            drift: Int32(clamping: json.int64OrZero("drift"))
+        )
     }
 }
 
@@ -227,7 +238,8 @@ extension WorkloadPlan {
             "rate": .integer(self.rate), "keys": .integer(self.keys),
             "hotPercent": .integer(self.hotPercent),
             "regions": .array(self.regions.map { .integer($0) }),
-            "clientsPerRegion": .integer(self.clientsPerRegion), "homes": .bool(self.keysHaveHomeRegions),
+            "clientsPerRegion": .integer(self.clientsPerRegion),
+            "homes": .bool(self.keysHaveHomeRegions),
             "attempts": .integer(self.attemptsMax), "timeout": .integer(self.timeout),
             "way": .integer(self.latencyMax), "padding": .integer(self.padding),
         ]
@@ -256,7 +268,7 @@ extension WorkloadPlan {
             )
         }
         if let most = self.operationsMax { value["operationsMax"] = .integer(most) }
-        if self.table != TablePlan() { value["table"] = self.table.json }
+        if self.table != SimulatedTableConfig() { value["table"] = self.table.json }
         if self.multiItem != MultiItemWorkloadPlan() { value["wide"] = self.multiItem.json }
         if self.statementPercent > 0 { value["statements"] = .integer(self.statementPercent) }
         return value
@@ -295,7 +307,7 @@ extension WorkloadPlan {
             self.failovers.append(Failover(at: at, from: from, to: to))
         }
         self.operationsMax = json["operationsMax"]?.uint64
-        if let table = json["table"] { self.table = try TablePlan(json: table) }
+        if let table = json["table"] { self.table = try SimulatedTableConfig(json: table) }
         if let wide = json["wide"] { self.multiItem = MultiItemWorkloadPlan(json: wide) }
         self.statementPercent = min(100, json["statements"]?.uint64 ?? 0)
         if let mix = json["mix"] {
@@ -336,7 +348,11 @@ extension PlannedFault {
         }
         if let leader = json["leader"] {
             let region = try leader.requireIndex("region", below: regions)
-            fault = .onLeader(region: region, key: try leader.requireIndex("key", below: .max), fault)
+            fault = .onLeader(
+                region: region,
+                key: try leader.requireIndex("key", below: .max),
+                fault
+            )
         }
         self.init(at: try json.requireUInt64("at"), lasts: json["lasts"]?.uint64 ?? 0, fault: fault)
     }
@@ -346,49 +362,66 @@ extension PlannedFault {
         kind: String,
         cluster plan: ClusterPlan
     ) throws(ScenarioError) -> Fault {
-        func node(_ name: String = "node") throws(ScenarioError) -> Int {
+        func parseNodeIndex(_ name: String = "node") throws(ScenarioError) -> Int {
             try json.requireIndex(name, below: plan.nodeCount)
         }
-        func region(_ name: String = "region") throws(ScenarioError) -> Int {
+        func parseRegionIndex(_ name: String = "region") throws(ScenarioError) -> Int {
             try json.requireIndex(name, below: plan.regions.count)
         }
         switch kind {
-        case "crash": return .crash(node: try node())
-        case "power": return .powerLoss(node: try node())
-        case "freeze", "pause": return .freeze(node: try node())
-        case "disk-loss": return .diskLoss(node: try node())
-        case "wipe": return .wipe(node: try node())
-        case "silence": return .silence(node: try node(), inbound: true, outbound: true)
-        case "silence-inbound": return .silence(node: try node(), inbound: true, outbound: false)
-        case "silence-outbound": return .silence(node: try node(), inbound: false, outbound: true)
-        case "region-clock": return .regionClock(region: try region(), by: json.int64OrZero("by"))
-        case "full-disk": return .fullDisk(node: try node())
-        case "broken-disk": return .brokenDisk(node: try node())
-        case "region-crash": return .regionCrash(region: try region())
-        case "region-isolate": return .regionIsolate(region: try region())
-        case "ambush": return .ambush(region: try region())
+        case "crash": return .crash(node: try parseNodeIndex())
+        case "power": return .powerLoss(node: try parseNodeIndex())
+        case "freeze", "pause": return .freeze(node: try parseNodeIndex())
+        case "disk-loss": return .diskLoss(node: try parseNodeIndex())
+        case "wipe": return .wipe(node: try parseNodeIndex())
+        case "silence": return .silence(node: try parseNodeIndex(), inbound: true, outbound: true)
+        case "silence-inbound":
+            return .silence(node: try parseNodeIndex(), inbound: true, outbound: false)
+        case "silence-outbound":
+            return .silence(node: try parseNodeIndex(), inbound: false, outbound: true)
+        case "region-clock":
+            return .regionClock(region: try parseRegionIndex(), by: json.int64OrZero("by"))
+        case "full-disk": return .fullDisk(node: try parseNodeIndex())
+        case "broken-disk": return .brokenDisk(node: try parseNodeIndex())
+        case "region-crash": return .regionCrash(region: try parseRegionIndex())
+        case "region-isolate": return .regionIsolate(region: try parseRegionIndex())
+        case "ambush": return .ambush(region: try parseRegionIndex())
         case "nodes": return .nodes(try NodeMembershipChange(json: json, plan))
         case "cache":
             let position = try json.requireIndex("place", below: CacheLimits.nodesMax)
-            return .cache(region: try region(), place: position, try CacheNodeFault(json: json))
+            return .cache(
+                region: try parseRegionIndex(),
+                place: position,
+                try CacheNodeFault(json: json)
+            )
         case "sleep": return .sleep(try json.requireUInt64("time"))
         case "reboot":
-            return .reboot(away: try json.requireUInt64("away"), uptime: try json.requireUInt64("uptime"))
-        case "deny": return .deny(region: try region())
-        case "rejoin": return .rejoin(region: try region())
-        case "isolate": return .isolate(node: try node(), inbound: true, outbound: true)
-        case "isolate-inbound": return .isolate(node: try node(), inbound: true, outbound: false)
-        case "isolate-outbound": return .isolate(node: try node(), inbound: false, outbound: true)
-        case "cut": return .cut(from: try node("from"), to: try node("to"))
-        case "stall": return .stall(from: try node("from"), to: try node("to"))
-        case "reset": return .reset(from: try node("from"), to: try node("to"))
-        case "region-cut": return .regionCut(from: try region("from"), to: try region("to"))
-        case "region-reset": return .regionReset(from: try region("from"), to: try region("to"))
+            return .reboot(
+                away: try json.requireUInt64("away"),
+                uptime: try json.requireUInt64("uptime")
+            )
+        case "deny": return .deny(region: try parseRegionIndex())
+        case "rejoin": return .rejoin(region: try parseRegionIndex())
+        case "isolate": return .isolate(node: try parseNodeIndex(), inbound: true, outbound: true)
+        case "isolate-inbound":
+            return .isolate(node: try parseNodeIndex(), inbound: true, outbound: false)
+        case "isolate-outbound":
+            return .isolate(node: try parseNodeIndex(), inbound: false, outbound: true)
+        case "cut": return .cut(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
+        case "stall": return .stall(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
+        case "reset": return .reset(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
+        case "region-cut":
+            return .regionCut(from: try parseRegionIndex("from"), to: try parseRegionIndex("to"))
+        case "region-reset":
+            return .regionReset(from: try parseRegionIndex("from"), to: try parseRegionIndex("to"))
         case "pause-replication":
-            return .pauseReplication(from: try region("from"), to: try region("to"))
+            return .pauseReplication(
+                from: try parseRegionIndex("from"),
+                to: try parseRegionIndex("to")
+            )
         case "link":
             let link = LinkSettings(json: json["link"] ?? .null)
-            return .link(from: try region("from"), to: try region("to"), link)
+            return .link(from: try parseRegionIndex("from"), to: try parseRegionIndex("to"), link)
         case "endpoint":
             let shape = SimulatedEndpointFault(
                 json["shape"]?.string ?? "",
@@ -399,13 +432,18 @@ extension PlannedFault {
                 let known = SimulatedEndpointFault.names.joined(separator: ", ")
                 throw ScenarioError("\"shape\" must be one of \(known)")
             }
-            return .endpoint(region: try region(), shape)
-        case "clock": return .clock(node: try node(), .init(json: json["clock"] ?? .null))
-        case "clock-step": return .clockStep(node: try node(), by: json.int64OrZero("by"))
-        case "slow-disk": return .slowDisk(node: try node(), try json.requireUInt64("time"))
+            return .endpoint(region: try parseRegionIndex(), shape)
+        case "clock": return .clock(node: try parseNodeIndex(), .init(json: json["clock"] ?? .null))
+        case "clock-step": return .clockStep(node: try parseNodeIndex(), by: json.int64OrZero("by"))
+        case "slow-disk":
+            return .slowDisk(node: try parseNodeIndex(), try json.requireUInt64("time"))
         case "bit-rot":
             let space = UInt8(clamping: try json.requireIndex("space", below: 5))
-            return .bitRot(node: try node(), space: space, place: try json.requireUInt64("place"))
+            return .bitRot(
+                node: try parseNodeIndex(),
+                space: space,
+                place: try json.requireUInt64("place")
+            )
         default: throw ScenarioError("unknown fault \"\(kind)\"")
         }
     }
@@ -414,26 +452,26 @@ extension PlannedFault {
 extension Fault {
     /// The fault's name and parameters in scenario files.
     fileprivate var parts: (name: String, details: JSONValue) {
-        func at(_ node: Int) -> JSONValue { ["node": .integer(node)] }
+        func encodeNode(_ node: Int) -> JSONValue { ["node": .integer(node)] }
         func encodeRegion(_ region: Int) -> JSONValue { ["region": .integer(region)] }
         func encodeLink(_ from: Int, _ to: Int) -> JSONValue {
             ["from": .integer(from), "to": .integer(to)]
         }
-        func name(_ word: String, _ inbound: Bool, _ outbound: Bool) -> String {
+        func directionalFaultName(_ word: String, _ inbound: Bool, _ outbound: Bool) -> String {
             inbound && outbound ? word : inbound ? "\(word)-inbound" : "\(word)-outbound"
         }
         switch self {
-        case .crash(let node): return ("crash", at(node))
-        case .powerLoss(let node): return ("power", at(node))
-        case .freeze(let node): return ("freeze", at(node))
-        case .diskLoss(let node): return ("disk-loss", at(node))
-        case .wipe(let node): return ("wipe", at(node))
-        case .fullDisk(let node): return ("full-disk", at(node))
-        case .brokenDisk(let node): return ("broken-disk", at(node))
+        case .crash(let node): return ("crash", encodeNode(node))
+        case .powerLoss(let node): return ("power", encodeNode(node))
+        case .freeze(let node): return ("freeze", encodeNode(node))
+        case .diskLoss(let node): return ("disk-loss", encodeNode(node))
+        case .wipe(let node): return ("wipe", encodeNode(node))
+        case .fullDisk(let node): return ("full-disk", encodeNode(node))
+        case .brokenDisk(let node): return ("broken-disk", encodeNode(node))
         case .isolate(let node, let inbound, let outbound):
-            return (name("isolate", inbound, outbound), at(node))
+            return (directionalFaultName("isolate", inbound, outbound), encodeNode(node))
         case .silence(let node, let inbound, let outbound):
-            return (name("silence", inbound, outbound), at(node))
+            return (directionalFaultName("silence", inbound, outbound), encodeNode(node))
         case .regionCrash(let region): return ("region-crash", encodeRegion(region))
         case .regionIsolate(let region): return ("region-isolate", encodeRegion(region))
         case .deny(let region): return ("deny", encodeRegion(region))

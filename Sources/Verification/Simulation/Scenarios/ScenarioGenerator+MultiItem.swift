@@ -4,7 +4,7 @@ import Primitives
 extension ScenarioGenerator {
     /// Returns the percentage of PartiQL requests, which is nonzero for one seed in three.
     mutating func randomPartiQLPercent(_ requests: RequestKinds) -> UInt64 {
-        let isDrawn = self.random.chance(1, outOf: 3)
+        let isDrawn = self.random.randomBool(1, outOf: 3)
         let percent: UInt64 = self.randomElement(of: [10, 50, 100])
         switch requests {
         case .single, .wide, .transactions: return 0
@@ -16,12 +16,14 @@ extension ScenarioGenerator {
     /// Enables multi-item requests for half of the seeds.
     mutating func generateMultiItemPlan(_ given: RequestKinds) -> MultiItemWorkloadPlan {
         var plan = MultiItemWorkloadPlan()
-        let isOn = self.random.chance(1, outOf: 2) || given == .wide || given == .statements
+        let isOn = self.random.randomBool(1, outOf: 2) || given == .wide || given == .statements
         guard isOn, given != .single, given != .transactions else { return plan }
         plan.percent = self.randomElement(of: [5, 20, 60])
-        plan.batchMax = self.logUniform(2, 25)
-        plan.limitMax = self.logUniform(1, 12)
-        if self.random.chance(1, outOf: 2) { plan.pageRecords = self.logUniform(1, 64) }
+        plan.batchMax = self.randomLogUniformDuration(2, 25)
+        plan.limitMax = self.randomLogUniformDuration(1, 12)
+        if self.random.randomBool(1, outOf: 2) {
+            plan.pageRecords = self.randomLogUniformDuration(1, 64)
+        }
         return plan
     }
 }

@@ -11,15 +11,19 @@ extension ScenarioGenerator {
         }
         var swarm = ScenarioGenerator(seed: scenario.seed ^ 0x7A26_E7ED)
         for kind in kinds {
-            let gap = swarm.logUniform(.milliseconds(500), .seconds(4))
+            let gap = swarm.randomLogUniformDuration(.milliseconds(500), .seconds(4))
             var at = swarm.random.next(below: min(gap, scenario.duration / 2 + 1))
             for _ in 0..<400 where at < scenario.duration {
-                let lasts = swarm.logUniform(.milliseconds(250), .seconds(4))
+                let lasts = swarm.randomLogUniformDuration(.milliseconds(250), .seconds(4))
                 scenario.faults += swarm.randomTargetedFaults(kind, for: scenario).map { fault in
                     guard fault.isInstant else {
                         return PlannedFault(at: at, lasts: lasts, fault: fault)
                     }
-                    return PlannedFault(at: at + swarm.random.next(below: lasts), lasts: 0, fault: fault)
+                    return PlannedFault(
+                        at: at + swarm.random.next(below: lasts),
+                        lasts: 0,
+                        fault: fault
+                    )
                 }
                 at += 1 + swarm.random.next(below: 2 * gap)
             }
@@ -27,12 +31,17 @@ extension ScenarioGenerator {
     }
 
     /// One pause, rules for most request effects, or a pause and the deliveries during it.
-    private mutating func randomTargetedFaults(_ kind: FaultKind, for scenario: Scenario) -> [Fault] {
+    private mutating func randomTargetedFaults(_ kind: FaultKind, for scenario: Scenario) -> [Fault]
+    {
         let region = self.randomElement(of: scenario.workload.regions)
         if kind == .request {
             let load = scenario.workload
-            let effects = Self.applicableFaultEffects(for: load).filter { _ in self.random.chance(2, outOf: 3) }
-            return effects.map { .targeted(.request(self.randomRequestFault($0, in: region, for: load))) }
+            let effects = Self.applicableFaultEffects(for: load).filter { _ in
+                self.random.randomBool(2, outOf: 3)
+            }
+            return effects.map {
+                .targeted(.request(self.randomRequestFault($0, in: region, for: load)))
+            }
         }
         guard kind == .deliver else {
             return self.randomPauseFault(kind, in: region, for: scenario).map { [$0] } ?? []
@@ -42,7 +51,7 @@ extension ScenarioGenerator {
         guard !pauses.isEmpty else { return [] }
         var faults = [self.randomElement(of: pauses)]
         for _ in 0...self.random.next(below: 8) {
-            let random = TargetedFault.DeliveryChoice.random(seed: self.random.next())
+            let random = TargetedFault.ChangesToDeliver.random(seed: self.random.next())
             let choice = self.randomElement(of: [random, random, random, random, .next, .all])
             faults.append(.targeted(.deliver(choice, source: region, destination: nil)))
         }
@@ -50,7 +59,11 @@ extension ScenarioGenerator {
     }
 
     /// Returns nil if the scenario has nothing that the kind could affect.
-    private mutating func randomPauseFault(_ kind: FaultKind, in region: Int, for scenario: Scenario)
+    private mutating func randomPauseFault(
+        _ kind: FaultKind,
+        in region: Int,
+        for scenario: Scenario
+    )
         -> Fault?
     {
         let load = scenario.workload
@@ -79,8 +92,8 @@ extension ScenarioGenerator {
         return Set(keys).sorted()
     }
 
-    private static func applicableFaultEffects(for load: WorkloadPlan) -> [RequestEffect] {
-        var effects: [RequestEffect] = [
+    private static func applicableFaultEffects(for load: WorkloadPlan) -> [RequestFaultEffect] {
+        var effects: [RequestFaultEffect] = [
             .lostResponse, .lateWrite, .transactionConflict, .error, .throttle, .delay,
         ]
         if load.multiItem.isOn { effects += [.unprocessed, .shortPage] }
@@ -89,7 +102,7 @@ extension ScenarioGenerator {
     }
 
     private mutating func randomRequestFault(
-        _ effect: RequestEffect,
+        _ effect: RequestFaultEffect,
         in region: Int,
         for load: WorkloadPlan
     ) -> RequestFault {
@@ -101,7 +114,7 @@ extension ScenarioGenerator {
         default: break
         }
         if effect == .delay || effect == .lateWrite {
-            fault.latencyUs = self.logUniform(1_000, 2_000_000)
+            fault.latencyUs = self.randomLogUniformDuration(1_000, 2_000_000)
         }
         switch effect {
         // These fail no request, so they can hit many.
@@ -112,7 +125,10 @@ extension ScenarioGenerator {
         default: break
         }
         switch self.random.next(below: 3) {
-        case 0: (fault.nth, fault.times) = (1 + self.random.next(below: 5), 1 + self.random.next(below: 3))
+        case 0:
+            (fault.nth, fault.times) = (
+                1 + self.random.next(below: 5), 1 + self.random.next(below: 3)
+            )
         case 1: (fault.keys, fault.times) = (self.randomKeys(for: load), 3)
         default: fault.sharePpm = self.randomElement(of: [20_000, 100_000])
         }

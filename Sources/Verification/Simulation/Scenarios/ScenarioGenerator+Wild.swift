@@ -8,9 +8,12 @@ extension ScenarioGenerator {
         var plan = self.generateCluster(regions: regions, nodes: nodes)
         plan.replicationFactor = min(nodes, self.randomElement(of: [1, 2, 3, 3, 3, 4, 5, 7]))
         plan.partitionsPerTable = self.randomElement(of: [1, 2, 3, 4, 7, 16])
-        if self.random.chance(1, outOf: 4) {
-            let delay = self.logUniform(.milliseconds(10), .seconds(3))
-            plan.replicationDelay = ReplicationDelay(delay: delay, jitter: self.random.next(below: delay))
+        if self.random.randomBool(1, outOf: 4) {
+            let delay = self.randomLogUniformDuration(.milliseconds(10), .seconds(3))
+            plan.replicationDelay = ReplicationDelay(
+                delay: delay,
+                jitter: self.random.next(below: delay)
+            )
         }
         return plan
     }
@@ -19,20 +22,20 @@ extension ScenarioGenerator {
     mutating func addExtremeSettings(to scenario: inout Scenario, overrides given: Overrides) {
         switch self.random.next(below: 4) {
         case 0:
-            scenario.workload.rate = given.rate ?? self.logUniform(400, 1_000)
+            scenario.workload.rate = given.rate ?? self.randomLogUniformDuration(400, 1_000)
             scenario.workload.clientsPerRegion = 64
-        case 1: scenario.workload.keys = Int(self.logUniform(100, 3_000))
+        case 1: scenario.workload.keys = Int(self.randomLogUniformDuration(100, 3_000))
         case 2 where given.rate == nil:
             // A few such items fill an entry, a batch or a page, and slow links would never catch
             // up. An item and its local index entry share one size limit.
             let largest: UInt64 = scenario.workload.table.hasLocalIndexes ? 190_000 : 390_000
-            scenario.workload.padding = Int(self.logUniform(50_000, largest))
-            scenario.workload.rate = self.logUniform(2, 12)
+            scenario.workload.padding = Int(self.randomLogUniformDuration(50_000, largest))
+            scenario.workload.rate = self.randomLogUniformDuration(2, 12)
             scenario.plan.removeBandwidthLimits()
         default: break
         }
         guard given.faults == .swarm else { return }
-        for kind in FaultKind.wild where self.random.chance(1, outOf: 2) {
+        for kind in FaultKind.wild where self.random.randomBool(1, outOf: 2) {
             let faults = self.generateFaults([kind], for: scenario)
             // Thin out faults that affect all nodes, or they would leave no time for anything else.
             let every = kind == .ambush ? 1 : faults.count / 4 + 1
@@ -44,13 +47,18 @@ extension ScenarioGenerator {
     mutating func pauseReplicationAtReboots(in scenario: inout Scenario, faults: FaultSelection) {
         if case .kinds(let kinds) = faults, !kinds.contains(.replication) { return }
         for reboot in scenario.faults where reboot.fault.kind == .reboot {
-            guard let (from, to) = self.randomRegionPair(in: scenario.plan), self.random.chance(1, outOf: 2)
+            guard let (from, to) = self.randomRegionPair(in: scenario.plan),
+                self.random.randomBool(1, outOf: 2)
             else { continue }
-            let before = min(reboot.at, self.logUniform(.milliseconds(500), .seconds(5)))
+            let before = min(
+                reboot.at,
+                self.randomLogUniformDuration(.milliseconds(500), .seconds(5))
+            )
             scenario.faults.append(
                 PlannedFault(
                     at: reboot.at - before,
-                    lasts: before + reboot.lasts + self.logUniform(.seconds(1), .seconds(3)),
+                    lasts: before + reboot.lasts
+                        + self.randomLogUniformDuration(.seconds(1), .seconds(3)),
                     fault: .pauseReplication(from: from, to: to)
                 )
             )
@@ -60,12 +68,15 @@ extension ScenarioGenerator {
     /// Returns up to a day, or in one case of three up to three days, to exceed one-day retention.
     mutating func randomOfflineDuration() -> Nanoseconds {
         let day = Nanoseconds.seconds(24 * 3_600)
-        return self.random.chance(1, outOf: 3)
-            ? self.logUniform(day, 3 * day) : self.logUniform(.seconds(1), day)
+        return self.random.randomBool(1, outOf: 3)
+            ? self.randomLogUniformDuration(day, 3 * day)
+            : self.randomLogUniformDuration(.seconds(1), day)
     }
 
     /// Returns an uptime between a second and ten weeks.
-    mutating func randomUptime() -> Nanoseconds { self.logUniform(.seconds(1), .seconds(70 * 24 * 3_600)) }
+    mutating func randomUptime() -> Nanoseconds {
+        self.randomLogUniformDuration(.seconds(1), .seconds(70 * 24 * 3_600))
+    }
 }
 
 extension Scenario {

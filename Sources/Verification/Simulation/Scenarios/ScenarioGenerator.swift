@@ -30,7 +30,7 @@ public struct ScenarioGenerator: Sendable {
         public var hasVectors = false
         /// Whether clients use caches, which selecting cache faults also enables.
         public var caches = false
-        /// Whether the table is an MRSC table, in which case `generateCluster` must have three regions.
+        /// Whether the table is an MRSC table, in which case the cluster must have three regions.
         public var isStrong = false
         /// Regions lose their permission to replicate, and get it back in time.
         public var deniesReplication = false
@@ -94,53 +94,60 @@ public struct ScenarioGenerator: Sendable {
 
     private mutating func generate(seed: UInt64, overrides given: Overrides) -> Scenario {
         // Every concern draws from a generator of its own.
-        var plans = self.fork()
-        var loads = self.fork()
-        var faults = self.fork()
+        var plans = self.makeChildGenerator()
+        var loads = self.makeChildGenerator()
+        var faults = self.makeChildGenerator()
         var bends = ScenarioGenerator(seed: seed ^ 0x517A_7104)
         let situation = bends.chooseStressPattern(given)
         let plan =
             given.plan ?? situation.map { plans.generateCluster(for: $0) }
             ?? (given.isStrong
-                ? plans.generateMRSCCluster() : given.isWild ? plans.generateExtremeCluster() : plans.generateCluster())
+                ? plans.generateMRSCCluster()
+                : given.isWild ? plans.generateExtremeCluster() : plans.generateCluster())
         var scenario = Scenario(
             seed: seed,
             plan: plan,
             workload: loads.generateWorkload(for: plan, overrides: given),
             duration: given.duration
         )
-        if loads.random.chance(1, outOf: 2) {
+        if loads.random.randomBool(1, outOf: 2) {
             scenario.logRetained = 20 + loads.random.next(below: 400)
         }
         var kinds = faults.chooseFaultKinds(given.faults)
         // Power loss is allowed if every turn is synced, because no acknowledged data can be lost.
-        if plan.durability == .disk, given.faults == .swarm, faults.random.chance(1, outOf: 2) {
+        if plan.durability == .disk, given.faults == .swarm, faults.random.randomBool(1, outOf: 2) {
             kinds.append(.power)
         }
         scenario.losesPower = kinds.contains(.power)
         scenario.faults = faults.generateFaults(kinds, for: scenario)
         // These are drawn last and in a fixed order, so that they do not shift earlier draws.
-        var tables = self.fork()
+        var tables = self.makeChildGenerator()
         scenario.workload.table = tables.generateTablePlan(given.tables, duration: given.duration)
-        var wide = self.fork()
+        var wide = self.makeChildGenerator()
         scenario.workload.multiItem = wide.generateMultiItemPlan(given.requests)
-        var churn = self.fork()
+        var churn = self.makeChildGenerator()
         scenario.churn = churn.generateChurnPlan(given.tables)
-        var late = self.fork()
+        var late = self.makeChildGenerator()
         if given.faults == .swarm { scenario.faults += late.generateExtraFaults(scenario) }
-        var bank = self.fork()
+        var bank = self.makeChildGenerator()
         scenario.bank = bank.generateBankPlan(requests: given.requests, cluster: plan)
         scenario.hasVectors = given.hasVectors
         scenario.workload.multiItem.transactPercent = bank.randomTransactionPercent(given.requests)
-        var texts = self.fork()
+        var texts = self.makeChildGenerator()
         scenario.workload.statementPercent = texts.randomPartiQLPercent(given.requests)
-        var wild = self.fork()
+        var wild = self.makeChildGenerator()
         if given.isWild { wild.addExtremeSettings(to: &scenario, overrides: given) }
-        if let situation { bends.biasScenario(&scenario, toward: situation, overrides: given) }
+        if let situation {
+            bends.applyStressPattern(to: &scenario, pattern: situation, overrides: given)
+        }
         Self.addNodeChanges(to: &scenario, overrides: given)
         wild.pauseReplicationAtReboots(in: &scenario, faults: given.faults)
-        if situation == nil { scenario.repartitions = Self.generateRepartitionPlan(seed: seed, overrides: given) }
-        if situation == nil { scenario.capacity = Self.randomCapacityLimit(for: scenario, overrides: given) }
+        if situation == nil {
+            scenario.repartitions = Self.generateRepartitionPlan(seed: seed, overrides: given)
+        }
+        if situation == nil {
+            scenario.capacity = Self.randomCapacityLimit(for: scenario, overrides: given)
+        }
         if situation == nil || given.archives == true {
             scenario.backups = Self.generateBackupPlan(for: scenario, overrides: given)
         }
@@ -156,21 +163,23 @@ public struct ScenarioGenerator: Sendable {
 
     // MARK: Chance
 
-    private mutating func fork() -> ScenarioGenerator { ScenarioGenerator(seed: self.random.next()) }
+    private mutating func makeChildGenerator() -> ScenarioGenerator {
+        ScenarioGenerator(seed: self.random.next())
+    }
 
     mutating func randomElement<Element>(of choices: [Element]) -> Element {
         self.random.pick(from: choices)
     }
 
     /// Returns a value in the range, with each power of two equally likely.
-    mutating func logUniform(_ low: Nanoseconds, _ high: Nanoseconds) -> Nanoseconds {
+    mutating func randomLogUniformDuration(_ low: Nanoseconds, _ high: Nanoseconds) -> Nanoseconds {
         var doublings: UInt64 = 0
         while low << (doublings + 1) <= high { doublings += 1 }
         let base = low << self.random.next(below: doublings + 1)
         return min(high, base + self.random.next(below: base))
     }
 
-    private mutating func randomSigned(_ limit: UInt64) -> Int64 {
+    private mutating func randomSignedOffset(_ limit: UInt64) -> Int64 {
         Int64(self.random.next(below: 2 * limit + 1)) - Int64(limit)
     }
 
@@ -178,7 +187,10 @@ public struct ScenarioGenerator: Sendable {
 
     private mutating func generateCluster() -> ClusterPlan {
         let regions = self.randomElement(of: [1, 2, 2, 2, 3, 3, 3, 4])
-        return self.generateCluster(regions: regions, nodes: self.randomElement(of: [3, 3, 3, 3, 4, 5]))
+        return self.generateCluster(
+            regions: regions,
+            nodes: self.randomElement(of: [3, 3, 3, 3, 4, 5])
+        )
     }
 
     mutating func generateCluster(regions: Int, nodes: Int) -> ClusterPlan {
@@ -188,66 +200,84 @@ public struct ScenarioGenerator: Sendable {
             nodesPerRegion: nodes
         )
         plan.partitionsPerTable = self.randomElement(of: [1, 2, 2, 4])
-        plan.usesHybridClocks = !self.random.chance(1, outOf: 8)
+        plan.usesHybridClocks = !self.random.randomBool(1, outOf: 8)
         plan.durability = self.randomElement(of: ClusterPlan.Durability.allCases)
-        plan.transport = self.random.chance(1, outOf: 4) ? .bytes : .values
-        if self.random.chance(3, outOf: 5) { plan.turnMax = self.logUniform(2_000, 500_000) }
-        if plan.durability == .disk { plan.syncTime = self.logUniform(20_000, 4_000_000) }
+        plan.transport = self.random.randomBool(1, outOf: 4) ? .bytes : .values
+        if self.random.randomBool(3, outOf: 5) {
+            plan.turnMax = self.randomLogUniformDuration(2_000, 500_000)
+        }
+        if plan.durability == .disk {
+            plan.syncTime = self.randomLogUniformDuration(20_000, 4_000_000)
+        }
         for from in 0..<regions {
-            for to in 0..<regions { plan.links[from][to] = self.randomLink(isIntraRegion: from == to, transport: plan.transport) }
+            for to in 0..<regions {
+                plan.links[from][to] = self.randomLink(
+                    isIntraRegion: from == to,
+                    transport: plan.transport
+                )
+            }
         }
         self.randomizeClocks(&plan)
         return plan
     }
 
-    private mutating func randomLink(isIntraRegion isNear: Bool, transport streams: ClusterPlan.Transport) -> LinkSettings {
+    private mutating func randomLink(
+        isIntraRegion isNear: Bool,
+        transport streams: ClusterPlan.Transport
+    ) -> LinkSettings {
         var link = LinkSettings()
-        link.latency = isNear ? self.logUniform(50_000, 2_000_000) : self.logUniform(2_000_000, 150_000_000)
-        if self.random.chance(1, outOf: 2) {
+        link.latency =
+            isNear
+            ? self.randomLogUniformDuration(50_000, 2_000_000)
+            : self.randomLogUniformDuration(2_000_000, 150_000_000)
+        if self.random.randomBool(1, outOf: 2) {
             link.jitter = self.random.next(below: link.latency / 2 + 1)
         }
-        if !isNear, self.random.chance(1, outOf: 4) {
+        if !isNear, self.random.randomBool(1, outOf: 4) {
             link.lossPerMillion = UInt32(self.random.next(below: 5_000))
         }
-        if !isNear, streams == .bytes, self.random.chance(1, outOf: 3) {
-            link.bandwidth = self.logUniform(200_000, 20_000_000)
+        if !isNear, streams == .bytes, self.random.randomBool(1, outOf: 3) {
+            link.bandwidth = self.randomLogUniformDuration(200_000, 20_000_000)
         }
         return link
     }
 
     private mutating func randomizeClocks(_ plan: inout ClusterPlan) {
-        if self.random.chance(1, outOf: 4) {
+        if self.random.randomBool(1, outOf: 4) {
             plan.clockResolution = self.randomElement(of: [1_000_000, 10_000_000])
         }
-        guard self.random.chance(1, outOf: 2) else { return }
-        let offsetMax = self.logUniform(100_000, 2_000_000_000)
-        let driftMax = self.logUniform(1, 500)
+        guard self.random.randomBool(1, outOf: 2) else { return }
+        let offsetMax = self.randomLogUniformDuration(100_000, 2_000_000_000)
+        let driftMax = self.randomLogUniformDuration(1, 500)
         for node in plan.clocks.indices {
-            plan.clocks[node].offset = self.randomSigned(offsetMax)
-            plan.clocks[node].drift = Int32(self.randomSigned(driftMax))
+            plan.clocks[node].offset = self.randomSignedOffset(offsetMax)
+            plan.clocks[node].drift = Int32(self.randomSignedOffset(driftMax))
         }
     }
 
     // MARK: Workload
 
-    private mutating func generateWorkload(for plan: ClusterPlan, overrides given: Overrides) -> WorkloadPlan {
+    private mutating func generateWorkload(for plan: ClusterPlan, overrides given: Overrides)
+        -> WorkloadPlan
+    {
         var regions = Array(plan.regions.indices)
-        if regions.count > 1, self.random.chance(1, outOf: 3) {
+        if regions.count > 1, self.random.randomBool(1, outOf: 3) {
             regions = [self.randomElement(of: regions)]
-        } else if regions.count > 2, self.random.chance(1, outOf: 2) {
+        } else if regions.count > 2, self.random.randomBool(1, outOf: 2) {
             regions.remove(at: self.random.nextInt(below: regions.count))
         }
         var load = WorkloadPlan(regions: regions)
-        let rate = self.logUniform(20, 400)
+        let rate = self.randomLogUniformDuration(20, 400)
         load.rate = given.rate ?? rate
-        load.keys = Int(self.logUniform(3, 120))
+        load.keys = Int(self.randomLogUniformDuration(3, 120))
         load.hotPercent = self.randomElement(of: [0, 30, 60, 90])
-        load.keysHaveHomeRegions = self.random.chance(1, outOf: 2)
-        load.clientsPerRegion = Int(self.logUniform(4, 32))
+        load.keysHaveHomeRegions = self.random.randomBool(1, outOf: 2)
+        load.clientsPerRegion = Int(self.randomLogUniformDuration(4, 32))
         load.attemptsMax = self.randomElement(of: [1, 1, 3])
-        load.timeout = self.logUniform(300_000_000, 10_000_000_000)
-        load.latencyMax = self.logUniform(10_000, 4_000_000)
-        load.padding = self.random.chance(1, outOf: 4) ? Int(self.logUniform(100, 4_000)) : 0
+        load.timeout = self.randomLogUniformDuration(300_000_000, 10_000_000_000)
+        load.latencyMax = self.randomLogUniformDuration(10_000, 4_000_000)
+        load.padding =
+            self.random.randomBool(1, outOf: 4) ? Int(self.randomLogUniformDuration(100, 4_000)) : 0
         load.mix.put = self.random.next(below: 40)
         load.mix.update = self.random.next(below: 30)
         load.mix.conditionalPut = self.random.next(below: 40)
@@ -277,12 +307,12 @@ public struct ScenarioGenerator: Sendable {
         case .none: return []
         case .kinds(let kinds): return kinds
         case .swarm:
-            let isFaultFree = self.random.chance(1, outOf: 16)
+            let isFaultFree = self.random.randomBool(1, outOf: 16)
             let known = FaultKind.allCases.filter {
                 !(FaultKind.drawnLast + FaultKind.optIn + FaultKind.wild + [.nodes]).contains($0)
             }
             return known.filter { kind in
-                let isDrawn = self.random.chance(2, outOf: 5)
+                let isDrawn = self.random.randomBool(2, outOf: 5)
                 return isDrawn && !isFaultFree && kind != .power
             }
         }
@@ -290,12 +320,12 @@ public struct ScenarioGenerator: Sendable {
 
     mutating func generateFaults(_ kinds: [FaultKind], for scenario: Scenario) -> [PlannedFault] {
         guard !kinds.isEmpty else { return [] }
-        let gap = self.logUniform(300_000_000, 15_000_000_000)
-        let longest = self.logUniform(1_000_000_000, 20_000_000_000)
+        let gap = self.randomLogUniformDuration(300_000_000, 15_000_000_000)
+        let longest = self.randomLogUniformDuration(1_000_000_000, 20_000_000_000)
         var planned: [PlannedFault] = []
         var at = self.random.next(below: gap)
         while at < scenario.duration, planned.count < 2_000 {
-            let lasts = self.logUniform(20_000_000, longest)
+            let lasts = self.randomLogUniformDuration(20_000_000, longest)
             if let fault = self.randomFault(self.randomElement(of: kinds), for: scenario) {
                 let span = fault.isInstant ? 0 : lasts
                 planned.append(PlannedFault(at: at, lasts: span, fault: fault))
@@ -307,12 +337,17 @@ public struct ScenarioGenerator: Sendable {
 
     /// Adds faults of the kinds in ``FaultKind/drawnLast`` for one seed in three.
     private mutating func generateExtraFaults(_ scenario: Scenario) -> [PlannedFault] {
-        guard self.random.chance(1, outOf: 3) else { return [] }
-        let kinds = FaultKind.drawnLast.filter { _ in self.random.chance(1, outOf: 2) }
-        return self.generateFaults(kinds.isEmpty ? [self.randomElement(of: FaultKind.drawnLast)] : kinds, for: scenario)
+        guard self.random.randomBool(1, outOf: 3) else { return [] }
+        let kinds = FaultKind.drawnLast.filter { _ in self.random.randomBool(1, outOf: 2) }
+        return self.generateFaults(
+            kinds.isEmpty ? [self.randomElement(of: FaultKind.drawnLast)] : kinds,
+            for: scenario
+        )
     }
 
-    mutating func randomNode(in plan: ClusterPlan) -> Int { self.random.nextInt(below: plan.nodeCount) }
+    mutating func randomNode(in plan: ClusterPlan) -> Int {
+        self.random.nextInt(below: plan.nodeCount)
+    }
 
     mutating func randomRegion(in plan: ClusterPlan) -> Int {
         self.random.nextInt(below: plan.regions.count)
@@ -322,7 +357,9 @@ public struct ScenarioGenerator: Sendable {
         let from = self.randomNode(in: plan)
         let mates = plan.nodes(in: plan.regionOfNode[from]).filter { $0 != from }
         // Mostly inside a region.
-        if !mates.isEmpty, self.random.chance(3, outOf: 4) { return (from, self.randomElement(of: mates)) }
+        if !mates.isEmpty, self.random.randomBool(3, outOf: 4) {
+            return (from, self.randomElement(of: mates))
+        }
         let to = self.randomNode(in: plan)
         return (from, to == from ? (from + 1) % plan.nodeCount : to)
     }
@@ -354,14 +391,16 @@ public struct ScenarioGenerator: Sendable {
             return .cut(from: from, to: to)
         case .regionCut:
             guard let (from, to) = self.randomRegionPair(in: plan) else { return nil }
-            return self.random.chance(1, outOf: 3)
+            return self.random.randomBool(1, outOf: 3)
                 ? .regionIsolate(region: from) : .regionCut(from: from, to: to)
         case .stall:
             let (from, to) = self.randomNodePair(in: plan)
             return .stall(from: from, to: to)
         case .reset:
             let (from, to) = self.randomNodePair(in: plan)
-            guard let (one, other) = self.randomRegionPair(in: plan), self.random.chance(1, outOf: 2) else {
+            guard let (one, other) = self.randomRegionPair(in: plan),
+                self.random.randomBool(1, outOf: 2)
+            else {
                 return .reset(from: from, to: to)
             }
             return .regionReset(from: one, to: other)
@@ -376,7 +415,8 @@ public struct ScenarioGenerator: Sendable {
         // `addTargetedFaults` draws these.
         case .request, .keyPause, .indexPause, .streamPause, .deliver: return nil
         case .sleep: return .sleep(self.randomOfflineDuration())
-        case .reboot: return .reboot(away: self.randomOfflineDuration(), uptime: self.randomUptime())
+        case .reboot:
+            return .reboot(away: self.randomOfflineDuration(), uptime: self.randomUptime())
         case .silence:
             let node = self.randomNode(in: plan)
             let direction = self.random.next(below: 3)
@@ -384,32 +424,43 @@ public struct ScenarioGenerator: Sendable {
         case .regionClock:
             let region = self.randomRegion(in: plan)
             // A second or a week, ahead as often as behind.
-            return .regionClock(region: region, by: self.randomSigned(self.logUniform(1 << 30, 1 << 49)))
+            return .regionClock(
+                region: region,
+                by: self.randomSignedOffset(self.randomLogUniformDuration(1 << 30, 1 << 49))
+            )
         case .endpoint:
             let region = self.randomRegion(in: plan)
-            let delay = self.logUniform(1_000_000, 2_000_000_000)
-            let shapes: [SimulatedEndpointFault] = [.reject, .silent, .holding, .errors, .slow(delay)]
+            let delay = self.randomLogUniformDuration(1_000_000, 2_000_000_000)
+            let shapes: [SimulatedEndpointFault] = [
+                .reject, .silent, .holding, .errors, .slow(delay),
+            ]
             return .endpoint(region: region, self.randomElement(of: shapes))
         }
     }
 
-    private mutating func randomDegradationFault(_ kind: FaultKind, for scenario: Scenario) -> Fault? {
+    private mutating func randomDegradationFault(_ kind: FaultKind, for scenario: Scenario)
+        -> Fault?
+    {
         let plan = scenario.plan
         let node = self.randomNode(in: plan)
         switch kind {
         case .slow: return self.randomSlowLinkFault(in: plan)
         case .clock:
-            if self.random.chance(1, outOf: 2) {
-                let limit = self.logUniform(1_000_000, 5_000_000_000)
-                return .clockStep(node: node, by: self.randomSigned(limit))
+            if self.random.randomBool(1, outOf: 2) {
+                let limit = self.randomLogUniformDuration(1_000_000, 5_000_000_000)
+                return .clockStep(node: node, by: self.randomSignedOffset(limit))
             }
             var setting = ClusterPlan.ClockSetting()
-            setting.offset = self.randomSigned(self.logUniform(1_000_000, 5_000_000_000))
-            setting.drift = Int32(self.randomSigned(2_000))
+            setting.offset = self.randomSignedOffset(
+                self.randomLogUniformDuration(1_000_000, 5_000_000_000)
+            )
+            setting.drift = Int32(self.randomSignedOffset(2_000))
             return .clock(node: node, setting)
-        case .slowDisk: return .slowDisk(node: node, self.logUniform(1_000_000, 500_000_000))
+        case .slowDisk:
+            return .slowDisk(node: node, self.randomLogUniformDuration(1_000_000, 500_000_000))
         case .fullDisk:
-            return self.random.chance(1, outOf: 2) ? .fullDisk(node: node) : .brokenDisk(node: node)
+            return self.random.randomBool(1, outOf: 2)
+                ? .fullDisk(node: node) : .brokenDisk(node: node)
         case .bitRot:
             let space = self.randomElement(of: [UInt8(1), 2, 3, 3])
             return .bitRot(node: node, space: space, place: self.random.next(below: 40))
@@ -430,14 +481,18 @@ public struct ScenarioGenerator: Sendable {
     private mutating func randomSlowLinkFault(in plan: ClusterPlan) -> Fault {
         let region = self.randomRegion(in: plan)
         let (from, to) = self.randomRegionPair(in: plan) ?? (region, region)
-        let isNear = self.random.chance(1, outOf: 3) || from == to
+        let isNear = self.random.randomBool(1, outOf: 3) || from == to
         var settings = LinkSettings()
         settings.latency =
-            isNear ? self.logUniform(500_000, 300_000_000) : self.logUniform(10_000_000, 2_000_000_000)
+            isNear
+            ? self.randomLogUniformDuration(500_000, 300_000_000)
+            : self.randomLogUniformDuration(10_000_000, 2_000_000_000)
         settings.jitter = self.random.next(below: settings.latency + 1)
-        settings.lossPerMillion = UInt32(self.random.next(below: self.randomElement(of: [1, 1_000, 50_000])))
-        if plan.transport == .bytes, self.random.chance(1, outOf: 3) {
-            settings.bandwidth = self.logUniform(20_000, 2_000_000)
+        settings.lossPerMillion = UInt32(
+            self.random.next(below: self.randomElement(of: [1, 1_000, 50_000]))
+        )
+        if plan.transport == .bytes, self.random.randomBool(1, outOf: 3) {
+            settings.bandwidth = self.randomLogUniformDuration(20_000, 2_000_000)
         }
         return isNear ? .link(from: from, to: from, settings) : .link(from: from, to: to, settings)
     }

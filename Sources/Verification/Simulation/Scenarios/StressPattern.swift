@@ -31,7 +31,7 @@ public enum StressPattern: String, CaseIterable, Sendable {
     var isGlobal: Bool { self == .delayedMessages || self == .backlog || self == .leaderless }
 
     /// Returns what the cluster lacks for this pattern, if anything.
-    public func missingRequirement(in plan: ClusterPlan) -> String? {
+    public func unmetClusterRequirement(in plan: ClusterPlan) -> String? {
         if self.isGlobal, plan.regions.count < 2 { return "a second region" }
         let isAmongNodes = self == .rebuild || self == .lateCatalog || self == .leaderless
         let isAlone = plan.regions.indices.contains { plan.nodes(in: $0).count < 2 }
@@ -43,24 +43,35 @@ extension ScenarioGenerator {
     /// Picks a pattern for one wild seed in three, unless overridden.
     mutating func chooseStressPattern(_ given: Overrides) -> StressPattern? {
         let isFree = given.faults == .swarm && given.tables == .swarm && given.plan == nil
-        let isDrawn = self.random.chance(1, outOf: 3) && given.isWild && isFree && !given.isStrong
+        let isDrawn =
+            self.random.randomBool(1, outOf: 3) && given.isWild && isFree && !given.isStrong
         return given.stressPattern ?? (isDrawn ? self.randomElement(of: StressPattern.drawn) : nil)
     }
 
     /// Regions of three nodes: a majority is lost with two, and each has a copy of everything.
     mutating func generateCluster(for pattern: StressPattern) -> ClusterPlan {
-        self.generateCluster(regions: self.randomElement(of: pattern.isGlobal ? [2, 2, 3] : [1, 1, 2]), nodes: 3)
+        self.generateCluster(
+            regions: self.randomElement(of: pattern.isGlobal ? [2, 2, 3] : [1, 1, 2]),
+            nodes: 3
+        )
     }
 
-    mutating func biasScenario(_ scenario: inout Scenario, toward pattern: StressPattern, overrides given: Overrides) {
+    mutating func applyStressPattern(
+        to scenario: inout Scenario,
+        pattern: StressPattern,
+        overrides given: Overrides
+    ) {
         switch pattern {
         case .rebuild: self.biasTowardRebuilds(&scenario, overrides: given)
-        case .lateCatalog, .delayedMessages, .lostTable: self.biasTowardChurn(&scenario, pattern: pattern)
+        case .lateCatalog, .delayedMessages, .lostTable:
+            self.biasTowardChurn(&scenario, pattern: pattern)
         case .backlog:
             scenario.plan.partitionsPerTable = 16
             scenario.logRetained = 20 + self.random.next(below: 400)
-            scenario.workload.padding = Int(self.logUniform(1_000, 4_000))
-            self.addRecurringFaults(to: &scenario, shortest: .seconds(1), longest: .seconds(5)) { swarm, plan in
+            scenario.workload.padding = Int(self.randomLogUniformDuration(1_000, 4_000))
+            self.addRecurringFaults(to: &scenario, shortest: .seconds(1), longest: .seconds(5)) {
+                swarm,
+                plan in
                 swarm.randomRegionPair(in: plan).map { .pauseReplication(from: $0.0, to: $0.1) }
             }
         case .leaderless:
@@ -75,28 +86,32 @@ extension ScenarioGenerator {
             }
         case .poison:
             scenario.workload.table.stream = .init(
-                hasOldImages: self.random.chance(2, outOf: 3),
-                shardAge: self.logUniform(.seconds(1), .seconds(5)),
-                keptFor: self.logUniform(.seconds(2), .seconds(10))
+                hasOldImages: self.random.randomBool(2, outOf: 3),
+                shardAge: self.randomLogUniformDuration(.seconds(1), .seconds(5)),
+                keptFor: self.randomLogUniformDuration(.seconds(2), .seconds(10))
             )
-            scenario.workload.table.stream?.poisonsOneOf = self.logUniform(20, 1_000)
+            scenario.workload.table.stream?.poisonsOneOf = self.randomLogUniformDuration(20, 1_000)
             // A shard that was closed by a clock a week ahead is kept, with its poison, for a week.
             scenario.faults.removeAll { $0.fault.kind == .regionClock }
         case .filters:
-            let age = self.logUniform(.seconds(1), .seconds(5))
+            let age = self.randomLogUniformDuration(.seconds(1), .seconds(5))
             scenario.workload.table.stream = .init(hasOldImages: true, shardAge: age, keptFor: nil)
             scenario.workload.table.stream?.isFiltered = true
         case .kinesis:
             scenario.workload.table.stream = .init(
                 hasOldImages: true,
-                shardAge: self.logUniform(.seconds(1), .seconds(5)),
+                shardAge: self.randomLogUniformDuration(.seconds(1), .seconds(5)),
                 keptFor: nil
             )
-            scenario.workload.table.stream?.kinesisRejectsOneOf = self.logUniform(5, 100)
+            scenario.workload.table.stream?.kinesisRejectsOneOf = self.randomLogUniformDuration(
+                5,
+                100
+            )
         }
     }
 
-    private mutating func biasTowardRebuilds(_ scenario: inout Scenario, overrides given: Overrides) {
+    private mutating func biasTowardRebuilds(_ scenario: inout Scenario, overrides given: Overrides)
+    {
         scenario.plan.partitionsPerTable = 1
         self.increaseZoneLatency(&scenario.plan)
         scenario.plan.removeBandwidthLimits()
@@ -107,7 +122,9 @@ extension ScenarioGenerator {
         scenario.workload.hotPercent = 0
         scenario.workload.padding = 4_000
         scenario.workload.mix.put += 100
-        self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: .seconds(8)) { swarm, plan in
+        self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: .seconds(8)) {
+            swarm,
+            plan in
             .wipe(node: swarm.randomNode(in: plan))
         }
     }
@@ -126,7 +143,9 @@ extension ScenarioGenerator {
         for _ in 0..<(pattern == .delayedMessages ? 4 : 1) {
             // Some faults outlast the timeout of a node that has forwarded work.
             let longest = Nanoseconds.seconds(pattern == .lostTable ? 8 : 5)
-            self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: longest) { swarm, plan in
+            self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: longest) {
+                swarm,
+                plan in
                 let from = swarm.randomNode(in: plan)
                 let others = plan.regionOfNode.indices.filter {
                     $0 != from
@@ -144,7 +163,10 @@ extension ScenarioGenerator {
     /// Makes round trips within a region slow enough for faults to interrupt them.
     private mutating func increaseZoneLatency(_ plan: inout ClusterPlan) {
         for region in plan.links.indices {
-            plan.links[region][region].latency = self.logUniform(.milliseconds(10), .milliseconds(30))
+            plan.links[region][region].latency = self.randomLogUniformDuration(
+                .milliseconds(10),
+                .milliseconds(30)
+            )
         }
     }
 
@@ -157,7 +179,7 @@ extension ScenarioGenerator {
     ) {
         var at = self.random.next(below: shortest)
         while at < scenario.duration, scenario.faults.count < 4_000 {
-            let lasts = self.logUniform(shortest, longest)
+            let lasts = self.randomLogUniformDuration(shortest, longest)
             if let fault = draw(&self, scenario.plan) {
                 scenario.faults.append(PlannedFault(at: at, lasts: lasts, fault: fault))
             }

@@ -10,9 +10,13 @@ struct QuorumDurabilityMonitor {
     private var logs: [(keys: KeyRange, lasts: [UInt64])] = []
 
     /// Checks a machine after its turn, and returns any violation.
-    mutating func checkCommitsDurable(on machine: SimulatedMachine, in world: SimulatedCluster) -> String? {
+    mutating func checkCommitsDurable(on machine: SimulatedMachine, in world: SimulatedCluster)
+        -> String?
+    {
         let region = Int(machine.region.rank)
-        for log in machine.process?.loop.withNode({ $0.inspector.sharedLogs(now: world.uptime) }) ?? [] {
+        for log in machine.process?.loop.withNode({ $0.inspector.sharedLogs(now: world.uptime) })
+            ?? []
+        {
             let index = self.logs.firstIndex { $0.keys == log.keys } ?? self.logs.count
             if index == self.logs.count {
                 self.logs.append((log.keys, world.plan.regions.map { _ in 0 }))

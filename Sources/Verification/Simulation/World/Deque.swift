@@ -73,7 +73,9 @@ package struct Deque<Element>: ~Copyable {
     private mutating func grow() {
         let capacity = max(2, 2 * self.capacity)
         let slots = UnsafeMutablePointer<Element>.allocate(capacity: capacity)
-        for index in 0..<self.count { (slots + index).initialize(to: self.slotPointer(at: index).move()) }
+        for index in 0..<self.count {
+            (slots + index).initialize(to: self.slotPointer(at: index).move())
+        }
         self.slots?.deallocate()
         self.slots = slots
         self.head = 0

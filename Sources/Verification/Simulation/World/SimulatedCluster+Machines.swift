@@ -19,7 +19,10 @@ extension SimulatedCluster {
         settings.replicationDelay = self.plan.replicationDelay
         settings.isImmediate = self.plan.isImmediate
         settings.timeScale = self.plan.time
-        settings.expiryPeriod = min(settings.expiryPeriod, self.plan.time.scaledDuration(of: .expiry))
+        settings.expiryPeriod = min(
+            settings.expiryPeriod,
+            self.plan.time.scaledDuration(of: .expiry)
+        )
         settings.shardLimits.ageMax = self.plan.time.scaledDuration(of: .shardAge)
         settings.shardLimits.keptFor = self.plan.time.scaledDuration(of: .streamRetention)
         settings.exactClockZero = self.exactTime - self.uptime.nanoseconds
@@ -41,10 +44,20 @@ extension SimulatedCluster {
             self.observer?.processDied(machine)
             return
         }
-        self.trace.recordEvent(at: self.now, node: machine.index, .started, detail: UInt64(machine.incarnation))
-        machine.tickAt = self.now + self.turnRandom.next(below: NodeTiming.tick)
-        self.eventQueue.schedule(.tick, machine.index, epoch: machine.processEpoch, at: machine.tickAt)
-        self.dialAllPeers(from: machine)
+        self.trace.recordEvent(
+            at: self.now,
+            node: machine.index,
+            .started,
+            detail: UInt64(machine.incarnation)
+        )
+        machine.tickAt = self.now + self.turnRandom.next(below: FailoverTiming.tick)
+        self.eventQueue.schedule(
+            .tick,
+            machine.index,
+            epoch: machine.processEpoch,
+            at: machine.tickAt
+        )
+        self.connectToAllPeers(from: machine)
         self.observer?.processStarted(machine)
     }
 
@@ -79,13 +92,20 @@ extension SimulatedCluster {
         let wasSyncing = machine.isSyncing
         machine.isSyncing = false
         machine.busyUntil = .zero
-        let isComplete = wasSyncing && self.diskRandom.chance(1, outOf: 2)
-        machine.disk.simulateCrash(during: wasSyncing ? process.storage : nil, isComplete: isComplete, bug: bug)
+        let isComplete = wasSyncing && self.diskRandom.randomBool(1, outOf: 2)
+        machine.disk.simulateCrash(
+            during: wasSyncing ? process.storage : nil,
+            isComplete: isComplete,
+            bug: bug
+        )
         if death == .power { machine.disk.simulatePowerLoss() }
         for other in self.machines.indices where other != machine.index {
             // Outgoing frames may still arrive, but incoming ones are lost.
             self.closeStream(self.pathIndex(from: machine.index, to: other))
-            self.breakConnection(self.pathIndex(from: other, to: machine.index), discardingFrames: true)
+            self.breakConnection(
+                self.pathIndex(from: other, to: machine.index),
+                discardingFrames: true
+            )
         }
         self.observer?.processDied(machine)
     }
@@ -106,10 +126,15 @@ extension SimulatedCluster {
     }
 
     /// Restarts a node with an empty disk under the incarnation that its region assigned.
-    func adoptIncarnation(_ incarnation: UInt32, on machine: SimulatedMachine) {
+    func restartWithIncarnation(_ incarnation: UInt32, on machine: SimulatedMachine) {
         guard let process = machine.process else { return }
         machine.incarnation = incarnation
-        self.trace.recordEvent(at: self.now, node: machine.index, .started, detail: UInt64(incarnation))
+        self.trace.recordEvent(
+            at: self.now,
+            node: machine.index,
+            .started,
+            detail: UInt64(incarnation)
+        )
         do throws(StoreError) {
             let settings = self.makeNodeSettings(for: machine)
             let storage = try self.openStorage(of: machine, settings: settings)
@@ -118,7 +143,8 @@ extension SimulatedCluster {
             return self.handleStoreFailure(on: machine, error)
         }
         for to in self.machines.indices
-        where to != machine.index && self.paths[self.pathIndex(from: machine.index, to: to)].isOpen {
+        where to != machine.index && self.paths[self.pathIndex(from: machine.index, to: to)].isOpen
+        {
             self.enqueue(.connected(NodeID(UInt16(to))), to: machine)
         }
     }
@@ -160,7 +186,7 @@ extension SimulatedCluster {
         guard machine.pauses == 0 else { return }
         machine.pausedSince = nil
         guard machine.isRunnable else { return }
-        if self.turnRandom.chance(1, outOf: 2) {
+        if self.turnRandom.randomBool(1, outOf: 2) {
             machine.inbox.prepend(.tick)
         } else {
             machine.inbox.append(.tick)

@@ -16,15 +16,25 @@ extension SimulatedCluster {
         let pathIndex = self.pathIndex(from: from, to: to)
         let path = self.paths[pathIndex]
         guard path.isOpen else { return }
-        self.sampler?.messages.recordSend(content, path: pathIndex, from: from, to: to, at: self.now)
+        self.sampler?.messages.recordSend(
+            content,
+            path: pathIndex,
+            from: from,
+            to: to,
+            at: self.now
+        )
         if path.dropFrameIfCut() { return }
-        if self.filter != nil || self.messageTriggers != nil, !self.passesFilters(content, from: from, to: to) { return }
+        if self.filter != nil || self.messageTriggers != nil,
+            !self.passesMessageFilters(content, from: from, to: to)
+        {
+            return
+        }
         if path.wire != nil { return self.writeFrame(content, toPath: pathIndex) }
         self.enqueueFrame(content, on: path, pathIndex, sentAt: self.now, size: 0)
     }
 
     @inline(never)
-    private func passesFilters(_ content: FrameContent, from: Int, to: Int) -> Bool {
+    private func passesMessageFilters(_ content: FrameContent, from: Int, to: Int) -> Bool {
         guard let message = content.message else { return true }
         return self.filter?(message, from, to) ?? true
             && self.messageTriggers?.allowsSending(message, from: from) ?? true
@@ -58,7 +68,9 @@ extension SimulatedCluster {
     func deliverDueFrames(_ pathIndex: Int) {
         let path = self.paths[pathIndex]
         path.isPlanned = false
-        if path.stalledUntil > self.now { return self.scheduleFrameDelivery(on: path, index: pathIndex) }
+        if path.stalledUntil > self.now {
+            return self.scheduleFrameDelivery(on: path, index: pathIndex)
+        }
         // `releaseFrames` resumes the delivery.
         guard !path.isHeld else { return }
         let machine = self.machines[Int(path.receiver.index)]
@@ -90,13 +102,22 @@ extension SimulatedCluster {
     }
 
     @inline(__always)
-    private func deliverFrame(_ frame: consuming InFlightFrame, on path: NetworkPath, index pathIndex: Int, to machine: SimulatedMachine)
-    {
+    private func deliverFrame(
+        _ frame: consuming InFlightFrame,
+        on path: NetworkPath,
+        index pathIndex: Int,
+        to machine: SimulatedMachine
+    ) {
         guard machine.isAlive, frame.epoch >= path.minimumEpoch else { return }
         let sender = path.sender
         if case .hello = frame.content {
             guard frame.epoch == path.epoch, !machine.isSuspended else { return }
-            self.trace.recordEvent(at: self.now, node: machine.index, .connected, detail: UInt64(pathIndex))
+            self.trace.recordEvent(
+                at: self.now,
+                node: machine.index,
+                .connected,
+                detail: UInt64(pathIndex)
+            )
             machine.inbox.append(.inboundConnected(sender))
             return
         }
@@ -108,29 +129,35 @@ extension SimulatedCluster {
         case .operation(let operation, let call):
             machine.inbox.append(.operation(operation, .peer(sender, call: call)))
         case .response(let response, let call):
-            let message = Message.operationResponse(call: call, self.wireResponse(for: response))
+            let message = Message.operationResponse(
+                call: call,
+                self.makeForwardedResponse(for: response)
+            )
             machine.inbox.append(.message(message, from: sender))
         case .bytes(let bytes): self.decodeAndDeliver(bytes, path: pathIndex, to: machine)
         }
     }
 
     /// Converts a response to the form that the forwarding node receives.
-    func wireResponse(for response: OperationOutcome) -> ForwardedResponse {
+    func makeForwardedResponse(for response: OperationOutcome) -> ForwardedResponse {
         if case .notLeader(let hint) = response { return .notLeader(hint: hint) }
         return .http(status: 200, fields: [], body: self.relays.storeResponse(response))
     }
 
     // MARK: Connections
 
-    func scheduleDial(_ pathIndex: Int, after wait: Nanoseconds) {
+    func scheduleConnectionAttempt(_ pathIndex: Int, after wait: Nanoseconds) {
         let processEpoch = self.machines[self.sender(ofPath: pathIndex)].processEpoch
         let at = self.now + wait + self.networkRandom.next(below: .milliseconds(1))
         self.eventQueue.schedule(.dial, pathIndex, epoch: processEpoch, at: at)
     }
 
-    func dialAllPeers(from machine: SimulatedMachine) {
+    func connectToAllPeers(from machine: SimulatedMachine) {
         for to in self.machines.indices where to != machine.index {
-            self.scheduleDial(self.pathIndex(from: machine.index, to: to), after: .zero)
+            self.scheduleConnectionAttempt(
+                self.pathIndex(from: machine.index, to: to),
+                after: .zero
+            )
         }
     }
 
@@ -141,42 +168,51 @@ extension SimulatedCluster {
             !self.paths[pathIndex].isOpen
         else { return }
         guard self.membership.isMember(receiver.index) else { return }
-        guard self.membership.isNode(sender.index, awareOf: receiver.index),
-            self.membership.isNode(receiver.index, awareOf: sender.index)
-        else { return self.scheduleDial(pathIndex, after: Self.redial) }
+        guard self.membership.layoutIncludesPeer(onNode: sender.index, peer: receiver.index),
+            self.membership.layoutIncludesPeer(onNode: receiver.index, peer: sender.index)
+        else { return self.scheduleConnectionAttempt(pathIndex, after: Self.redial) }
         // The kernel accepts for a paused process; a paused process does not dial.
-        guard receiver.isAlive, !sender.isPaused else { return self.scheduleDial(pathIndex, after: Self.redial) }
-        self.trace.recordEvent(at: self.now, node: sender.index, .dialled, detail: UInt64(receiver.index))
+        guard receiver.isAlive, !sender.isPaused else {
+            return self.scheduleConnectionAttempt(pathIndex, after: Self.redial)
+        }
+        self.trace.recordEvent(
+            at: self.now,
+            node: sender.index,
+            .dialled,
+            detail: UInt64(receiver.index)
+        )
         guard !receiver.isSuspended else {
             // Accepted and closed at once.
             self.enqueue(.connected(receiver.id), to: sender)
             self.enqueue(.disconnected(receiver.id), to: sender)
-            return self.scheduleDial(pathIndex, after: Self.redial)
+            return self.scheduleConnectionAttempt(pathIndex, after: Self.redial)
         }
         self.paths[pathIndex].isOpen = true
         self.paths[pathIndex].epoch += 1
         self.paths[pathIndex].hasDropped = false
         if let wire = self.paths[pathIndex].wire {
-            wire.outbound = self.helloFrame(of: sender.index)
-            wire.reader = FrameReader(ownHello: self.helloFrame(of: receiver.index))
+            wire.outbound = self.handshakeFrame(of: sender.index)
+            wire.reader = FrameReader(ownHello: self.handshakeFrame(of: receiver.index))
             self.flushStream(pathIndex)
         } else {
-            self.enqueueHello(pathIndex, at: self.now + Self.loopback)
+            self.enqueueHandshake(pathIndex, at: self.now + Self.loopback)
         }
         // The stream is open by now, so the sender's reaction to this event can use it.
         self.enqueue(.connected(receiver.id), to: sender)
     }
 
     /// Queues the handshake ahead of all frames, without the link's delay.
-    func enqueueHello(_ pathIndex: Int, at: Instant) {
+    func enqueueHandshake(_ pathIndex: Int, at: Instant) {
         let path = self.paths[pathIndex]
         let wasEmpty = path.waiting == 0
         path.frames.prepend(.makeHandshake(at: at, epoch: path.epoch))
         if wasEmpty { self.counts.frames += 1 }
-        if !wasEmpty || !path.isPlanned { self.scheduleFrameDelivery(on: path, index: pathIndex, at: at) }
+        if !wasEmpty || !path.isPlanned {
+            self.scheduleFrameDelivery(on: path, index: pathIndex, at: at)
+        }
     }
 
-    func helloFrame(of node: Int) -> [UInt8] {
+    func handshakeFrame(of node: Int) -> [UInt8] {
         FrameFormat.encodeHello(from: NodeID(UInt16(node)), clusterKey: 0xA7011)
     }
 
@@ -192,16 +228,27 @@ extension SimulatedCluster {
         let sender = self.machines[self.sender(ofPath: pathIndex)]
         guard sender.isAlive else { return }
         let receiver = NodeID(UInt16(self.receiver(ofPath: pathIndex)))
-        self.trace.recordEvent(at: self.now, node: sender.index, .broken, detail: UInt64(receiver.index))
+        self.trace.recordEvent(
+            at: self.now,
+            node: sender.index,
+            .broken,
+            detail: UInt64(receiver.index)
+        )
         self.enqueue(.disconnected(receiver), to: sender)
-        self.scheduleDial(pathIndex, after: Self.redial)
+        self.scheduleConnectionAttempt(pathIndex, after: Self.redial)
     }
 
     /// Closes all of a machine's streams until its disk accepts writes again.
     func suspendStreams(of machine: SimulatedMachine) {
         for other in self.machines.indices where other != machine.index {
-            self.breakConnection(self.pathIndex(from: machine.index, to: other), discardingFrames: false)
-            self.breakConnection(self.pathIndex(from: other, to: machine.index), discardingFrames: true)
+            self.breakConnection(
+                self.pathIndex(from: machine.index, to: other),
+                discardingFrames: false
+            )
+            self.breakConnection(
+                self.pathIndex(from: other, to: machine.index),
+                discardingFrames: true
+            )
         }
     }
 
@@ -242,7 +289,9 @@ extension SimulatedCluster {
         guard !self.paths[pathIndex].isHeld else { return }
         self.paths[pathIndex].isCatchingUp = self.paths[pathIndex].waiting > 0
         self.scheduleFrameDelivery(on: self.paths[pathIndex], index: pathIndex)
-        if let wire = self.paths[pathIndex].wire { self.scheduleChunkDelivery(path: pathIndex, stream: wire) }
+        if let wire = self.paths[pathIndex].wire {
+            self.scheduleChunkDelivery(path: pathIndex, stream: wire)
+        }
     }
 
     /// Changes a link, and recomputes the arrival of frames in flight with the new settings.

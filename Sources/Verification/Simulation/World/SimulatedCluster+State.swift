@@ -16,7 +16,9 @@ extension SimulatedCluster {
             if machine.isSyncing { words.append("syncing") }
             if machine.isSuspended { words.append("suspended") }
             if let node = machine.process {
-                if node.loop.node.reporter.reachability(now: self.uptime) == .byFew { words.append("isolated") }
+                if node.loop.node.reporter.reachability(now: self.uptime) == .byFew {
+                    words.append("isolated")
+                }
                 let ring = node.loop.node.reporter.ringStatus(now: self.uptime)
                 if ring.layoutVersion > 0 {
                     let members = ring.members.map { "\($0.node.index) \($0.phase)" }
@@ -67,7 +69,9 @@ extension SimulatedCluster {
                 + (view.isInstalling ? ", installing" : "")
                 + ", voters \(voters.joined(separator: " "))"
                 + (learners.isEmpty ? "" : ", learners \(learners.joined(separator: " "))")
-                + process.loop.node.inspector.indexProgressDescriptions(slot: view.slot).map { "; \($0)" }.joined()
+                + process.loop.node.inspector.indexProgressDescriptions(slot: view.slot).map {
+                    "; \($0)"
+                }.joined()
         }
     }
 }

@@ -18,7 +18,7 @@ extension SimulatedCluster {
         case .operation(let operation, let call):
             return .operation(call: call, request: self.relays.storeOperation(operation))
         case .response(let response, let call):
-            return .operationResponse(call: call, self.wireResponse(for: response))
+            return .operationResponse(call: call, self.makeForwardedResponse(for: response))
         }
     }
 
@@ -36,11 +36,11 @@ extension SimulatedCluster {
         var at = max(self.now + Self.loopback, wire.chunks.last?.at ?? .zero)
         while !rest.isEmpty {
             var size = rest.count
-            if self.networkRandom.chance(1, outOf: 4) {
+            if self.networkRandom.randomBool(1, outOf: 4) {
                 size = 1 + self.networkRandom.nextInt(below: rest.count)
             }
             // Often in the same instant as the piece before, so that reads merge.
-            if self.networkRandom.chance(1, outOf: 3) {
+            if self.networkRandom.randomBool(1, outOf: 3) {
                 at = at + self.networkRandom.next(below: .microseconds(100))
             }
             wire.chunks.append(.init(at: at, bytes: Array(rest.prefix(size))))
@@ -79,7 +79,9 @@ extension SimulatedCluster {
             wire.chunks.removeAll(keepingCapacity: true)
             wire.head = 0
         }
-        if receiver.isAlive, self.paths[pathIndex].isOpen { self.readFrames(path: pathIndex, stream: wire) }
+        if receiver.isAlive, self.paths[pathIndex].isOpen {
+            self.readFrames(path: pathIndex, stream: wire)
+        }
         self.scheduleChunkDelivery(path: pathIndex, stream: wire)
     }
 
@@ -87,7 +89,7 @@ extension SimulatedCluster {
         let wasKnown = wire.reader.sender != nil
         do throws(FrameError) {
             while let frame = try wire.reader.nextFrame() {
-                if !wasKnown { self.announceConnection(path: pathIndex, stream: wire) }
+                if !wasKnown { self.enqueueHandshakeIfNeeded(path: pathIndex, stream: wire) }
                 self.enqueueFrame(
                     .bytes(frame.bytes),
                     on: self.paths[pathIndex],
@@ -96,18 +98,18 @@ extension SimulatedCluster {
                     size: frame.bytes.count
                 )
             }
-            if !wasKnown { self.announceConnection(path: pathIndex, stream: wire) }
+            if !wasKnown { self.enqueueHandshakeIfNeeded(path: pathIndex, stream: wire) }
         } catch {
             self.breakConnection(pathIndex, discardingFrames: true)
         }
     }
 
-    private func announceConnection(path pathIndex: Int, stream wire: ByteStream) {
+    private func enqueueHandshakeIfNeeded(path pathIndex: Int, stream wire: ByteStream) {
         guard wire.reader.sender != nil, wire.announcedEpoch < self.paths[pathIndex].epoch else {
             return
         }
         wire.announcedEpoch = self.paths[pathIndex].epoch
-        self.enqueueHello(pathIndex, at: self.now)
+        self.enqueueHandshake(pathIndex, at: self.now)
     }
 
     /// Decodes a due frame and delivers its message.
@@ -120,7 +122,7 @@ extension SimulatedCluster {
                 return self.rejectMessage(on: pathIndex, reason: "a message \(fault.rawValue)")
             }
             if case .operation(let call, let request) = message {
-                guard let operation = self.relays.takeOperation(ticket: request) else { return }
+                guard let operation = self.relays.takeOperation(payloadID: request) else { return }
                 machine.inbox.append(.operation(operation, .peer(sender, call: call)))
             } else {
                 machine.inbox.append(.message(message, from: sender))
@@ -131,7 +133,10 @@ extension SimulatedCluster {
     }
 
     private func rejectMessage(on pathIndex: Int, reason: String) {
-        let (from, to) = (self.nodeName(self.sender(ofPath: pathIndex)), self.nodeName(self.receiver(ofPath: pathIndex)))
+        let (from, to) = (
+            self.nodeName(self.sender(ofPath: pathIndex)),
+            self.nodeName(self.receiver(ofPath: pathIndex))
+        )
         self.rejections.append("\(from) to \(to): \(reason)")
         self.breakConnection(pathIndex, discardingFrames: true)
     }

@@ -27,7 +27,9 @@ extension SimulatedCluster {
         }
     }
 
-    func scheduleHealthCheck() { self.eventQueue.schedule(.health, 0, at: self.now + .milliseconds(200)) }
+    func scheduleHealthCheck() {
+        self.eventQueue.schedule(.health, 0, at: self.now + .milliseconds(200))
+    }
 
     /// Ranks nodes for the gateway: fully reachable, then partly reachable, then frozen or
     /// isolated.
@@ -41,7 +43,7 @@ extension SimulatedCluster {
             }
             machine.reachability = reachability
         }
-        self.membership.reconcile()
+        self.membership.reconcileClusterLayout()
         self.scheduleHealthCheck()
     }
 
@@ -61,10 +63,13 @@ extension SimulatedCluster {
             let replicas = group != .catalog ? copies : machines.count < 3 ? 1 : 3
             let isComplete = machines.contains { machine in
                 guard let process = machine.process,
-                    let view = process.loop.node.reporter.groupViews.first(where: { $0.id == group })
+                    let view = process.loop.node.reporter.groupViews.first(where: { $0.id == group }
+                    )
                 else { return false }
                 return view.isLeader
-                    && process.loop.withNode { $0.reporter.isFullyReplicated(slot: view.slot, replicas: replicas) }
+                    && process.loop.withNode {
+                        $0.reporter.isFullyReplicated(slot: view.slot, replicas: replicas)
+                    }
             }
             if !isComplete { return false }
         }
@@ -97,9 +102,12 @@ extension SimulatedCluster {
             $0.isAlive && !$0.isPaused && $0.incarnation > 0
         }
         let incarnations = responsive.map { ReplicaID(node: $0.id, incarnation: $0.incarnation) }
-        let led = responsive.flatMap { $0.process!.loop.node.reporter.groupRedundancy(now: self.uptime) }
+        let led = responsive.flatMap {
+            $0.process!.loop.node.reporter.groupRedundancy(now: self.uptime)
+        }
         let lost = nodes.map { self.machines[$0].id }
-        return !led.isEmpty && led.allSatisfy { $0.applyingIncarnations(incarnations).survives(losing: lost) }
+        return !led.isEmpty
+            && led.allSatisfy { $0.corrected(forIncarnations: incarnations).survives(losing: lost) }
             && self.raftGroups(in: region).allSatisfy { id in led.contains { $0.id == id } }
     }
 
@@ -116,7 +124,9 @@ extension SimulatedCluster {
     /// Every partition of the table has a leader that serves, in this region.
     func isTableAvailable(_ table: String, in region: Int) -> Bool {
         let led = self.machines(in: region).flatMap { machine in
-            (machine.process?.loop.node.reporter.servingReplicas(of: table) ?? []).filter(\.isLeader)
+            (machine.process?.loop.node.reporter.servingReplicas(of: table) ?? []).filter(
+                \.isLeader
+            )
         }
         return KeyRangeProgress(covering: led.map(\.range)).covers(.whole)
     }
@@ -126,7 +136,9 @@ extension SimulatedCluster {
         var sum: UInt64 = 0
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
             for lag in machine.process?.loop.node.reporter.outboundLag(now: self.uptime) ?? []
-            where regions.contains(Int(lag.destination.rank)) && lag.table == WorkloadRequestBuilder.table {
+            where regions.contains(Int(lag.destination.rank))
+                && lag.table == WorkloadRequestBuilder.table
+            {
                 sum += lag.backlogChanges
             }
         }
@@ -161,7 +173,7 @@ extension SimulatedCluster {
 
     func isTableActive(_ table: String, in region: Int) -> Bool {
         self.machines(in: region).filter(\.isAlive).allSatisfy { machine in
-            machine.process!.loop.node.reporter.isActive(table)
+            machine.process!.loop.node.reporter.isTableActive(table)
         }
     }
 
@@ -174,7 +186,10 @@ extension SimulatedCluster {
     typealias StoredVersion = (key: [UInt8], record: ItemRecord)
 
     /// Everything that one machine's disk holds of a table's items, by partition and key.
-    func storedVersions(on machine: SimulatedMachine, of table: String = WorkloadRequestBuilder.table) -> [StoredVersion] {
+    func storedVersions(
+        on machine: SimulatedMachine,
+        of table: String = WorkloadRequestBuilder.table
+    ) -> [StoredVersion] {
         guard let process = machine.process else { return [] }
         var found: [StoredVersion] = []
         for replica in process.loop.node.reporter.hostedPartitions where replica.table == table {

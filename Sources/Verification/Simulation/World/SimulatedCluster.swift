@@ -8,9 +8,9 @@ import RaftGroups
 
 /// An entire cluster in virtual time, deterministic for a given plan and inputs.
 ///
-/// Like `NodeHost` it hosts ``NodeEventLoop``, but for many nodes, and with an event queue instead of
-/// sockets, disks and clocks. Clients, faults and checks drive it from outside, and it reports to
-/// its ``observer``.
+/// Like `NodeHost` it hosts ``NodeEventLoop``, but for many nodes, and with an event queue instead
+/// of sockets, disks and clocks. Clients, faults and checks drive it from outside, and it reports
+/// to its ``observer``.
 final class SimulatedCluster {
     let plan: ClusterPlan
     let layout: ClusterLayout
@@ -40,7 +40,7 @@ final class SimulatedCluster {
     @exclusivity(unchecked) unowned(unsafe) var observer: (any SimulationObserver)?
     /// Forwarded operations and responses, which pass through the core as tickets.
     @exclusivity(unchecked) var relays = ForwardedPayloadStore()
-    @exclusivity(unchecked) private var effectScratch: [Effect] = []
+    @exclusivity(unchecked) private var effectScratch: [NodeSideEffect] = []
     /// Descriptions of messages that a node rejected, each of which indicates a bug.
     @exclusivity(unchecked) var rejections: [String] = []
     /// Sees every message before it is sent; one that does not pass is lost.
@@ -48,7 +48,7 @@ final class SimulatedCluster {
     /// Handles function calls instead of the simulated functions, if set.
     var functionCallHandler: ((_ call: LambdaInvocation, _ machine: Int) -> Void)?
     /// Receives the effects that confirm stale reads and deliveries.
-    var onFaultEffect: ((Effect) -> Void)?
+    var onFaultEffect: ((NodeSideEffect) -> Void)?
     /// The injector of message-triggered faults, if any.
     @exclusivity(unchecked) var messageTriggers: MessageTriggeredFaults?
     /// The node of each region that got the gateway's last request.
@@ -113,7 +113,11 @@ final class SimulatedCluster {
                     index: index,
                     region: member.region,
                     disk: self.makeEmptyDisk(for: index),
-                    clock: WallClock(plan.clocks[index], since: Self.start, resolution: plan.clockResolution)
+                    clock: WallClock(
+                        plan.clocks[index],
+                        since: Self.start,
+                        resolution: plan.clockResolution
+                    )
                 )
             )
         }
@@ -122,9 +126,14 @@ final class SimulatedCluster {
         for from in 0..<count {
             for to in 0..<count {
                 let settings = plan.links[self.regionOfNode[from]][self.regionOfNode[to]]
-                let path = NetworkPath(from: from, to: to, settings, seed: self.networkRandom.next())
+                let path = NetworkPath(
+                    from: from,
+                    to: to,
+                    settings,
+                    seed: self.networkRandom.next()
+                )
                 if plan.transport == .bytes, from != to {
-                    path.wire = ByteStream(ownHello: self.helloFrame(of: to))
+                    path.wire = ByteStream(ownHello: self.handshakeFrame(of: to))
                 }
                 self.paths.append(path)
             }
@@ -205,7 +214,8 @@ final class SimulatedCluster {
         case .flushDisk: self.machines[number].disk.files.syncAllWrites()
         case .functionEnds: self.finishFunctionCall(number)
         case .appended:
-            if let (event, machine) = self.backupStore.finishAppend(number, machines: self.machines) {
+            if let (event, machine) = self.backupStore.finishAppend(number, machines: self.machines)
+            {
                 self.enqueue(event, to: machine)
             }
         case .task: self.tasks.removeValue(forKey: number)?()
@@ -216,7 +226,8 @@ final class SimulatedCluster {
     }
 
     private func handleTick(_ machine: SimulatedMachine, processEpoch: UInt32) {
-        guard machine.processEpoch == processEpoch, machine.isAlive, machine.tickAt <= self.now else { return }
+        guard machine.processEpoch == processEpoch, machine.isAlive, machine.tickAt <= self.now
+        else { return }
         machine.tickAt = .distantFuture
         // A paused process gets its tick when it resumes.
         guard !machine.isPaused else { return }
@@ -227,7 +238,9 @@ final class SimulatedCluster {
 
     /// Plans a tick for the node's deadline, unless an earlier one is planned or in the inbox.
     private func scheduleTick(_ machine: SimulatedMachine) {
-        guard let deadline = machine.process?.loop.nextTickDeadline(now: self.uptime) else { return }
+        guard let deadline = machine.process?.loop.nextTickDeadline(now: self.uptime) else {
+            return
+        }
         let at = self.now + deadline.since(self.uptime)
         guard at < machine.tickAt, !machine.inbox.contains(where: \.isTick) else { return }
         machine.tickAt = at
@@ -237,7 +250,7 @@ final class SimulatedCluster {
     // MARK: Turns
 
     /// Adds an event to a machine's inbox, all of which its next turn handles.
-    func enqueue(_ event: consuming Event, to machine: SimulatedMachine) {
+    func enqueue(_ event: consuming NodeEvent, to machine: SimulatedMachine) {
         machine.inbox.append(event)
         self.wakeEventLoop(of: machine)
     }
@@ -247,7 +260,12 @@ final class SimulatedCluster {
         guard machine.isRunnable, !machine.isTurnPlanned else { return }
         if machine.busyUntil > self.now {
             machine.isTurnPlanned = true
-            self.eventQueue.schedule(.turn, machine.index, epoch: machine.processEpoch, at: machine.busyUntil)
+            self.eventQueue.schedule(
+                .turn,
+                machine.index,
+                epoch: machine.processEpoch,
+                at: machine.busyUntil
+            )
         } else {
             self.runEventLoopTurn(on: machine)
         }
@@ -278,18 +296,28 @@ final class SimulatedCluster {
         guard !process.loop.isStalled else { return }
         process.loop.endTurn(now: self.uptime, wall: wall)
         self.observer?.willCommitTurn(machine)
-        self.commitTurn(on: machine, process: process)
+        self.commitEventLoopWrites(on: machine, process: process)
     }
 
-    private func commitTurn(on machine: SimulatedMachine, process: SimulatedMachine.Process) {
+    private func commitEventLoopWrites(
+        on machine: SimulatedMachine,
+        process: SimulatedMachine.Process
+    ) {
         guard machine.incarnation > 0 else {
             try? process.storage.commit(sync: false)
-            return self.finishTurn(on: machine, process: process)
+            return self.finishEventLoopTurn(on: machine, process: process)
         }
-        guard process.storage.pendingBytes > 0 else { return self.finishTurn(on: machine, process: process) }
+        guard process.storage.pendingBytes > 0 else {
+            return self.finishEventLoopTurn(on: machine, process: process)
+        }
         if machine.disk.files.writeError == nil, let delay = self.syncDelay(machine) {
             machine.isSyncing = true
-            self.eventQueue.schedule(.synced, machine.index, epoch: machine.processEpoch, at: self.now + delay)
+            self.eventQueue.schedule(
+                .synced,
+                machine.index,
+                epoch: machine.processEpoch,
+                at: self.now + delay
+            )
             return
         }
         self.writeToDisk(on: machine, process: process)
@@ -308,7 +336,12 @@ final class SimulatedCluster {
         guard machine.processEpoch == processEpoch, let process = machine.process else { return }
         guard !machine.isPaused else {
             // A paused process goes on from here when it is resumed.
-            return self.eventQueue.schedule(.synced, machine.index, epoch: processEpoch, at: self.now + .milliseconds(10))
+            return self.eventQueue.schedule(
+                .synced,
+                machine.index,
+                epoch: processEpoch,
+                at: self.now + .milliseconds(10)
+            )
         }
         machine.isSyncing = false
         self.writeToDisk(on: machine, process: process)
@@ -324,15 +357,23 @@ final class SimulatedCluster {
         } catch {
             return self.handleCommitFailure(on: machine, process: process)
         }
-        self.finishTurn(on: machine, process: process)
+        self.finishEventLoopTurn(on: machine, process: process)
     }
 
-    private func finishTurn(on machine: SimulatedMachine, process: SimulatedMachine.Process) {
-        var effects: [Effect] = []
+    private func finishEventLoopTurn(
+        on machine: SimulatedMachine,
+        process: SimulatedMachine.Process
+    ) {
+        var effects: [NodeSideEffect] = []
         swap(&effects, &self.effectScratch)
         process.loop.commitSucceeded(now: self.uptime, into: &effects)
         self.observer?.didCommitTurn(machine)
-        self.trace.recordEvent(at: self.now, node: machine.index, .turn, detail: UInt64(effects.count))
+        self.trace.recordEvent(
+            at: self.now,
+            node: machine.index,
+            .turn,
+            detail: UInt64(effects.count)
+        )
         if !effects.isEmpty {
             // The buffer lends each effect, which the array's own subscript would copy.
             effects.withUnsafeBufferPointer { effects in
@@ -353,7 +394,11 @@ final class SimulatedCluster {
 
     /// Offers the inbox to a stalled loop, and fails the client requests that the loop rejects.
     @inline(never)
-    private func drainInboxWhileStalled(on machine: SimulatedMachine, process: SimulatedMachine.Process, wall: WallTime) {
+    private func drainInboxWhileStalled(
+        on machine: SimulatedMachine,
+        process: SimulatedMachine.Process,
+        wall: WallTime
+    ) {
         // A client that receives an error may add to the inbox at once.
         var events = exchange(&machine.inbox, with: Deque())
         while !events.isEmpty {
@@ -365,7 +410,10 @@ final class SimulatedCluster {
         }
     }
 
-    private func handleCommitFailure(on machine: SimulatedMachine, process: SimulatedMachine.Process) {
+    private func handleCommitFailure(
+        on machine: SimulatedMachine,
+        process: SimulatedMachine.Process
+    ) {
         if !machine.isSuspended {
             machine.isSuspended = true
             self.suspendStreams(of: machine)
@@ -378,28 +426,35 @@ final class SimulatedCluster {
     }
 
     private func retryCommit(_ machine: SimulatedMachine, processEpoch: UInt32) {
-        guard machine.processEpoch == processEpoch, let process = machine.process, process.loop.isStalled else {
+        guard machine.processEpoch == processEpoch, let process = machine.process,
+            process.loop.isStalled
+        else {
             return
         }
         guard !machine.isPaused else {
             let at = self.now + .milliseconds(500)
-            return self.eventQueue.schedule(.retryCommit, machine.index, epoch: processEpoch, at: at)
+            return self.eventQueue.schedule(
+                .retryCommit,
+                machine.index,
+                epoch: processEpoch,
+                at: at
+            )
         }
         do throws(StoreError) {
             try process.storage.commit(sync: self.plan.durability == .disk)
         } catch {
             return self.handleCommitFailure(on: machine, process: process)
         }
-        self.finishTurn(on: machine, process: process)
+        self.finishEventLoopTurn(on: machine, process: process)
         guard machine.isSuspended, machine.processEpoch == processEpoch else { return }
         machine.isSuspended = false
-        self.dialAllPeers(from: machine)
+        self.connectToAllPeers(from: machine)
     }
 
     // MARK: Effects
 
     @inline(__always)
-    private func performEffect(_ effect: Effect, of machine: SimulatedMachine) {
+    private func performEffect(_ effect: NodeSideEffect, of machine: SimulatedMachine) {
         guard case .send(let message, let node) = effect else {
             return self.performNonMessageEffect(effect, of: machine)
         }
@@ -409,24 +464,33 @@ final class SimulatedCluster {
 
     /// Performs an effect other than a message; these are rarer and need a large stack frame.
     @inline(never)
-    private func performNonMessageEffect(_ effect: Effect, of machine: SimulatedMachine) {
+    private func performNonMessageEffect(_ effect: NodeSideEffect, of machine: SimulatedMachine) {
         switch effect {
         case .send: preconditionFailure("messages are sent directly")
         case .respond(.client(let id), let response):
             self.respond(from: machine, to: id, with: response)
         case .respond(.peer(let node, let call), let response):
-            self.sendFrame(.response(response, call: call), from: machine.index, to: Int(node.index))
+            self.sendFrame(
+                .response(response, call: call),
+                from: machine.index,
+                to: Int(node.index)
+            )
         case .respond(.statement, _), .respond(.peerStatement, _):
             preconditionFailure("answered inside the core")
         case .forward(_, let operation, let node, let call):
-            self.sendFrame(.operation(operation, call: call), from: machine.index, to: Int(node.index))
+            self.sendFrame(
+                .operation(operation, call: call),
+                from: machine.index,
+                to: Int(node.index)
+            )
         case .adoptIncarnation(let incarnation):
-            self.adoptIncarnation(incarnation, on: machine)
+            self.restartWithIncarnation(incarnation, on: machine)
         case .invokeFunction(let call):
             if let caller = self.functionCallHandler { return caller(call, machine.index) }
             let (index, delay) = self.functions.beginCall(call, on: machine)
             self.eventQueue.schedule(.functionEnds, index, at: self.now + delay)
-        case .logWarning(let text): self.rejections.append("\(self.nodeName(machine.index)): \(text)")
+        case .logWarning(let text):
+            self.rejections.append("\(self.nodeName(machine.index)): \(text)")
         case .archive(let write):
             let (number, delay) = self.backupStore.beginAppend(write, on: machine)
             self.eventQueue.schedule(.appended, number, at: self.now + delay)
@@ -450,7 +514,11 @@ final class SimulatedCluster {
             ^ self.turnRandom.next()
     }
 
-    private func respond(from machine: SimulatedMachine, to id: RequestID, with response: OperationOutcome) {
+    private func respond(
+        from machine: SimulatedMachine,
+        to id: RequestID,
+        with response: OperationOutcome
+    ) {
         self.observer?.didRespond(id, by: machine, self.relays.takeResponse(for: response))
     }
 }
@@ -481,38 +549,39 @@ struct ForwardedPayloadStore {
 
     mutating func storeResponse(_ response: OperationOutcome) -> [UInt8] {
         self.responses[self.next] = response
-        return self.nextTicket()
+        return self.nextPayloadID()
     }
 
     mutating func storeOperation(_ operation: DynamoAPI.Operation) -> [UInt8] {
         self.operations[self.next] = operation
-        return self.nextTicket()
+        return self.nextPayloadID()
     }
 
     mutating func takeResponse(for response: OperationOutcome) -> OperationOutcome {
-        guard case .relayed(_, _, let body) = response, let ticket = Self.decodeTicket(body) else {
+        guard case .relayed(_, _, let body) = response, let ticket = Self.decodePayloadID(body)
+        else {
             return response
         }
         return self.responses.removeValue(forKey: ticket) ?? response
     }
 
-    mutating func takeOperation(ticket request: [UInt8]) -> DynamoAPI.Operation? {
-        Self.decodeTicket(request).flatMap { self.operations.removeValue(forKey: $0) }
+    mutating func takeOperation(payloadID request: [UInt8]) -> DynamoAPI.Operation? {
+        Self.decodePayloadID(request).flatMap { self.operations.removeValue(forKey: $0) }
     }
 
-    private mutating func nextTicket() -> [UInt8] {
+    private mutating func nextPayloadID() -> [UInt8] {
         var writer = ByteWriter(reserving: 8)
         writer.writeU64(self.next)
         self.next += 1
         return writer.bytes
     }
 
-    private static func decodeTicket(_ bytes: [UInt8]) -> UInt64? {
+    private static func decodePayloadID(_ bytes: [UInt8]) -> UInt64? {
         var reader = ByteReader(bytes)
         return try? reader.readU64()
     }
 }
 
-extension Event {
+extension NodeEvent {
     fileprivate var isTick: Bool { if case .tick = self { true } else { false } }
 }

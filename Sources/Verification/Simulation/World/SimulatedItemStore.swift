@@ -26,7 +26,7 @@ final class SimulatedItemStore: ItemStore {
 
     func commit(turn: UInt64) throws(StoreError) {
         try self.live.commit(turn: turn)
-        if self.random.chance(1, outOf: self.commitsPerFlush) { self.live.flush() }
+        if self.random.randomBool(1, outOf: self.commitsPerFlush) { self.live.flush() }
     }
 
     func lastFlushedCommit() -> UInt64 { self.live.lastFlushedCommit() }
@@ -129,18 +129,21 @@ final class SimulatedItemStore: ItemStore {
         return true
     }
 
-    private func throwIfCorrupt(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]?) throws(StoreError) {
-        for record in self.corruptRecords where Self.isRecord(record, in: space, from: from, to: to) {
+    private func throwIfCorrupt(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]?)
+        throws(StoreError)
+    {
+        for record in self.corruptRecords
+        where Self.isRecordInKeyRange(record, in: space, from: from, to: to) {
             throw .corrupt("a record fails its checksum")
         }
     }
 
     /// Marks overwritten records as intact.
     private func clearCorruption(_ space: StoreKeyspace, from: [UInt8], to: [UInt8]) {
-        self.corruptRecords.removeAll { Self.isRecord($0, in: space, from: from, to: to) }
+        self.corruptRecords.removeAll { Self.isRecordInKeyRange($0, in: space, from: from, to: to) }
     }
 
-    private static func isRecord(
+    private static func isRecordInKeyRange(
         _ record: CorruptRecord,
         in space: StoreKeyspace,
         from: [UInt8],

@@ -27,11 +27,13 @@ struct SimulatedKinesis {
     private var last: [String: [[UInt8]: UInt64]] = [:]
     fileprivate var violation: String?
 
-    func makeResponse(to changes: [StreamedChange], using random: inout SplitMix64) -> FunctionResponse {
+    func makeResponse(to changes: [StreamedChange], using random: inout SplitMix64)
+        -> FunctionResponse
+    {
         let (draw, index) = (random.next(below: 20), random.nextInt(below: changes.count))
         let isRejected = changes.contains {
             var own = SplitMix64(seed: $0.sequence)
-            return own.chance(1, outOf: self.rejectsOneOf)
+            return own.randomBool(1, outOf: self.rejectsOneOf)
         }
         if draw == 0 { return .failed("Kinesis is unavailable") }
         if isRejected || changes.count > Self.batchMax { return .rejected("too large") }
@@ -39,11 +41,15 @@ struct SimulatedKinesis {
     }
 
     /// Records the end of a call, checking the order only if its node still waits for the response.
-    mutating func recordResponse(_ response: FunctionResponse, to changes: [StreamedChange], isAwaited: Bool) {
-        if case .rejected = response, changes.count == 1 { _ = self.markFinished(changes[0]) }
+    mutating func recordResponse(
+        _ response: FunctionResponse,
+        to changes: [StreamedChange],
+        isAwaited: Bool
+    ) {
+        if case .rejected = response, changes.count == 1 { _ = self.markChangeFinished(changes[0]) }
         guard case .done(let failures, _) = response else { return }
         for change in changes.prefix(while: { !failures.contains($0.sequence) }) {
-            guard self.markFinished(change), isAwaited else { continue }
+            guard self.markChangeFinished(change), isAwaited else { continue }
             let last = self.last[change.region, default: [:]]
                 .updateValue(change.sequence, forKey: change.key.bytes)
             guard let last, last > change.sequence, self.violation == nil else { continue }
@@ -52,8 +58,12 @@ struct SimulatedKinesis {
         }
     }
 
-    private mutating func markFinished(_ change: StreamedChange) -> Bool {
-        let id = ChangeID(region: change.region, sequence: change.sequence, timestamp: change.timestamp)
+    private mutating func markChangeFinished(_ change: StreamedChange) -> Bool {
+        let id = ChangeID(
+            region: change.region,
+            sequence: change.sequence,
+            timestamp: change.timestamp
+        )
         return self.finished.insert(id).inserted
     }
 }
@@ -66,11 +76,19 @@ extension SimulationRun {
         let machine = self.world.machines(in: region)[0]
         let enable = TableOptionOperation.changeKinesis(.enable(nil), table: table, stream: "k")
         self.sendUntilSuccess(.table(.option(enable)), in: region)
-        let isActive = self.waitOrFail(within: .seconds(30), message: "Kinesis stays ENABLING in \(name)") {
+        let isActive = self.waitOrFail(
+            within: .seconds(30),
+            message: "Kinesis stays ENABLING in \(name)"
+        ) {
             machine.process?.loop.node.table(named: table)?.options.kinesis.first?.status == .active
         }
-        guard isActive, let stream = machine.process?.loop.node.reporter.stream(of: table) else { return }
-        self.sendUntilSuccess(.table(.option(.putPolicy(stream, text: name, expected: nil))), in: region)
+        guard isActive, let stream = machine.process?.loop.node.reporter.streamARN(of: table) else {
+            return
+        }
+        self.sendUntilSuccess(
+            .table(.option(.putPolicy(stream, text: name, expected: nil))),
+            in: region
+        )
         self.world.functions.kinesis.rejectsOneOf = share
         self.world.functions.kinesis.tables[name] =
             machine.process?.loop.node.table(named: table)?.id
@@ -95,8 +113,12 @@ extension SimulatedCluster {
         guard !process.loop.node.hasWaitingTriggers else {
             return "the Kinesis destination on \(self.nodeName(machine.index)) stays blocked"
         }
-        for partition in process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table) {
-            for record in (try? process.loop.node.inspector.streamedChanges(partition))?.records ?? [] {
+        for partition in process.loop.node.reporter.partitionsWithWrites(
+            of: WorkloadRequestBuilder.table
+        ) {
+            for record in (try? process.loop.node.inspector.streamedChanges(partition))?.records
+                ?? []
+            {
                 let sequence = record.position.number
                 let id = SimulatedKinesis.ChangeID(
                     region: region,

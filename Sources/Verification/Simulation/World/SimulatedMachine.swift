@@ -47,7 +47,7 @@ public final class SimulatedMachine {
     /// A turn waits for its sync; nothing else happens in the process meanwhile.
     @exclusivity(unchecked) var isSyncing = false
     /// The events that arrived since the last turn.
-    @exclusivity(unchecked) var inbox = Deque<Event>()
+    @exclusivity(unchecked) var inbox = Deque<NodeEvent>()
     @exclusivity(unchecked) var isTurnPlanned = false
     /// The time of the next tick; queued ticks for other times are obsolete.
     @exclusivity(unchecked) var tickAt: Instant = .distantFuture

@@ -60,7 +60,9 @@ final class SimulatedSegmentFiles: SegmentFiles {
 
     init(losesPower: Bool) { self.losesPower = losesPower }
 
-    private func fileIndex(_ number: UInt64) -> Int? { self.files.lastIndex { $0.number == number } }
+    private func fileIndex(_ number: UInt64) -> Int? {
+        self.files.lastIndex { $0.number == number }
+    }
 
     // MARK: Segments
 
@@ -125,13 +127,14 @@ final class SimulatedSegmentFiles: SegmentFiles {
     ///
     /// The point is often about the same for all sectors, but a disk may write in any order.
     func simulatePowerLoss(using random: inout SplitMix64) {
-        let isOrdered = random.chance(1, outOf: 2)
+        let isOrdered = random.randomBool(1, outOf: 2)
         let kept = random.next(below: UInt64(self.unsynced.count + 1))
         var times: [Sector: UInt64] = [:]
         func time(of sector: Sector) -> UInt64 {
             if let known = times[sector] { return known }
             let time =
-                isOrdered ? kept + random.next(below: 2) : random.next(below: UInt64(self.unsynced.count + 1))
+                isOrdered
+                ? kept + random.next(below: 2) : random.next(below: UInt64(self.unsynced.count + 1))
             times[sector] = time
             return time
         }

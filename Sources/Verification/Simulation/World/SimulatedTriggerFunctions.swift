@@ -78,9 +78,12 @@ struct SimulatedTriggerFunctions {
             return self.scheduleCall(begun)
         }
         if self.isFiltered,
-            let wrong = changes.first(where: { !FilteredTriggerFixture.matchesFilter(sequence: $0.sequence) })
+            let wrong = changes.first(where: {
+                !FilteredTriggerFixture.matchesFilter(sequence: $0.sequence)
+            })
         {
-            self.violation = self.violation ?? "a function got change \(wrong.sequence) despite its filter"
+            self.violation =
+                self.violation ?? "a function got change \(wrong.sequence) despite its filter"
         }
         var response = FunctionResponse.done(failures: [], state: nil)
         switch self.random.next(below: 20) {
@@ -108,17 +111,24 @@ struct SimulatedTriggerFunctions {
     private mutating func scheduleCall(_ begun: Call) -> (place: Int, delay: Nanoseconds) {
         let index = self.free.popLast() ?? self.calls.count
         if index == self.calls.count { self.calls.append(begun) } else { self.calls[index] = begun }
-        let isSlow = self.random.chance(1, outOf: 20)
+        let isSlow = self.random.randomBool(1, outOf: 20)
         return (index, self.random.next(below: isSlow ? .seconds(1) : .milliseconds(10)))
     }
 
     /// Counts the changes in a discarded batch's record as delivered.
-    private mutating func recordDiscardedBatch(_ batch: AbandonedBatch, call: LambdaInvocation) {
-        if call.function != FilteredTriggerFixture.destination || batch.payload.count != batch.count {
-            self.violation = self.violation ?? "\(call.function) got a wrong record of a discarded batch"
+    private mutating func recordDiscardedBatch(
+        _ batch: DiscardedTriggerBatch,
+        call: LambdaInvocation
+    ) {
+        if call.function != FilteredTriggerFixture.destination || batch.payload.count != batch.count
+        {
+            self.violation =
+                self.violation ?? "\(call.function) got a wrong record of a discarded batch"
         }
         let shard = Shard(region: call.source.region, partition: batch.shard.partition)
-        self.processed[shard, default: ShardProgress()].sequences.formUnion(batch.payload.map(\.sequence))
+        self.processed[shard, default: ShardProgress()].sequences.formUnion(
+            batch.payload.map(\.sequence)
+        )
     }
 
     /// Checks that leaders call in term order, on which the order of redelivered changes depends.
@@ -140,7 +150,7 @@ struct SimulatedTriggerFunctions {
     private func isPoisonRecord(_ change: StreamedChange) -> Bool {
         guard let share = self.poisonsOneOf else { return false }
         var random = SplitMix64(seed: change.sequence)
-        return random.chance(1, outOf: share)
+        return random.randomBool(1, outOf: share)
     }
 
     /// Marks one call, or all of a machine's calls, as abandoned while the function keeps running.
@@ -157,7 +167,11 @@ struct SimulatedTriggerFunctions {
         self.calls[index] = nil
         self.free.append(index)
         if call.isKinesis {
-            self.kinesis.recordResponse(call.response, to: call.changes, isAwaited: !call.isAbandoned)
+            self.kinesis.recordResponse(
+                call.response,
+                to: call.changes,
+                isAwaited: !call.isAbandoned
+            )
         } else if case .done(let failures, _) = call.response {
             self.recordProcessed(call.changes.prefix { !failures.contains($0.sequence) }, of: call)
         }
@@ -191,7 +205,9 @@ struct SimulatedTriggerFunctions {
 
 extension SimulatedCluster {
     /// Reports a stream record that the trigger's function has not processed.
-    func findTriggerViolation(builder forms: WorkloadRequestBuilder, on machine: SimulatedMachine) -> String? {
+    func findTriggerViolation(builder forms: WorkloadRequestBuilder, on machine: SimulatedMachine)
+        -> String?
+    {
         if let fault = self.functions.violation { return fault }
         guard let process = machine.process, !machine.disk.isCorrupt,
             process.loop.node.reporter.hasTriggers(WorkloadRequestBuilder.table)
@@ -205,8 +221,12 @@ extension SimulatedCluster {
             return "\(self.nodeName(machine.index)) has lost the tags of its mapping"
         }
         let region = process.loop.node.settings.regionName
-        for partition in process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table) {
-            guard let streamed = try? process.loop.node.inspector.streamedChanges(partition) else { continue }
+        for partition in process.loop.node.reporter.partitionsWithWrites(
+            of: WorkloadRequestBuilder.table
+        ) {
+            guard let streamed = try? process.loop.node.inspector.streamedChanges(partition) else {
+                continue
+            }
             let shard = SimulatedTriggerFunctions.Shard(
                 region: region,
                 partition: UInt32(truncatingIfNeeded: partition.number)
@@ -215,7 +235,7 @@ extension SimulatedCluster {
                 !self.functions.hasProcessed($0.position.number, of: shard)
             }
             guard let missed else { continue }
-            let name = forms.historyKey(stored: missed.key.bytes)
+            let name = forms.keyTextForHistory(stored: missed.key.bytes)
             return "the stream's function in \(region) did not receive "
                 + "\(String(decoding: name, as: UTF8.self)) of \(missed.position.number)"
         }

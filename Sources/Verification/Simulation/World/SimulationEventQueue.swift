@@ -28,7 +28,7 @@ struct SimulationEventQueue: ~Copyable {
         /// Sequence × 256 + kind.
         var order: UInt64
         var number: UInt32
-        /// The ``Machine/processEpoch`` for which the event was scheduled, if it belongs to a
+        /// The ``SimulatedMachine/processEpoch`` of the event, if it belongs to a
         /// process.
         var processEpoch: UInt32
 
@@ -52,7 +52,12 @@ struct SimulationEventQueue: ~Copyable {
     /// The time of the entry that was removed last.
     private var now: UInt64 = 0
 
-    mutating func schedule(_ kind: Kind, _ number: Int, epoch processEpoch: UInt32 = 0, at instant: Instant) {
+    mutating func schedule(
+        _ kind: Kind,
+        _ number: Int,
+        epoch processEpoch: UInt32 = 0,
+        at instant: Instant
+    ) {
         self.sequence += 1
         let entry = Entry(
             at: instant.nanoseconds,

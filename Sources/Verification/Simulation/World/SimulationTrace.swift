@@ -50,7 +50,9 @@ public struct SimulationTrace {
         text: String
     ) {
         let peer = kind == .dialled || kind == .broken ? Int(detail) : nil
-        self.emitLine(.init(at: now, node: node, peer: peer, kind: kind, detail: detail, text: text))
+        self.emitLine(
+            .init(at: now, node: node, peer: peer, kind: kind, detail: detail, text: text)
+        )
     }
 
     @inline(never)

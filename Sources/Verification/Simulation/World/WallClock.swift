@@ -11,7 +11,7 @@ public struct WallClock {
     private var since: Instant
     /// The unit to which readings are rounded down.
     private let resolution: UInt64
-    /// See ``World/offlineTime``.
+    /// See ``SimulatedCluster/offlineTime``.
     var offlineTime: Nanoseconds = 0
 
     init(_ setting: ClusterPlan.ClockSetting, since: Instant, resolution: Nanoseconds) {
@@ -27,7 +27,7 @@ public struct WallClock {
     }
 
     /// Steps the clock, which keeps its rate and what it has gained by it.
-    mutating func step(toOffset offset: Int64) { self.offset = offset }
+    mutating func jumpClock(toOffset offset: Int64) { self.offset = offset }
 
     public func time(at instant: Instant) -> WallTime {
         var time = Int64(Self.epoch + self.offlineTime + instant.nanoseconds) + self.offset

@@ -17,7 +17,7 @@ import Testing
 
     /// Of `atoll sim --seed 1120 --for 20s`: a region's former cursor was taken for its new one, so
     /// that it was never filled; a confirmation of another region's change of the same generation
-    /// was taken for one of the own; and a copy that was behind made a removed table anew.
+    /// was taken for one of the own; and a copy that was behind recreated a removed table.
     @Test("it is filled again, and is gone where it was removed", arguments: [1, 2, 3, 4, 5, 6])
     func rejoins(seed: UInt64) {
         let report = Self.report(seed, [.rejoin, .regionCut])
@@ -37,7 +37,13 @@ import Testing
         given.faults = .kinds([.rejoin, .replication])
         let regions = Array(ClusterPlan.regionNames.prefix(3))
         given.plan = ClusterPlan(name: "3x3", regions: regions, nodesPerRegion: 3)
-        let report = Simulator.run(ScenarioGenerator.makeScenario(seed: 55, overrides: given), SimulationOptions())
-        #expect(report.isHistoryChecked && report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
+        let report = Simulator.run(
+            ScenarioGenerator.makeScenario(seed: 55, overrides: given),
+            SimulationOptions()
+        )
+        #expect(
+            report.isHistoryChecked && report.isGood,
+            "\(report.failures) \(report.inconclusiveReasons)"
+        )
     }
 }

@@ -106,7 +106,7 @@ struct CSVColumn {
     /// `mayGroup` is true if the rest of the file suggests that a point groups thousands.
     /// `isFromConsole` is true for an export of the DynamoDB console.
     func inferredType(mayGroup: Bool, isFromConsole: Bool) -> (type: ColumnType, warning: String?) {
-        let name = Escape.terminal(self.name, max: 40)
+        let name = TextEscaper.escapeForTerminal(self.name, max: 40)
         let hasOnlyDocuments = self.documents == self.values
         if let declared = self.declared {
             let type = ColumnType(console: declared)
@@ -149,7 +149,8 @@ struct CSVColumn {
 
     private static func suggestFix(for text: CSVRecordReader.Field) -> String? {
         if CSVValue.isNullMarker(text) {
-            return "if that is a missing value: --null " + Escape.shell(String(utf8: text))
+            return "if that is a missing value: --null "
+                + TextEscaper.quoteForShell(String(utf8: text))
         }
         if CSVValue.isEscapedFormula(text) {
             return "to remove the apostrophe: --unescape-formulas"

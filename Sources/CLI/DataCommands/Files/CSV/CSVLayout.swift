@@ -110,7 +110,8 @@ struct CSVLayout {
 
     // MARK: Dialect
 
-    private static func detectDialect(of input: ImportInput, options: CSVOptions) throws(ClusterError)
+    private static func detectDialect(of input: ImportInput, options: CSVOptions)
+        throws(ClusterError)
         -> CSVRecordReader.Dialect
     {
         let start = try InputStream(input).next() ?? []
@@ -155,7 +156,7 @@ struct CSVLayout {
             return counts.count > 1 && counts.allSatisfy { $0 > 0 && $0 == counts[0] }
         }
         guard let candidate else { return }
-        let word = candidate == 0x09 ? "tab" : Escape.shell(String(utf8: [candidate]))
+        let word = candidate == 0x09 ? "tab" : TextEscaper.quoteForShell(String(utf8: [candidate]))
         self.warnings.append(
             "the file is read as one column; if it has more: --delimiter \(word), and "
                 + "--skip-rows N for a title"
@@ -193,7 +194,7 @@ struct CSVLayout {
     // MARK: Titles
 
     /// Returns the index of the first row that is about as wide as the table.
-    private static func firstFullRow(in rows: [Record]) -> Int? {
+    private static func firstFullWidthRowIndex(in rows: [Record]) -> Int? {
         let count = self.mostCommonFieldCount(in: rows).fields
         let width = rows.filter { $0.fields.count == count }.map(\.width).max() ?? 0
         return rows.firstIndex {
@@ -203,14 +204,15 @@ struct CSVLayout {
 
     /// Returns the number of title rows above the header, or nil without evidence of any.
     private static func titleRowCount(in rows: [Record]) -> Int? {
-        guard let index = self.firstFullRow(in: rows), index > 0 else { return nil }
+        guard let index = self.firstFullWidthRowIndex(in: rows), index > 0 else { return nil }
         let (title, header, data) = (rows[0], rows[index], rows[(index + 1)...])
         let isApart = header.line > rows[index - 1].line + 1 && data.first?.line == header.line + 1
         let isPhrase =
             title.text.first == 0x23 || title.width == 1 && title.fields[0].contains(0x20)
         // Columns may be named after years, but only below an unmistakable title.
         guard !header.fields.contains(where: CSVValue.isUnlikelyColumnName) else {
-            return isPhrase && isApart && !CSVValue.isUnlikelyColumnName(header.fields[0]) ? index : nil
+            return isPhrase && isApart && !CSVValue.isUnlikelyColumnName(header.fields[0])
+                ? index : nil
         }
         let hasDataBelow = data.first?.fields.contains(where: CSVValue.isUnlikelyColumnName) == true
         let isNarrow = title.width * 2 <= header.width || title.fields.count < header.width
@@ -219,7 +221,7 @@ struct CSVLayout {
 
     /// Returns the number of title rows, and adds a warning about them.
     private mutating func skipTitleRows(in rows: [Record]) -> Int {
-        guard let index = Self.firstFullRow(in: rows), index > 0 else { return 0 }
+        guard let index = Self.firstFullWidthRowIndex(in: rows), index > 0 else { return 0 }
         let (title, line) = (CSVValue.quoted(rows[0].fields.first ?? []), rows[index].line)
         guard let count = Self.titleRowCount(in: rows) else {
             self.warnings.append(

@@ -55,7 +55,9 @@ public struct CSVOptions: Sendable {
             "--decimal",
             ["point": UInt8.point, "comma": .comma, ".": .point, ",": .comma]
         )
-        self.nulls = (command.optionValue("--null") ?? "").utf8.split(separator: .comma).map(Array.init)
+        self.nulls = (command.optionValue("--null") ?? "").utf8.split(separator: .comma).map(
+            Array.init
+        )
         self.unescapesFormulas = command.hasOption("--unescape-formulas")
     }
 }

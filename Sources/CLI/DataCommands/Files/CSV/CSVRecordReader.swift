@@ -24,7 +24,7 @@ final class CSVRecordReader {
         var line: Int
         /// The record as the file has it, with its line ending.
         var text: Field = []
-        /// At most one more than ``CSVRecords/columnsMax``.
+        /// At most one more than ``CSVRecordReader/columnsMax``.
         var fields: [Field] = []
         var quotedFields = 0
         /// Whether a quoted field contains a quote, a delimiter or a line break.
@@ -65,7 +65,7 @@ final class CSVRecordReader {
                     let hint = "Check that this is a CSV file, or set --format."
                     throw self.stream.makeError("a row is over 16 MiB", line: self.line, hint: hint)
                 }
-                try self.readMore()
+                try self.fillBuffer()
                 continue
             }
             record.text = self.bytes[self.start..<end]
@@ -79,7 +79,7 @@ final class CSVRecordReader {
     }
 
     /// Doubles the unread bytes, so that parsing a long record again takes linear time in all.
-    private func readMore() throws(ClusterError) {
+    private func fillBuffer() throws(ClusterError) {
         self.bytes = Array(self.bytes[self.start...])
         self.start = 0
         let wanted = min(2 * self.bytes.count, Self.recordBytesMax)
@@ -129,7 +129,9 @@ final class CSVRecordReader {
                 guard let quoted, index < bytes.count,
                     bytes[index] == dialect.delimiter || self.isLineEnd(bytes[index])
                 else {
-                    record.failure = RowRejection("unbalanced quote; if quotes are text: --quote none")
+                    record.failure = RowRejection(
+                        "unbalanced quote; if quotes are text: --quote none"
+                    )
                     return self.endOfLine(from: begin)
                 }
                 field = quoted

@@ -11,7 +11,7 @@ final class CSVSource: ImportSource {
     let format = FileFormat.csv
     let options: CSVOptions
     private(set) var warnings: [String]
-    private(set) var relations: [Relation] = []
+    private(set) var relations: [SourceRelation] = []
     private let input: ImportInput
     private let layout: CSVLayout
     private var columns: [CSVColumn] = []
@@ -27,15 +27,19 @@ final class CSVSource: ImportSource {
         self.columns = try self.columnsFromHeader()
         try self.scanColumnValues()
         let key = try ImportRowSample(self, names: self.columns.map(\.name)).key
-        self.relations = [Relation(name: Relation.rows, columns: self.inferColumnTypes(), key: key)]
+        self.relations = [
+            SourceRelation(name: SourceRelation.rows, columns: self.inferColumnTypes(), key: key)
+        ]
     }
 
-    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+    func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError) {
         let records = CSVRecordReader(self.input, self.layout.dialect)
         while let record = try records.next() {
             guard self.isDataRow(record), !self.isRepeatedHeader(record) else { continue }
-            let cells = self.rejectionReason(for: record).map { .failure($0) } ?? self.makeCells(from: record)
-            guard try take(Row(line: record.line, cells: cells)) else { return }
+            let cells =
+                self.rejectionReason(for: record).map { .failure($0) }
+                ?? self.makeCells(from: record)
+            guard try take(SourceRow(line: record.line, cells: cells)) else { return }
         }
     }
 
@@ -102,7 +106,10 @@ final class CSVSource: ImportSource {
                 record.looksLikeSeveralRows(columns: columns.count, delimiter: dialect.delimiter)
             {
                 let fix = "if quotes are text: --quote none"
-                warnOnce(.quote, "a quote in line \(line) encloses lines that look like rows; \(fix)")
+                warnOnce(
+                    .quote,
+                    "a quote in line \(line) encloses lines that look like rows; \(fix)"
+                )
             }
             let mayBePadded =
                 options.trimsSpaces == nil && !dialect.trimsSpaces && record.quotedFields == 0
@@ -111,13 +118,16 @@ final class CSVSource: ImportSource {
                 columns[index].observeValue(field, line: line, decimal: options.decimal)
                 guard mayBePadded, field.first == 0x20 || field.last == 0x20 else { continue }
                 let fix = "to trim fields: --spaces trim"
-                warnOnce(.spaces, "\(CSVValue.quoted(field)) in line \(line) has outer spaces; \(fix)")
+                warnOnce(
+                    .spaces,
+                    "\(CSVValue.quoted(field)) in line \(line) has outer spaces; \(fix)"
+                )
             }
         }
         self.columns = columns
     }
 
-    private func inferColumnTypes() -> [Relation.Column] {
+    private func inferColumnTypes() -> [SourceRelation.Column] {
         // Spreadsheets write semicolons in the locales whose decimal separator is a comma.
         let hasSemicolons = self.layout.dialect.delimiter == 0x3B
         let mayGroup =
@@ -134,7 +144,9 @@ final class CSVSource: ImportSource {
             let rest = DisplayFormat.pluralize(warnings.count - Self.typeWarningsMax, "more column")
             self.warnings.append("similar warnings are omitted for \(rest)")
         }
-        return zip(self.columns, verdicts).map { Relation.Column(name: $0.name, type: $1.type) }
+        return zip(self.columns, verdicts).map {
+            SourceRelation.Column(name: $0.name, type: $1.type)
+        }
     }
 
     // MARK: Rows
@@ -167,7 +179,8 @@ final class CSVSource: ImportSource {
             let model = self.options.hasHeader ? "the header" : "the first row"
             return RowRejection(
                 "expected \(DisplayFormat.pluralize(expected, "field")), as in \(model)",
-                found: count > CSVRecordReader.columnsMax ? "over \(CSVRecordReader.columnsMax)" : "\(count)"
+                found: count > CSVRecordReader.columnsMax
+                    ? "over \(CSVRecordReader.columnsMax)" : "\(count)"
             )
         }
         return record.invalidUTF8 == nil ? nil : RowRejection("not valid UTF-8; set --encoding")
@@ -184,8 +197,10 @@ final class CSVSource: ImportSource {
             ? nil : self.unescapeFormula(field)
     }
 
-    private func makeCells(from record: CSVRecordReader.Record) -> Result<Row.Cells, RowRejection> {
-        var cells: Row.Cells = []
+    private func makeCells(from record: CSVRecordReader.Record) -> Result<
+        SourceRow.Cells, RowRejection
+    > {
+        var cells: SourceRow.Cells = []
         for (column, field) in zip(self.columns, record.fields) {
             guard let field = self.nonNullValue(of: field) else { continue }
             var value = AttributeValue.string(Array(field))
@@ -193,7 +208,9 @@ final class CSVSource: ImportSource {
                 value = .null
             } else if column.declared == .binarySet {
                 guard let set = Self.parseBinarySet(field) else {
-                    return .failure(RowRejection("not a set of base64", found: CSVValue.quoted(field)))
+                    return .failure(
+                        RowRejection("not a set of base64", found: CSVValue.quoted(field))
+                    )
                 }
                 value = set
             }
@@ -206,7 +223,8 @@ final class CSVSource: ImportSource {
         guard case .stringSet(let texts) = CSVValue.parseConsoleDocument(field) else { return nil }
         var members: Set<[UInt8]> = []
         for text in texts {
-            guard case .binary(let bytes) = try? ColumnType.binary.convertValue(.string(text)) else {
+            guard case .binary(let bytes) = try? ColumnType.binary.convertValue(.string(text))
+            else {
                 return nil
             }
             members.insert(bytes)

@@ -9,7 +9,7 @@ enum CSVValue {
 
     /// Returns a field in quotes, for a message.
     static func quoted(_ field: Field) -> String {
-        "\"" + Escape.terminal(String(utf8: field.prefix(200)), max: 40) + "\""
+        "\"" + TextEscaper.escapeForTerminal(String(utf8: field.prefix(200)), max: 40) + "\""
     }
 
     static func trimmed(_ field: Field) -> Field {
@@ -103,7 +103,8 @@ enum CSVValue {
         if let json = try? JSONValue(parsing: Array(field)) {
             // The request parser ignores unknown members, which would drop data here.
             let values = json.array ?? json.members?.map(\.value) ?? []
-            return values.allSatisfy(self.isDynamoDBJSON) ? decodeAttribute(isList ? "L" : "M", field) : nil
+            return values.allSatisfy(self.isDynamoDBJSON)
+                ? decodeAttribute(isList ? "L" : "M", field) : nil
         }
         let list = [0x5B] + Array(field.dropFirst().dropLast()) + [0x5D]
         guard !isList, let members = (try? JSONValue(parsing: list))?.array else { return nil }

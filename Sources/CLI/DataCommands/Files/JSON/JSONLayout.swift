@@ -7,7 +7,7 @@ import UserText
 ///
 /// A document is a top-level value, or an element of a top-level array.
 struct JSONLayout {
-    enum Shape: Equatable {
+    enum DocumentShape: Equatable {
         /// Each document is a record: an item, or one request or response that holds an item.
         case records
         /// Each document is a request or response of the DynamoDB API, or a Workbench model.
@@ -36,7 +36,7 @@ struct JSONLayout {
         """.split(separator: " ").map(String.init)
     )
 
-    var shape = Shape.records
+    var shape = DocumentShape.records
     /// Whether each line is a record, so that an invalid line does not end the file.
     var isLines = true
     /// Whether `--from .` has declared each document an item.
@@ -74,7 +74,7 @@ struct JSONLayout {
         self.isLines = self.shape == .records && !isArray && Self.isJSONLines(input)
     }
 
-    private static func detectShape(of first: JSONValue) -> Shape {
+    private static func detectShape(of first: JSONValue) -> DocumentShape {
         let members = (first.members ?? []).filter { !self.metadata.contains($0.name) }
         let heads = members.compactMap { $0.value.array?.first }
         if !heads.isEmpty, members.allSatisfy({ $0.value.array != nil }),
@@ -95,7 +95,9 @@ struct JSONLayout {
         return isEnvelope && !first.isTypedItem ? .envelopes : .records
     }
 
-    private static func rejectNonItemExportFile(_ first: JSONValue, name: String) throws(ClusterError) {
+    private static func rejectNonItemExportFile(_ first: JSONValue, name: String)
+        throws(ClusterError)
+    {
         if first["Metadata"]?["WriteTimestampMicros"] != nil, first["Keys"] != nil {
             throw ClusterError(
                 "\(name) is an incremental export, which holds changes and not items",
@@ -121,7 +123,9 @@ struct JSONLayout {
         func collectListPaths(_ object: JSONValue, _ path: [String]) {
             for member in object.members ?? [] {
                 let (count, path) = (lists.count, path + [member.name])
-                if Self.isPaginationField(member.name), member.name.lowercased() != "results" { continue }
+                if Self.isPaginationField(member.name), member.name.lowercased() != "results" {
+                    continue
+                }
                 if member.value.array?.first?.members != nil {
                     lists.append(path)
                 } else if path.count < 3 {
@@ -146,13 +150,14 @@ struct JSONLayout {
         } else if isWrapper, isAlone {
             throw ClusterError(
                 "\(name) has several lists of objects: \(names)",
-                hint: "Choose one, such as --from \(Escape.shell(path)), or import the outer "
+                hint:
+                    "Choose one, such as --from \(TextEscaper.quoteForShell(path)), or import the outer "
                     + "object as one item: --from ."
             )
         } else if isAlone {
             self.warnings = [
                 "the file is read as one item; to import the objects in \(names) instead: "
-                    + "--from \(Escape.shell(path))"
+                    + "--from \(TextEscaper.quoteForShell(path))"
             ]
         }
     }
@@ -177,7 +182,9 @@ struct JSONLayout {
 
     /// Quotes the first names for a message.
     static func formatNameList(_ names: [String]) -> String {
-        names.prefix(10).map { "\"\(Escape.terminal($0, max: 60))\"" }.joined(separator: ", ")
+        names.prefix(10).map { "\"\(TextEscaper.escapeForTerminal($0, max: 60))\"" }.joined(
+            separator: ", "
+        )
             + (names.count > 10 ? " and more" : "")
     }
 
@@ -204,7 +211,9 @@ struct JSONLayout {
                     while self.hasRoom, let name = try self.scanner.nextName() {
                         self.keptBytes += name.utf8.count + 64
                         let isModel = depth == 0 && name == "DataModel"
-                        members.append(.init(name, self.sampleNextValue(depth: depth + 1, keepsAll: isModel)))
+                        members.append(
+                            .init(name, self.sampleNextValue(depth: depth + 1, keepsAll: isModel))
+                        )
                     }
                 } else if try self.scanner.consume("[") {
                     while self.hasRoom, try self.scanner.nextElement() {

@@ -15,7 +15,7 @@ struct JSONRecord {
 
     init(item: Result<JSONValue, RowRejection>) { self.item = item }
 
-    /// Unwraps a value; `isDynamoDBJSON` tells whether the file is DynamoDB JSON, if that is known.
+    /// Unwraps a value; `isTyped` tells whether the file is DynamoDB JSON, if that is known.
     init(_ value: JSONValue, isTyped: Bool?) {
         self.item = .success(value)
         var request = value
@@ -27,7 +27,9 @@ struct JSONRecord {
                 body["Key"] != nil
             {
                 self.table = body["TableName"]?.string
-                self.item = .failure(RowRejection("\(name) is not applied: an import only puts items"))
+                self.item = .failure(
+                    RowRejection("\(name) is not applied: an import only puts items")
+                )
                 return
             }
         }

@@ -5,7 +5,7 @@ import JSON
 final class JSONRecordWalker {
     enum Event {
         /// The text of a record, with its table if the enclosing document names one.
-        case record(JSONScanner.Fragment, table: String?)
+        case record(JSONScanner.UnparsedValue, table: String?)
         /// A document that holds no records where the layout expects them.
         case rejection(RowRejection, line: Int)
         case ignoredMember(String)
@@ -78,10 +78,17 @@ final class JSONRecordWalker {
         switch self.layout.shape {
         case .member(let path):
             if try self.readRecords(atPath: path[...]) { return }
-            try self.emit(.rejection(RowRejection("no member \(JSONLayout.formatNameList([path]))"), line: line))
+            try self.emit(
+                .rejection(
+                    RowRejection("no member \(JSONLayout.formatNameList([path]))"),
+                    line: line
+                )
+            )
         case .envelopes:
             if try self.readEnvelope() { return }
-            try self.emit(.rejection(RowRejection("not a request or response with items"), line: line))
+            try self.emit(
+                .rejection(RowRejection("not a request or response with items"), line: line)
+            )
         default: try self.readTables()
         }
     }
@@ -176,7 +183,7 @@ final class JSONRecordWalker {
 
     /// Reads the items of a model's table or facet.
     ///
-    /// The name comes from the layout, because `InternedTable` may follow `TableData`.
+    /// The name comes from the layout, because `TableName` may follow `TableData`.
     private func readTableData(of table: String?, hasFacets: Bool) throws(ClusterError) {
         guard try self.enterObject() else { return }
         var table = table

@@ -4,7 +4,8 @@ import UserText
 
 /// Steps through JSON text of any size, and holds only one value in memory.
 ///
-/// The caller enters the outer objects and arrays, and takes each inner value as a ``Fragment``.
+/// The caller enters the outer objects and arrays, and takes each inner value as a
+/// ``UnparsedValue``.
 final class JSONScanner {
     /// The limit on the text of one item; indentation and type names can multiply its 400 KB.
     static let fragmentBytesMax = 16 << 20
@@ -12,7 +13,7 @@ final class JSONScanner {
     static let valuesMax = 500_000
 
     /// The unparsed text of one value or one line.
-    struct Fragment {
+    struct UnparsedValue {
         var bytes: [UInt8] = []
         let line: Int
         let column: Int
@@ -119,20 +120,20 @@ final class JSONScanner {
         }
     }
 
-    func validate(_ fragment: Fragment) throws(ClusterError) {
+    func validate(_ fragment: UnparsedValue) throws(ClusterError) {
         if let error = fragment.syntaxError {
             throw ClusterError(self.errorWithFilePosition(error, in: fragment))
         }
     }
 
     /// Returns the text of the next value, or of the rest of the line, without validating it.
-    func readFragment(isLine: Bool = false) throws(ClusterError) -> Fragment {
+    func readFragment(isLine: Bool = false) throws(ClusterError) -> UnparsedValue {
         guard let first = try self.peek(),
             isLine || first > " " && !",:]}/".unicodeScalars.contains(first)
         else {
             throw self.unexpectedByteError()
         }
-        var fragment = Fragment(line: self.line, column: self.column)
+        var fragment = UnparsedValue(line: self.line, column: self.column)
         var extent = ValueEndFinder(isLine: isLine, counter: self.counter)
         while !extent.isComplete, try self.fillBuffer() {
             let end = self.piece.withUnsafeBufferPointer { extent.scan($0, from: self.offset) }
@@ -203,7 +204,7 @@ final class JSONScanner {
     // MARK: Errors
 
     /// Translates an error in a fragment to its position in the file.
-    func errorWithFilePosition(_ error: JSONError, in fragment: Fragment) -> InputError {
+    func errorWithFilePosition(_ error: JSONError, in fragment: UnparsedValue) -> InputError {
         var located = InputError(self.name, error, in: fragment.bytes, firstLine: fragment.line)
         if located.position?.line == fragment.line {
             located.position?.column? += fragment.column - 1
@@ -221,11 +222,14 @@ final class JSONScanner {
         let rest = Array(self.piece[self.offset...].prefix(80))
         let error = JSONError(rest.isEmpty ? .unexpectedEnd : .unexpectedByte, at: 0)
         return ClusterError(
-            self.errorWithFilePosition(error, in: Fragment(bytes: rest, line: self.line, column: self.column))
+            self.errorWithFilePosition(
+                error,
+                in: UnparsedValue(bytes: rest, line: self.line, column: self.column)
+            )
         )
     }
 
-    private func valueTooLargeError(_ fragment: Fragment) -> ClusterError {
+    private func valueTooLargeError(_ fragment: UnparsedValue) -> ClusterError {
         // A missing bracket also makes a value endless; a cut in the last token is no error.
         if let error = fragment.syntaxError, error.offset < fragment.bytes.count - 16 {
             return ClusterError(self.errorWithFilePosition(error, in: fragment))

@@ -12,7 +12,7 @@ final class JSONSource: ImportSource {
     private static let namesMax = 11
 
     let format: FileFormat
-    private(set) var relations: [Relation] = []
+    private(set) var relations: [SourceRelation] = []
     private let input: ImportInput
     private let layout: JSONLayout
     private var notes: [String] = []
@@ -87,16 +87,17 @@ final class JSONSource: ImportSource {
         )
     }
 
-    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+    func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError) {
         let scanner = JSONScanner(self.input)
         var tables: [String] = []
         var isSelectedFound = false
-        let isAtEnd = try JSONRecordWalker.walk(scanner, layout: self.layout) { event throws(ClusterError) in
+        let isAtEnd = try JSONRecordWalker.walk(scanner, layout: self.layout) {
+            event throws(ClusterError) in
             switch event {
             case .warning(let text): if !self.notes.contains(text) { self.notes.append(text) }
             case .ignoredMember(let name): Self.appendUniqueName(name, to: &self.ignoredMembers)
             case .rejection(let rejection, let line):
-                return try take(Row(line: line, cells: .failure(rejection)))
+                return try take(SourceRow(line: line, cells: .failure(rejection)))
             case .record(let text, let outerTable):
                 let (cells, innerTable) = try self.parseCells(text, scanner: scanner)
                 if let table = outerTable ?? innerTable {
@@ -106,7 +107,7 @@ final class JSONSource: ImportSource {
                     }
                     (self.table, isSelectedFound) = (table, true)
                 }
-                return try take(Row(line: text.line, cells: cells))
+                return try take(SourceRow(line: text.line, cells: cells))
             }
             return true
         }
@@ -117,7 +118,8 @@ final class JSONSource: ImportSource {
         if names.count < self.namesMax, !names.contains(name) { names.append(name) }
     }
 
-    private func checkTableSelection(_ tables: [String], isSelectedFound: Bool) throws(ClusterError) {
+    private func checkTableSelection(_ tables: [String], isSelectedFound: Bool) throws(ClusterError)
+    {
         let names = JSONLayout.formatNameList(tables)
         if let wanted = self.layout.table, !isSelectedFound {
             throw ClusterError(
@@ -127,21 +129,24 @@ final class JSONSource: ImportSource {
         } else if self.layout.table == nil, tables.count > 1 {
             throw ClusterError(
                 "\(self.input.name) has items of several tables: \(names)",
-                hint: "Import one at a time, such as: --from \(Escape.shell(tables[0]))"
+                hint:
+                    "Import one at a time, such as: --from \(TextEscaper.quoteForShell(tables[0]))"
             )
         }
     }
 
     /// Parses and unwraps a record; invalid JSON is an error unless the file has one record a line.
     private static func parseRecord(
-        _ text: JSONScanner.Fragment,
+        _ text: JSONScanner.UnparsedValue,
         scanner: JSONScanner,
         layout: JSONLayout,
         isTyped: Bool?
     ) throws(ClusterError) -> JSONRecord {
         guard text.values <= JSONScanner.valuesMax else {
             if !layout.isLines { try scanner.validate(text) }
-            return JSONRecord(item: .failure(RowRejection("more than \(JSONScanner.valuesMax) values")))
+            return JSONRecord(
+                item: .failure(RowRejection("more than \(JSONScanner.valuesMax) values"))
+            )
         }
         do throws(JSONError) {
             let value = try JSONValue(parsing: text.bytes)
@@ -158,9 +163,9 @@ final class JSONSource: ImportSource {
     }
 
     private func parseCells(
-        _ text: JSONScanner.Fragment,
+        _ text: JSONScanner.UnparsedValue,
         scanner: JSONScanner
-    ) throws(ClusterError) -> (cells: Result<Row.Cells, RowRejection>, table: String?) {
+    ) throws(ClusterError) -> (cells: Result<SourceRow.Cells, RowRejection>, table: String?) {
         let isTyped = self.format == .dynamoDBJSON
         // The line of an export needs no tree.
         let start = #"{"Item":"#.utf8
@@ -170,13 +175,19 @@ final class JSONSource: ImportSource {
         {
             return (.success(Self.makeCells(from: item)), nil)
         }
-        let record = try Self.parseRecord(text, scanner: scanner, layout: self.layout, isTyped: isTyped)
+        let record = try Self.parseRecord(
+            text,
+            scanner: scanner,
+            layout: self.layout,
+            isTyped: isTyped
+        )
         for name in record.ignored { Self.appendUniqueName(name, to: &self.ignoredMembers) }
-        let cells = Result { () throws(RowRejection) in try self.makeCells(from: record.item.get()) }
+        let cells = Result { () throws(RowRejection) in try self.makeCells(from: record.item.get())
+        }
         return (cells, record.table)
     }
 
-    private func makeCells(from item: JSONValue) throws(RowRejection) -> Row.Cells {
+    private func makeCells(from item: JSONValue) throws(RowRejection) -> SourceRow.Cells {
         guard self.format == .json else {
             do throws(ServiceError) {
                 return Self.makeCells(from: try ItemJSON.parseItem(item.serialized()))
@@ -194,7 +205,7 @@ final class JSONSource: ImportSource {
         }
     }
 
-    private static func makeCells(from item: Item) -> Row.Cells {
+    private static func makeCells(from item: Item) -> SourceRow.Cells {
         item.unpacked().entries.map { (String(utf8: $0.name), $0.value) }
     }
 }

@@ -4,7 +4,7 @@ import UserText
 /// A column as `CREATE TABLE` declares it.
 struct DumpColumn {
     /// The value of a column that a row omits.
-    enum Default: Equatable {
+    enum DefaultValue: Equatable {
         case literal(SQLToken)
         /// The next number of `SERIAL`, `AUTO_INCREMENT` or an identity.
         case counter(start: Int)
@@ -27,7 +27,7 @@ struct DumpColumn {
     /// The first word of the declared type in uppercase, without its schema.
     var typeName = ""
     var isRequired = false
-    var defaultValue: Default?
+    var defaultValue: DefaultValue?
     /// The length of a `BIT` column.
     var bits: Int?
 
@@ -42,14 +42,20 @@ struct DumpColumn {
         let clauses = definition.outermost
         self.isRequired = clauses.tokensAfter("NOT", "NULL") != nil
         if self.typeName.contains("SERIAL") && self.type == .number
-            || clauses.tokensAfter("AUTO_INCREMENT") != nil || clauses.tokensAfter("AS", "IDENTITY") != nil
+            || clauses.tokensAfter("AUTO_INCREMENT") != nil
+            || clauses.tokensAfter("AS", "IDENTITY") != nil
         {
-            self.defaultValue = .counter(start: definition.tokensAfter("START", "WITH")?.integer ?? 1)
+            self.defaultValue = .counter(
+                start: definition.tokensAfter("START", "WITH")?.integer ?? 1
+            )
         } else if clauses.tokensAfter("AS") != nil {
             self.defaultValue = .computed
-        } else if let value = clauses.tokensAfter("DEFAULT"), clauses.tokensAfter("SET", "DEFAULT") == nil {
-            let literal = value.rest.first?.keyword == "NULL" ? nil : Self.tokensBeforeNextClause(value)
-            self.defaultValue = literal.map { $0.literal.map(Default.literal) ?? .computed }
+        } else if let value = clauses.tokensAfter("DEFAULT"),
+            clauses.tokensAfter("SET", "DEFAULT") == nil
+        {
+            let literal =
+                value.rest.first?.keyword == "NULL" ? nil : Self.tokensBeforeNextClause(value)
+            self.defaultValue = literal.map { $0.literal.map(DefaultValue.literal) ?? .computed }
         }
     }
 
@@ -112,7 +118,7 @@ struct DumpColumn {
             guard format == .postgres else { return .binary(text) }
             let hex = text.starts(with: "\\x".utf8) ? SQLEscapes.decodeHex(text.dropFirst(2)) : nil
             return .binary(hex ?? SQLEscapes.unescape(text[...], format: .postgres))
-        case .text(let text): return .string(codePage?.decoded(text) ?? text)
+        case .text(let text): return .string(codePage?.decodeCodePage(text) ?? text)
         case .bytes(let bytes): return self.type == .json ? .string(bytes) : .binary(bytes)
         default: return nil
         }

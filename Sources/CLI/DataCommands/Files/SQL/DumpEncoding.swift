@@ -3,7 +3,7 @@ import UserText
 
 extension TextEncoding {
     /// Whether a declared character set means UTF-8, or says nothing about the bytes.
-    static func isDefault(declared name: String) -> Bool {
+    static func impliesUTF8(charset name: String) -> Bool {
         name.hasPrefix("UTF")
             || ["UNICODE", "SQL_ASCII", "ASCII", "BINARY", "DEFAULT"].contains(name)
     }
@@ -17,7 +17,7 @@ extension TextEncoding {
     }
 
     /// Converts one string from a code page to UTF-8; returns nil if a byte is undefined there.
-    func decoded(_ bytes: [UInt8]) -> [UInt8]? {
+    func decodeCodePage(_ bytes: [UInt8]) -> [UInt8]? {
         guard case .codePage(let name, _) = self else { return nil }
         // MySQL maps the gaps of Windows-1252 to control characters.
         return self.convertToUTF8(bytes, keepsUndefinedBytes: name == "windows-1252")

@@ -5,7 +5,7 @@ struct DumpSchema {
         /// The columns in declared order, which a partition need not share with its parent.
         fileprivate(set) var columns: [DumpColumn] = []
         fileprivate(set) var key: [String] = []
-        fileprivate var references: [Relation.ForeignKey] = []
+        fileprivate var references: [SourceRelation.ForeignKey] = []
         fileprivate var positions: [String: Int] = [:]
         /// The partitioned table that this table belongs to.
         fileprivate var parent: Int?
@@ -28,7 +28,9 @@ struct DumpSchema {
         self.format == .postgres ? name : name.lowercased()
     }
 
-    func index(ofTable table: String) -> Int? { self.indexes[table] ?? self.indexes[self.normalizeName(table)] }
+    func index(ofTable table: String) -> Int? {
+        self.indexes[table] ?? self.indexes[self.normalizeName(table)]
+    }
 
     func position(ofColumn column: String, in table: Int) -> Int? {
         self.tables[table].positions[self.normalizeName(column)]
@@ -54,13 +56,13 @@ struct DumpSchema {
     }
 
     /// Returns one relation for each table that is not a partition, and each table's relation.
-    mutating func makeRelations() -> (all: [Relation], ofTable: [Int]) {
-        var (all, relationIndexes) = ([Relation](), [Int: Int]())
+    mutating func makeRelations() -> (all: [SourceRelation], ofTable: [Int]) {
+        var (all, relationIndexes) = ([SourceRelation](), [Int: Int]())
         for (index, table) in self.tables.enumerated() where table.parent == nil {
             func declaredColumnName(_ name: String) -> String {
                 self.position(ofColumn: name, in: index).map { table.columns[$0].name } ?? name
             }
-            var relation = Relation(name: table.name)
+            var relation = SourceRelation(name: table.name)
             relation.columns = table.columns.map {
                 .init(name: $0.name, type: $0.type, isRequired: $0.isRequired)
             }
@@ -87,7 +89,8 @@ struct DumpSchema {
     }
 
     /// Adds a table for which the dump has only rows.
-    mutating func addUndeclaredTable(_ table: String, columns: [String]) throws(RowRejection) -> Int {
+    mutating func addUndeclaredTable(_ table: String, columns: [String]) throws(RowRejection) -> Int
+    {
         let index = self.addTable(table)
         try self.addColumns(columns.map { DumpColumn(name: $0) }, to: index)
         return index
@@ -130,7 +133,10 @@ struct DumpSchema {
     private mutating func alter(column clause: SQLTokenCursor, in table: Int) {
         var cursor = clause
         cursor.consume("COLUMN")
-        guard let position = cursor.readIdentifier().flatMap({ self.position(ofColumn: $0, in: table) }),
+        guard
+            let position = cursor.readIdentifier().flatMap({
+                self.position(ofColumn: $0, in: table)
+            }),
             cursor.consume("SET", "DEFAULT") || cursor.consume("ADD", "GENERATED"),
             self.tables[table].columns[position].defaultValue == nil
         else { return }
@@ -140,7 +146,9 @@ struct DumpSchema {
     private mutating func addTable(_ name: String) -> Int {
         let index = self.tables.count
         self.indexes[name] = index
-        if self.indexes[self.normalizeName(name)] == nil { self.indexes[self.normalizeName(name)] = index }
+        if self.indexes[self.normalizeName(name)] == nil {
+            self.indexes[self.normalizeName(name)] = index
+        }
         self.tables.append(Table(name: name))
         return index
     }
@@ -161,7 +169,8 @@ struct DumpSchema {
         guard let parts = cursor.readParenthesizedList() else { return }
         let index = self.addTable(name)
         // Inherited columns come first, even those that the table declares again.
-        for var parent in (cursor.consume("INHERITS") ? cursor.readParenthesizedList() : nil) ?? [] {
+        for var parent in (cursor.consume("INHERITS") ? cursor.readParenthesizedList() : nil) ?? []
+        {
             guard let other = parent.readTableName().flatMap(self.index) else { continue }
             try self.addColumns(self.tables[other].columns, to: index)
         }
@@ -186,7 +195,9 @@ struct DumpSchema {
         self.columnCount += columns.count
         guard self.tables[table].columns.count <= Self.tableColumnsMax,
             self.columnCount <= Self.columnsMax
-        else { throw RowRejection("too many columns: the limit is 4,096 per table and 500,000 in all") }
+        else {
+            throw RowRejection("too many columns: the limit is 4,096 per table and 500,000 in all")
+        }
     }
 
     /// Adds a column or a constraint.
@@ -202,7 +213,9 @@ struct DumpSchema {
             self.tables[table].key = cursor.readIdentifierList() ?? []
         } else if cursor.consume("FOREIGN", "KEY") {
             cursor.rest = cursor.rest.drop { $0 != .sign("(") }
-            if let columns = cursor.readIdentifierList() { self.addForeignKey(columns: columns, definition: cursor, in: table) }
+            if let columns = cursor.readIdentifierList() {
+                self.addForeignKey(columns: columns, definition: cursor, in: table)
+            }
         } else if cursor.consume("LIKE") {
             guard let other = cursor.readTableName().flatMap(self.index) else { return }
             try self.addColumns(self.tables[other].columns, to: table)
@@ -235,12 +248,17 @@ struct DumpSchema {
         }
     }
 
-    private mutating func addForeignKey(columns: [String], definition: SQLTokenCursor, in table: Int) {
-        guard var cursor = definition.tokensAfter("REFERENCES"), let other = cursor.readTableName() else {
+    private mutating func addForeignKey(
+        columns: [String],
+        definition: SQLTokenCursor,
+        in table: Int
+    ) {
+        guard var cursor = definition.tokensAfter("REFERENCES"), let other = cursor.readTableName()
+        else {
             return
         }
         self.tables[table].references.append(
-            Relation.ForeignKey(
+            SourceRelation.ForeignKey(
                 columns: columns,
                 relation: other,
                 targets: cursor.readIdentifierList() ?? [],

@@ -46,18 +46,20 @@ struct DumpSchemaScan {
             if stopsAtInvalidText, self.invalidText?.declared != nil { return }
         }
         if changes > 0 {
-            self.warnings.append("UPDATE and DELETE statements are ignored: the file has \(changes)")
+            self.warnings.append(
+                "UPDATE and DELETE statements are ignored: the file has \(changes)"
+            )
         }
         self.warnings += self.lexer.warnings
     }
 
     /// The character set that the dump declares, unless it is UTF-8.
     var declaredEncoding: String? {
-        self.lexer.declaredEncoding.flatMap { TextEncoding.isDefault(declared: $0) ? nil : $0 }
+        self.lexer.declaredEncoding.flatMap { TextEncoding.impliesUTF8(charset: $0) ? nil : $0 }
     }
 
     private func makeError(_ message: String, hint: String = "") -> ClusterError {
-        self.lexer.makeError(Escape.terminal(message, max: 300), hint: hint)
+        self.lexer.makeError(TextEscaper.escapeForTerminal(message, max: 300), hint: hint)
     }
 
     /// Adds a warning once, for at most 100 different texts.
@@ -85,7 +87,9 @@ struct DumpSchemaScan {
     ) throws(ClusterError) {
         let table = try self.findOrAddTable(for: insert)
         let (columns, omitted) = self.schema.columns(of: insert, in: table)
-        for column in omitted { self.checkLiteral(.word("DEFAULT"), column: column, table: table, line: statement.line) }
+        for column in omitted {
+            self.checkLiteral(.word("DEFAULT"), column: column, table: table, line: statement.line)
+        }
         if insert.isCopy {
             let lexer = self.lexer
             _ = try lexer.forEachCopyLine { number, line in
@@ -110,8 +114,12 @@ struct DumpSchemaScan {
         self.invalidText = (line, self.declaredEncoding)
     }
 
-    private mutating func checkLiteral(_ literal: SQLToken, column: DumpColumn, table: Int, line: Int)
-    {
+    private mutating func checkLiteral(
+        _ literal: SQLToken,
+        column: DumpColumn,
+        table: Int,
+        line: Int
+    ) {
         var name: String { "\(self.schema.tables[table].name).\(column.name)" }
         switch literal {
         case .word("DEFAULT"):
@@ -120,7 +128,8 @@ struct DumpSchemaScan {
                 self.warn("\(name) is omitted: its value is an expression", line: line)
             case .counter: self.warn("\(name) is numbered where a row omits it", line: line)
             case .literal(.word), nil: break
-            case .literal(let value): self.checkLiteral(value, column: column, table: table, line: line)
+            case .literal(let value):
+                self.checkLiteral(value, column: column, table: table, line: line)
             }
         case .number(let text), .text(let text):
             if column.type != .binary { self.checkUTF8(text, line: line) }
@@ -137,7 +146,8 @@ struct DumpSchemaScan {
 
 extension SQLLexer {
     /// Passes each line that follows `COPY … FROM stdin` to the closure, until that returns false.
-    func forEachCopyLine(_ take: (Int, [UInt8]) throws(ClusterError) -> Bool) throws(ClusterError) -> Bool
+    func forEachCopyLine(_ take: (Int, [UInt8]) throws(ClusterError) -> Bool) throws(ClusterError)
+        -> Bool
     {
         _ = try self.stream.restOfLine()
         while true {
@@ -162,7 +172,10 @@ extension SQLLexer.Statement {
         guard self.starts(with: "CREATE", "TABLE") || !self.starts(with: "CREATE"),
             !self.starts(with: "WITH")
         else { return false }
-        return SQLTokenCursor(rest: self.tokens.dropFirst(), format: .sql).tokensAfter("INSERT", "INTO") != nil
+        return SQLTokenCursor(rest: self.tokens.dropFirst(), format: .sql).tokensAfter(
+            "INSERT",
+            "INTO"
+        ) != nil
     }
 
     /// The kind of a statement that changes rows or columns in a way that parsing cannot follow.
@@ -175,14 +188,16 @@ extension SQLLexer.Statement {
         case "ALTER" where self.starts(with: "ALTER", "TABLE"):
             if cursor.tokensAfter("DROP", "COLUMN") != nil { return "ALTER TABLE … DROP COLUMN" }
             // pg_dump gives sequences to their columns this way, and then names every value.
-            if let value = cursor.tokensAfter("SET", "DEFAULT"), value.rest.first?.keyword != "NEXTVAL",
+            if let value = cursor.tokensAfter("SET", "DEFAULT"),
+                value.rest.first?.keyword != "NEXTVAL",
                 cursor.tokensAfter("REFERENCES") == nil
             {
                 return "ALTER TABLE … SET DEFAULT"
             }
             return cursor.tokensAfter("RENAME") == nil ? nil : "ALTER TABLE … RENAME"
         case let verb? where !Self.knownVerbs.contains(verb):
-            return verb.isEmpty ? "an unknown statement" : Escape.terminal(verb, max: 30)
+            return verb.isEmpty
+                ? "an unknown statement" : TextEscaper.escapeForTerminal(verb, max: 30)
         default: return nil
         }
     }

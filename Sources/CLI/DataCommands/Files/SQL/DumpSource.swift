@@ -8,7 +8,7 @@ import UserText
 final class DumpSource: ImportSource {
     let format: FileFormat
     private(set) var warnings: [String] = []
-    private(set) var relations: [Relation] = []
+    private(set) var relations: [SourceRelation] = []
     private var input: ImportInput
     /// The character set of a MySQL dump's text, which is decoded value by value to spare blobs.
     private var codePage: TextEncoding?
@@ -23,15 +23,19 @@ final class DumpSource: ImportSource {
         if case .codePage = input.encoding, !Self.hasByteOrderMark(input) {
             self.setEncoding(input.encoding)
         }
-        var survey = try DumpSchemaScan(self.makeLexer(), format: format, stopsAtInvalidText: isDetected)
+        var survey = try DumpSchemaScan(
+            self.makeLexer(),
+            format: format,
+            stopsAtInvalidText: isDetected
+        )
         if isDetected, let line = survey.invalidText?.line, let name = survey.invalidText?.declared
         {
             guard let encoding = TextEncoding(declared: name, format: format) else {
                 throw survey.lexer.stream.makeError(
-                    "the dump declares the unsupported encoding \(Escape.terminal(name))",
+                    "the dump declares the unsupported encoding \(TextEscaper.escapeForTerminal(name))",
                     line: line,
                     hint: "Dump it as UTF-8, or convert it: "
-                        + "iconv -f \(Escape.shell(name)) -t UTF-8 \(Escape.shell(input.name))"
+                        + "iconv -f \(TextEscaper.quoteForShell(name)) -t UTF-8 \(TextEscaper.quoteForShell(input.name))"
                 )
             }
             self.setEncoding(encoding)
@@ -39,7 +43,9 @@ final class DumpSource: ImportSource {
         } else if let line = survey.invalidText?.line, self.codePage == nil {
             self.warnings = ["line \(line): not UTF-8; name the encoding with --encoding"]
         } else if isDetected, survey.hasNonASCII, let name = survey.declaredEncoding {
-            self.warnings = ["read as UTF-8, although it declares \(name); override with --encoding"]
+            self.warnings = [
+                "read as UTF-8, although it declares \(name); override with --encoding"
+            ]
         }
         self.warnings += survey.warnings
         self.schema = survey.schema
@@ -60,12 +66,13 @@ final class DumpSource: ImportSource {
         SQLLexer(self.input, format: self.format, codePage: self.codePage)
     }
 
-    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+    func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError) {
         var lexer = self.makeLexer()
         self.counters = self.relations.map { _ in [:] }
         while let statement = try lexer.nextStatement() {
             let cursor = SQLTokenCursor(rest: statement.tokens[...], format: self.format)
-            guard var insert = SQLInsert(cursor), let table = self.schema.index(ofTable: insert.table)
+            guard var insert = SQLInsert(cursor),
+                let table = self.schema.index(ofTable: insert.table)
             else { continue }
             let relation = self.relationOfTable[table]
             let (given, omitted) = self.schema.columns(of: insert, in: table)
@@ -76,28 +83,35 @@ final class DumpSource: ImportSource {
                 _ line: Int,
                 _ literals: () throws(RowRejection) -> [SQLToken]
             ) throws(ClusterError) -> Bool {
-                let cells = Result { () throws(RowRejection) -> Row.Cells in
+                let cells = Result { () throws(RowRejection) -> SourceRow.Cells in
                     let values = try literals()
                     guard values.count == given.count else {
                         let reason = "the numbers of values and columns differ"
                         throw RowRejection(reason, found: "\(values.count)")
                     }
-                    return try self.makeCells(from: values + defaults, columns: columns, relation: relation)
+                    return try self.makeCells(
+                        from: values + defaults,
+                        columns: columns,
+                        relation: relation
+                    )
                 }
-                return try take(Row(relation: relation, line: line, cells: cells))
+                return try take(SourceRow(relation: relation, line: line, cells: cells))
             }
             if insert.isCopy {
                 let isPlain = insert.isSupported
                 let continues = try lexer.forEachCopyLine { (number, line) throws(ClusterError) in
                     try emitRow(number) { () throws(RowRejection) in
-                        guard isPlain else { throw RowRejection("COPY with options is not supported") }
+                        guard isPlain else {
+                            throw RowRejection("COPY with options is not supported")
+                        }
                         return Self.parseCopyLine(line)
                     }
                 }
                 guard continues else { return }
             } else if !insert.isSupported {
                 let rejection = RowRejection("an INSERT without VALUES (…) is not supported")
-                guard try emitRow(statement.line, { () throws(RowRejection) in throw rejection }) else {
+                guard try emitRow(statement.line, { () throws(RowRejection) in throw rejection })
+                else {
                     return
                 }
             }
@@ -112,7 +126,8 @@ final class DumpSource: ImportSource {
 
     private static func parseCopyLine(_ line: [UInt8]) -> [SQLToken] {
         line.split(separator: 0x09, omittingEmptySubsequences: false).map {
-            $0.elementsEqual("\\N".utf8) ? .word("NULL") : .text(SQLEscapes.unescape($0, format: .postgres))
+            $0.elementsEqual("\\N".utf8)
+                ? .word("NULL") : .text(SQLEscapes.unescape($0, format: .postgres))
         }
     }
 
@@ -125,8 +140,8 @@ final class DumpSource: ImportSource {
         from literals: [SQLToken],
         columns: [DumpColumn],
         relation: Int
-    ) throws(RowRejection) -> Row.Cells {
-        var cells: Row.Cells = []
+    ) throws(RowRejection) -> SourceRow.Cells {
+        var cells: SourceRow.Cells = []
         for (column, given) in zip(columns, literals) {
             var literal = given
             switch column.defaultValue {
@@ -146,7 +161,11 @@ final class DumpSource: ImportSource {
                 }
             default: break
             }
-            let value = try column.attributeValue(of: literal, format: self.format, codePage: self.codePage)
+            let value = try column.attributeValue(
+                of: literal,
+                format: self.format,
+                codePage: self.codePage
+            )
             if let value { cells.append((column.name, value)) }
         }
         return cells

@@ -121,7 +121,9 @@ struct SQLDialects: OptionSet {
             default: break
             }
             let pair = position == 0 ? word : previous + " " + word
-            if position < 2, let dialects = Self.openings[pair] { self.narrowCandidates(to: dialects) }
+            if position < 2, let dialects = Self.openings[pair] {
+                self.narrowCandidates(to: dialects)
+            }
             if let dialects = Self.pairs[pair] { self.narrowCandidates(to: dialects) }
             previous = word
         }

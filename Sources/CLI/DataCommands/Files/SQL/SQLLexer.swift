@@ -119,7 +119,8 @@ struct SQLLexer {
         let words = fromComment.prefix(80).split { $0 <= 0x20 }.map { String(utf8: $0) }
         switch words.prefix(2).joined(separator: " ") {
         case "PostgreSQL database": self.dialects.narrowCandidates(to: .postgres)
-        case "MySQL dump", "MariaDB dump", "phpMyAdmin SQL": self.dialects.narrowCandidates(to: .mysql)
+        case "MySQL dump", "MariaDB dump", "phpMyAdmin SQL":
+            self.dialects.narrowCandidates(to: .mysql)
         default: break
         }
         let version = fromComment.drop { $0 == UInt8(ascii: "M") }
@@ -276,12 +277,13 @@ struct SQLLexer {
             let hex = bytes.starts(with: "0x".utf8) ? SQLEscapes.decodeHex(bytes.dropFirst(2)) : nil
             return hex.map { .bytes($0) } ?? .number(bytes)
         default:
-            return Self.isWordByte(first) ? try self.readWord(startingWith: first) : .sign(Unicode.Scalar(first))
+            return Self.isWordByte(first)
+                ? try self.readWord(startingWith: first) : .sign(Unicode.Scalar(first))
         }
     }
 
     private mutating func decodeIdentifier(_ bytes: [UInt8]) -> String {
-        let text = self.codePage?.decoded(bytes) ?? bytes
+        let text = self.codePage?.decodeCodePage(bytes) ?? bytes
         if !text.isUTF8 { self.statement.hasInvalidName = true }
         return String(utf8: text)
     }
@@ -299,11 +301,14 @@ struct SQLLexer {
         }
         let letter = Unicode.Scalar(first | 0x20)
         if letter == "e" { self.dialects.narrowCandidates(to: .postgres) }
-        if letter == "b" || letter == "n" { self.dialects.narrowCandidates(to: [.postgres, .mysql]) }
+        if letter == "b" || letter == "n" {
+            self.dialects.narrowCandidates(to: [.postgres, .mysql])
+        }
         let hasEscapes = letter == "e" || self.hasBackslashEscapes
         let text = try self.readQuoted(UInt8(ascii: "'"), hasEscapes: hasEscapes)
         if letter == "b" { return .bits(text) }
-        return (letter == "x" ? SQLEscapes.decodeHex(text[...]) : nil).map { .bytes($0) } ?? .text(text)
+        return (letter == "x" ? SQLEscapes.decodeHex(text[...]) : nil).map { .bytes($0) }
+            ?? .text(text)
     }
 
     private mutating func readUntil(_ end: [UInt8], inString: Bool = true) throws(ClusterError)
@@ -311,13 +316,17 @@ struct SQLLexer {
     {
         var bytes: [UInt8] = []
         while !bytes.suffix(end.count).elementsEqual(end) {
-            guard let byte = try self.readByte(inString: inString) else { throw self.truncationError }
+            guard let byte = try self.readByte(inString: inString) else {
+                throw self.truncationError
+            }
             bytes.append(byte)
         }
         return bytes.dropLast(end.count)
     }
 
-    private mutating func readQuoted(_ quote: UInt8, hasEscapes: Bool) throws(ClusterError) -> [UInt8] {
+    private mutating func readQuoted(_ quote: UInt8, hasEscapes: Bool) throws(ClusterError)
+        -> [UInt8]
+    {
         var bytes: [UInt8] = []
         while let byte = try self.readByte(inString: true) {
             if byte == quote, try !self.consume(Unicode.Scalar(quote)) {

@@ -26,9 +26,12 @@ struct SQLScriptAnalyzer {
             isParsed = self.analyze(insert, line: statement.line)
         } else if statement.starts(with: "UPDATE") || statement.starts(with: "DELETE") {
             isParsed = false
-            for token in statement.tokens { self.checkForLossyConversion(token, column: .init(name: ""), line: statement.line) }
+            for token in statement.tokens {
+                self.checkForLossyConversion(token, column: .init(name: ""), line: statement.line)
+            }
         } else {
-            isParsed = (try? self.schema.applyDDL(cursor)) != nil && statement.unsupportedChange == nil
+            isParsed =
+                (try? self.schema.applyDDL(cursor)) != nil && statement.unsupportedChange == nil
         }
         if !isParsed { self.computedLine = self.computedLine ?? statement.line }
     }
@@ -40,7 +43,9 @@ struct SQLScriptAnalyzer {
         var (insert, isParsed) = (statement, statement.isSupported)
         for column in omitted {
             if column.defaultValue == .computed { isParsed = false }
-            if case .literal(let value) = column.defaultValue { self.checkForLossyConversion(value, column: column, line: line) }
+            if case .literal(let value) = column.defaultValue {
+                self.checkForLossyConversion(value, column: column, line: line)
+            }
         }
         // SQLite numbers the rows that omit an INTEGER PRIMARY KEY.
         let key = self.schema.tables[table].key.first
@@ -60,7 +65,11 @@ struct SQLScriptAnalyzer {
         return isParsed && !insert.hasClause
     }
 
-    private mutating func checkForLossyConversion(_ literal: SQLToken, column: DumpColumn, line: Int) {
+    private mutating func checkForLossyConversion(
+        _ literal: SQLToken,
+        column: DumpColumn,
+        line: Int
+    ) {
         guard self.changedValue == nil else { return }
         func typeNameContains(_ parts: String...) -> Bool {
             parts.contains { column.typeName.contains($0) }
@@ -68,10 +77,13 @@ struct SQLScriptAnalyzer {
         switch literal {
         case .number(let digits):
             let text = String(utf8: digits)
-            if Int(text).map(String.init) == text || typeNameContains("REAL", "FLOA", "DOUB") { return }
+            if Int(text).map(String.init) == text || typeNameContains("REAL", "FLOA", "DOUB") {
+                return
+            }
             let isKept =
                 typeNameContains("CHAR", "CLOB", "TEXT")
-                ? digits.count <= 16 && Double(text)?.description == text : Self.isExactlyRepresentable(text)
+                ? digits.count <= 16 && Double(text)?.description == text
+                : Self.isExactlyRepresentable(text)
             if !isKept { self.changedValue = (line, String(text.prefix(60))) }
         case .text(let bytes):
             guard bytes.allSatisfy({ $0.isDigit || " +-.eE".utf8.contains($0) }),
@@ -79,7 +91,8 @@ struct SQLScriptAnalyzer {
                 !typeNameContains("CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB")
             else { return }
             let text = String(utf8: bytes.filter { $0 != 0x20 })
-            guard Double(text) != nil, column.type == .string || !Self.isExactlyRepresentable(text) else { return }
+            guard Double(text) != nil, column.type == .string || !Self.isExactlyRepresentable(text)
+            else { return }
             self.changedValue = (line, "'\(text.prefix(60))'")
         default: break
         }

@@ -49,7 +49,10 @@ struct SQLTokenCursor {
             if sign == ")" || sign == "]" { depth -= 1 }
             return depth < 0 || depth == 0 && sign == ","
         }
-        let part = SQLTokenCursor(rest: self.rest[..<(end ?? self.rest.endIndex)], format: self.format)
+        let part = SQLTokenCursor(
+            rest: self.rest[..<(end ?? self.rest.endIndex)],
+            format: self.format
+        )
         self.rest = self.rest.dropFirst(part.rest.count + 1)
         return (part, end == nil || depth < 0)
     }
@@ -136,7 +139,9 @@ struct SQLInsert {
     init?(_ statement: SQLTokenCursor) {
         var cursor = statement
         self.isCopy = cursor.consume("COPY")
-        guard self.isCopy || cursor.consume("INSERT") || cursor.consume("REPLACE") else { return nil }
+        guard self.isCopy || cursor.consume("INSERT") || cursor.consume("REPLACE") else {
+            return nil
+        }
         if cursor.consume("OR") { _ = cursor.readIdentifier() }
         for word in ["LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "IGNORE", "INTO"]
         where !self.isCopy {

@@ -23,10 +23,16 @@ final class SQLiteDatabase {
         sqlite3_busy_timeout(self.handle, 5_000)
         sqlite3_limit(self.handle, SQLITE_LIMIT_LENGTH, Int32(InputStream.recordBytesMax))
         let this = Unmanaged.passUnretained(self).toOpaque()
-        sqlite3_progress_handler(self.handle, 1_000, { SQLiteDatabase.fromOpaque($0).shouldInterruptQuery() }, this)
+        sqlite3_progress_handler(
+            self.handle,
+            1_000,
+            { SQLiteDatabase.fromCallbackPointer($0).shouldInterruptQuery() },
+            this
+        )
         sqlite3_set_authorizer(
             self.handle,
-            { this, action, _, _, _, _ in SQLiteDatabase.fromOpaque(this).authorize(action) },
+            { this, action, _, _, _, _ in SQLiteDatabase.fromCallbackPointer(this).authorize(action)
+            },
             this
         )
         if path == nil {
@@ -41,7 +47,7 @@ final class SQLiteDatabase {
 
     deinit { sqlite3_close_v2(self.handle) }
 
-    private static func fromOpaque(_ pointer: UnsafeMutableRawPointer?) -> SQLiteDatabase {
+    private static func fromCallbackPointer(_ pointer: UnsafeMutableRawPointer?) -> SQLiteDatabase {
         guard let pointer else { preconditionFailure("SQLite gives back what it was given") }
         return Unmanaged.fromOpaque(pointer).takeUnretainedValue()
     }
@@ -74,7 +80,10 @@ final class SQLiteDatabase {
             nil,
             { context, _, values in
                 guard let text = sqlite3_value_text(values?[0]) else { return }
-                let bytes = SQLEscapes.unescape(Array(String(cString: text).utf8)[...], format: .sqlite)
+                let bytes = SQLEscapes.unescape(
+                    Array(String(cString: text).utf8)[...],
+                    format: .sqlite
+                )
                 atoll_sqlite_result(context, String(utf8: bytes))
             },
             nil,

@@ -5,7 +5,7 @@ import UserText
 /// Reads the rows of an SQLite database or of an SQLite dump.
 final class SQLiteSource: ImportSource {
     let format: FileFormat
-    private(set) var relations: [Relation] = []
+    private(set) var relations: [SourceRelation] = []
     var warnings: [String] {
         self.virtualTables.map { "skipped the virtual table \($0)" } + self.dumpWarnings
     }
@@ -17,21 +17,26 @@ final class SQLiteSource: ImportSource {
     init(_ input: ImportInput, format: FileFormat) throws(ClusterError) {
         self.format = format
         self.name = input.name
-        self.database = try Self.mappingErrors(input.name) { () throws(RowRejection) in
+        self.database = try Self.withImportErrorContext(input.name) { () throws(RowRejection) in
             try SQLiteDatabase(path: format == .sqlite ? input.paths.first : nil)
         }
         if format == .sqliteDump { try self.loadDump(input) }
-        try Self.mappingErrors(input.name) { () throws(RowRejection) in try self.readSchema() }
+        try Self.withImportErrorContext(input.name) { () throws(RowRejection) in
+            try self.readSchema()
+        }
     }
 
-    private static func mappingErrors<Value>(
+    private static func withImportErrorContext<Value>(
         _ location: String,
         hint: String = "An SQLite database must be a complete, uncompressed file.",
         _ body: () throws(RowRejection) -> Value
     ) throws(ClusterError) -> Value {
         do { return try body() } catch {
             try InterruptSignal.throwIfReceived()
-            throw ClusterError("\(location): \(Escape.terminal(error.reason, max: 300))", hint: hint)
+            throw ClusterError(
+                "\(location): \(TextEscaper.escapeForTerminal(error.reason, max: 300))",
+                hint: hint
+            )
         }
     }
 
@@ -57,7 +62,7 @@ final class SQLiteSource: ImportSource {
                     self.virtualTables.append(texts[1])
                 }
             default:
-                try Self.mappingErrors(
+                try Self.withImportErrorContext(
                     "\(input.name):\(statement.line):\(statement.column)",
                     hint: "The file was read as an SQLite dump, which may only create and fill "
                         + "tables. For other dumps use --format postgres or --format mysql."
@@ -103,7 +108,7 @@ final class SQLiteSource: ImportSource {
             let columns = try self.database.queryStrings(
                 "SELECT name, type, \"notnull\", pk FROM pragma_table_xinfo(\(name))"
             )
-            var relation = Relation(name: table[0])
+            var relation = SourceRelation(name: table[0])
             relation.columns = columns.map { column in
                 let type = ColumnType(
                     declared: String(
@@ -132,21 +137,21 @@ final class SQLiteSource: ImportSource {
         }
     }
 
-    func forEachRow(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError) {
+    func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError) {
         for (index, relation) in self.relations.enumerated() {
             let names = relation.columns.map(\.name)
             let sql =
                 "SELECT \(names.map { Self.quoted($0, by: "\"") }.joined(separator: ", ")) "
                 + "FROM \(Self.quoted(relation.name, by: "\""))"
-            let location = "\(self.name), table \(Escape.terminal(relation.name))"
-            let query = try Self.mappingErrors(location) { () throws(RowRejection) in
+            let location = "\(self.name), table \(TextEscaper.escapeForTerminal(relation.name))"
+            let query = try Self.withImportErrorContext(location) { () throws(RowRejection) in
                 try SQLiteDatabase.Query(self.database, Array(sql.utf8))
             }
-            while try Self.mappingErrors(location, query.step) {
-                let cells: Row.Cells = names.enumerated().compactMap { column, name in
+            while try Self.withImportErrorContext(location, query.step) {
+                let cells: SourceRow.Cells = names.enumerated().compactMap { column, name in
                     query.columnValue(column).map { (name, $0) }
                 }
-                guard try take(Row(relation: index, cells: .success(cells))) else { return }
+                guard try take(SourceRow(relation: index, cells: .success(cells))) else { return }
             }
         }
     }

@@ -19,29 +19,37 @@ extension LongTimeoutProbe {
         var (monitor, response) = (self, JSONValue.null)
         let http = HTTPClient(loop)
         while !isStopped() {
-            let move = monitor.nextAction(after: response, now: WallTime(nanoseconds: LocalTimeFormat.now))
+            let move = monitor.nextAction(
+                after: response,
+                now: WallTime(nanoseconds: LocalTimeFormat.now)
+            )
             await loop.sleep(milliseconds: Self.pause / .milliseconds(1))
             switch move {
             case .end(let outcome): return outcome
             case .countTombstones:
-                let regions = try? await cluster.call(SupervisorAPI.status).regions
-                let tables = regions?.first { $0.name == self.region }.map(TableReport.collectTables)
+                let regions = try? await cluster.callControlAPI(SupervisorAPI.status).regions
+                let tables = regions?.first { $0.name == self.region }.map(
+                    TableReport.collectTables
+                )
                 let count = tables?.first { $0.name == self.table }?.tombstones
                 response = if case .exact(let count) = count { .integer(count) } else { .null }
             case .request(let target, let body, let region):
                 let port = cluster.state.regions.first { $0.name == region }?.port ?? 0
-                response = (try? await http.callDynamoDB(target, body: body, port: port).get().json) ?? .null
+                response =
+                    (try? await http.callDynamoDB(target, body: body, port: port).get().json)
+                    ?? .null
             }
         }
         return .failed("the run was interrupted")
     }
 }
 
-extension TableStepResults {
+extension TableOperationResults {
     /// Records the outcome of a `watch` step.
     ///
     /// - Returns: a description with both AWS time and real time.
-    mutating func record(_ outcome: LongTimeoutProbe.Outcome, timeScale time: TimeScale) throws(ClusterError)
+    mutating func record(_ outcome: LongTimeoutProbe.Outcome, timeScale time: TimeScale)
+        throws(ClusterError)
         -> String
     {
         switch outcome {

@@ -43,18 +43,26 @@ public import TemporaryClusters
         let specification: JSONValue = [
             "PointInTimeRecoverySpecification": ["PointInTimeRecoveryEnabled": true]
         ]
-        var response = try await self.callOperation("UpdateContinuousBackups", name.addingMembers(specification))
+        var response = try await self.callOperation(
+            "UpdateContinuousBackups",
+            name.addingMembers(specification)
+        )
         let deadline = self.loop.now + Self.restoreTimeout
         while response["ContinuousBackupsDescription"]?["PointInTimeRecoveryDescription"]?[
             "EarliestRestorableDateTime"
         ] == nil {
-            try await self.sleep(milliseconds: 50, until: deadline, timeoutMessage: "\(table) has no backup yet")
+            try await self.sleep(
+                milliseconds: 50,
+                until: deadline,
+                timeoutMessage: "\(table) has no backup yet"
+            )
             response = try await self.callOperation("DescribeContinuousBackups", name)
         }
     }
 
     /// Restores a table, by default to the latest time, and waits until it is active.
-    func restoreTable(_ table: String, as name: String, to restoreTime: WallTime?) async throws(ClusterError)
+    func restoreTable(_ table: String, as name: String, to restoreTime: WallTime?)
+        async throws(ClusterError)
     {
         var order: JSONValue = [
             "SourceTableName": .string(table), "TargetTableName": .string(name),
@@ -71,12 +79,16 @@ public import TemporaryClusters
         while (try? await client.describeTable(name, in: self.region))?["TableStatus"] != "ACTIVE" {
             // DynamoDB's API only drops the table of a failed restore, so get the reason from the
             // supervisor.
-            let jobs = try? await self.cluster.call(SupervisorAPI.backups).jobs
+            let jobs = try? await self.cluster.callControlAPI(SupervisorAPI.backups).jobs
             let job = jobs?.last { $0.table == name && $0.region == self.region }
             if let job, job.status == "failed" {
                 throw ClusterError(job.failure?.message ?? "the job failed", hint: "")
             }
-            try await self.sleep(milliseconds: 20, until: deadline, timeoutMessage: "\(name) is not active yet")
+            try await self.sleep(
+                milliseconds: 20,
+                until: deadline,
+                timeoutMessage: "\(name) is not active yet"
+            )
         }
     }
 
@@ -92,7 +104,9 @@ public import TemporaryClusters
         let client = TableClient(self.cluster.state, on: self.loop)
         for region in lacking {
             let update: JSONValue = [
-                "ReplicaUpdates": [ReplicaCreation.makeCreateAction(in: region, of: description)]
+                "ReplicaUpdates": [
+                    CreateReplicaActionBuilder.makeCreateAction(in: region, of: description)
+                ]
             ]
             _ = try await self.callOperation("UpdateTable", name.addingMembers(update))
             try await client.waitUntilActive(table, in: self.region, replicas: [region])
@@ -130,20 +144,32 @@ public import TemporaryClusters
     private func waitUntilUpdated(_ table: String) async throws(ClusterError) -> JSONValue {
         let deadline = self.loop.now + Self.restoreTimeout
         while true {
-            let response = try await self.callOperation("DescribeTable", ["TableName": .string(table)])
+            let response = try await self.callOperation(
+                "DescribeTable",
+                ["TableName": .string(table)]
+            )
             if let found = response["Table"], found["TableStatus"] != "UPDATING" { return found }
-            try await self.sleep(milliseconds: 20, until: deadline, timeoutMessage: "\(table) is still UPDATING")
+            try await self.sleep(
+                milliseconds: 20,
+                until: deadline,
+                timeoutMessage: "\(table) is still UPDATING"
+            )
         }
     }
 
     // MARK: Items
 
     /// Overwrites every item with only its key and a write name, and returns the number of items.
-    func corruptAllItems(in table: String, valuePrefix prefix: String) async throws(ClusterError) -> Int {
+    func corruptAllItems(in table: String, valuePrefix prefix: String) async throws(ClusterError)
+        -> Int
+    {
         let keys = try await self.keyNames(of: table)
         let puts = try await self.scan(table).enumerated().map { number, item -> JSONValue in
             let name: JSONValue = ["w": ["S": .string("\(prefix)\(number)")]]
-            return ["TableName": .string(table), "Item": Self.extractKey(from: item, keyNames: keys).addingMembers(name)]
+            return [
+                "TableName": .string(table),
+                "Item": Self.extractKey(from: item, keyNames: keys).addingMembers(name),
+            ]
         }
         return try await self.callOperation("PutItem", each: puts).count
     }
@@ -151,11 +177,15 @@ public import TemporaryClusters
     /// Copies the items that the other table lacks, without overwriting concurrent writes.
     ///
     /// - Returns: the number of items copied.
-    public func copyMissingItems(from table: String, to other: String) async throws(ClusterError) -> Int {
+    public func copyMissingItems(from table: String, to other: String) async throws(ClusterError)
+        -> Int
+    {
         let keys = try await self.keyNames(of: table)
         let items = try await self.scan(table)
         let present = try await self.scanItemsByKey(of: other, keyNames: keys)
-        let puts = items.filter { present[Self.extractKey(from: $0, keyNames: keys).serialized()] == nil }.map {
+        let puts = items.filter {
+            present[Self.extractKey(from: $0, keyNames: keys).serialized()] == nil
+        }.map {
             item -> JSONValue in
             [
                 "TableName": .string(other), "Item": item,
@@ -177,7 +207,8 @@ public import TemporaryClusters
     ) async throws(ClusterError) -> (items: Int, different: Int) {
         let keys = try await self.keyNames(of: table)
         let (one, two) = (
-            try await self.scanItemsByKey(of: table, keyNames: keys), try await self.scanItemsByKey(of: other, keyNames: keys)
+            try await self.scanItemsByKey(of: table, keyNames: keys),
+            try await self.scanItemsByKey(of: other, keyNames: keys)
         )
         let all = one.merging(two) { first, _ in first }
         var suspects = all.filter { one[$0.key] != two[$0.key] }.map {
@@ -206,15 +237,22 @@ public import TemporaryClusters
             let page = try await self.callOperation("Scan", query)
             items += page.arrayMember("Items")
             guard items.count <= ExperimentLimits.itemsMax else {
-                throw ClusterError("\(table) has more than \(ExperimentLimits.itemsMax) items", hint: "")
+                throw ClusterError(
+                    "\(table) has more than \(ExperimentLimits.itemsMax) items",
+                    hint: ""
+                )
             }
             query["ExclusiveStartKey"] = page["LastEvaluatedKey"]
         } while query["ExclusiveStartKey"] != nil
         return items
     }
 
-    private func scanItemsByKey(of table: String, keyNames keys: [String]) async throws(ClusterError) -> Items {
-        let pairs = try await self.scan(table).map { (Self.extractKey(from: $0, keyNames: keys).serialized(), $0) }
+    private func scanItemsByKey(of table: String, keyNames keys: [String])
+        async throws(ClusterError) -> Items
+    {
+        let pairs = try await self.scan(table).map {
+            (Self.extractKey(from: $0, keyNames: keys).serialized(), $0)
+        }
         return Items(pairs) { first, _ in first }
     }
 
@@ -233,13 +271,15 @@ public import TemporaryClusters
 
     // MARK: Requests
 
-    private func callOperation(_ operation: String, _ body: JSONValue) async throws(ClusterError) -> JSONValue
+    private func callOperation(_ operation: String, _ body: JSONValue) async throws(ClusterError)
+        -> JSONValue
     {
         try await self.callOperation(operation, each: [body])[0]
     }
 
     /// Returns the responses in request order; null where a condition failed.
-    private func callOperation(_ operation: String, each bodies: [JSONValue]) async throws(ClusterError)
+    private func callOperation(_ operation: String, each bodies: [JSONValue])
+        async throws(ClusterError)
         -> [JSONValue]
     {
         let port = self.cluster.state.regions.first { $0.name == self.region }?.port ?? 0
@@ -271,7 +311,8 @@ public import TemporaryClusters
     ]
 
     /// Returns a response's JSON; nil if the request should be retried.
-    private func parseResponse(of operation: String, _ response: HTTPClientResponse?) throws(ClusterError)
+    private func parseResponse(of operation: String, _ response: HTTPClientResponse?)
+        throws(ClusterError)
         -> JSONValue?
     {
         guard let response, response.status < 500, let json = response.json else { return nil }
@@ -286,7 +327,11 @@ public import TemporaryClusters
         ClusterError("the run ended before this step finished", hint: "")
     }
 
-    private func sleep(milliseconds: UInt64, until deadline: Nanoseconds, timeoutMessage message: String)
+    private func sleep(
+        milliseconds: UInt64,
+        until deadline: Nanoseconds,
+        timeoutMessage message: String
+    )
         async throws(ClusterError)
     {
         guard !self.isStopped(), !self.cluster.isGone else { throw Self.stop }

@@ -13,7 +13,7 @@ import TemporaryClusters
     /// Where a program reads which tables to use.
     private let file: String
     private let scale: TimeScale
-    private(set) var findings = TableStepResults()
+    private(set) var findings = TableOperationResults()
     /// Called with the tables that clients should use: they read the first and write to all.
     var onUse: ([String]) -> Void = { _ in }
     /// Whether steps in flight should be abandoned.
@@ -36,8 +36,12 @@ import TemporaryClusters
     }
 
     /// Executes a step and describes its outcome; `origin` is the time of the first request.
-    func execute(_ step: TableOperationStep, origin: Nanoseconds) async throws(ClusterError) -> String {
-        let work = TableOperationsClient(self.cluster, in: step.region, on: self.loop) { self.isStopped }
+    func execute(_ step: TableOperationStep, origin: Nanoseconds) async throws(ClusterError)
+        -> String
+    {
+        let work = TableOperationsClient(self.cluster, in: step.region, on: self.loop) {
+            self.isStopped
+        }
         let start = self.loop.now
         let outcome: String
         switch step.action {
@@ -46,10 +50,17 @@ import TemporaryClusters
             outcome = "PITR enabled"
         case .corrupt:
             self.corruptedAt = self.corruptedAt ?? start
-            let count = try await work.corruptAllItems(in: step.table, valuePrefix: "\(TableStepResults.corruptWritePrefix)\(start)-")
+            let count = try await work.corruptAllItems(
+                in: step.table,
+                valuePrefix: "\(TableOperationResults.corruptWritePrefix)\(start)-"
+            )
             outcome = "\(DisplayFormat.pluralize(count, "item")) corrupted"
         case .restore(let name, let restoreTime):
-            try await work.restoreTable(step.table, as: name, to: try self.wallTime(of: restoreTime, origin: origin))
+            try await work.restoreTable(
+                step.table,
+                as: name,
+                to: try self.wallTime(of: restoreTime, origin: origin)
+            )
             self.restores[name] = start
             self.findings.recordMetric(.restore, value: self.loop.now - start)
             outcome = "\(name) is active in \(step.region)"
@@ -60,20 +71,30 @@ import TemporaryClusters
             }
             outcome = "\(DisplayFormat.pluralize(regions.count, "replica")) added"
         case .disassociate:
-            self.findings.recordMetric(.disassociation, value: try await work.disassociateReplica(step.table))
+            self.findings.recordMetric(
+                .disassociation,
+                value: try await work.disassociateReplica(step.table)
+            )
             outcome = "\(step.table) is a single-Region table in \(step.region)"
         case .use(let other):
-            try self.switchClients(to: [step.table] + (other.map { [$0] } ?? []))
+            try self.switchClientTables(to: [step.table] + (other.map { [$0] } ?? []))
             outcome = "clients read \(step.table), and write \(other == nil ? "it" : "both")"
         case .copy(let other):
-            outcome = "\(DisplayFormat.pluralize(try await work.copyMissingItems(from: step.table, to: other), "item")) copied"
+            outcome =
+                "\(DisplayFormat.pluralize(try await work.copyMissingItems(from: step.table, to: other), "item")) copied"
         case .compare(let other):
             let (items, different) = try await work.compareTables(step.table, with: other)
             self.findings.recordMetric(.differ, value: UInt64(different))
             outcome = "\(different) of \(DisplayFormat.pluralize(items, "item")) differ"
         case .watch(let rule):
             let regions = self.cluster.state.regions.map(\.name)
-            let monitor = LongTimeoutProbe(rule, table: step.table, in: step.region, of: regions, self.scale)
+            let monitor = LongTimeoutProbe(
+                rule,
+                table: step.table,
+                in: step.region,
+                of: regions,
+                self.scale
+            )
             let end = await monitor.run(in: self.cluster, on: self.loop) { self.isStopped }
             outcome = try self.findings.record(end, timeScale: self.scale)
         }
@@ -82,7 +103,8 @@ import TemporaryClusters
         return outcome
     }
 
-    private func wallTime(of restoreTime: TableOperationStep.RestoreTime, origin: Nanoseconds) throws(ClusterError)
+    private func wallTime(of restoreTime: TableOperationStep.RestoreTime, origin: Nanoseconds)
+        throws(ClusterError)
         -> WallTime?
     {
         let time: Nanoseconds?
@@ -101,7 +123,7 @@ import TemporaryClusters
     // MARK: The clients' tables
 
     /// Publishes the tables to use; also called before the first step, so the file always exists.
-    func switchClients(to tables: [String]) throws(ClusterError) {
+    func switchClientTables(to tables: [String]) throws(ClusterError) {
         do throws(FileError) {
             try Files.write(Array(tables.map { $0 + "\n" }.joined().utf8), to: self.file)
         } catch {
@@ -111,7 +133,7 @@ import TemporaryClusters
     }
 
     /// The table that clients last switched to, and all tables that steps linked to it.
-    private var tableSwitch: TableStepResults.TableCutover? {
+    private var tableSwitch: TableOperationResults.TableCutover? {
         guard let table = self.done.last(where: \.isUse)?.table else { return nil }
         var tied: Set<String> = [table]
         var count = 0
@@ -122,7 +144,7 @@ import TemporaryClusters
                 if !tied.isDisjoint(with: pair) { tied.formUnion(pair) }
             }
         }
-        return TableStepResults.TableCutover(to: table, from: tied.subtracting([table]))
+        return TableOperationResults.TableCutover(to: table, from: tied.subtracting([table]))
     }
 
     /// Scans the clients' table after they have stopped and the regions have converged.
@@ -133,11 +155,16 @@ import TemporaryClusters
         guard let table = last?.table, !self.isStopped else { return }
         // Use a region in which an earlier step accessed the table.
         let home = self.done.first { !$0.isUse && [$0.table, $0.other].contains(table) } ?? last
-        let work = TableOperationsClient(self.cluster, in: home?.region ?? "", on: self.loop) { self.isStopped }
+        let work = TableOperationsClient(self.cluster, in: home?.region ?? "", on: self.loop) {
+            self.isStopped
+        }
         guard let items = try? await work.scan(table) else { return }
         let names = items.compactMap { $0["w"]?["S"]?.string }
         self.findings.tableSwitch?.held = Set(names)
         guard self.corruptedAt != nil else { return }
-        self.findings.recordMetric(.corruptItems, value: UInt64(names.count { $0.hasPrefix(TableStepResults.corruptWritePrefix) }))
+        self.findings.recordMetric(
+            .corruptItems,
+            value: UInt64(names.count { $0.hasPrefix(TableOperationResults.corruptWritePrefix) })
+        )
     }
 }

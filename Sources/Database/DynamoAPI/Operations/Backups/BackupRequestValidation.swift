@@ -19,7 +19,7 @@ extension ServiceOperation {
             isSupervisorOnly: true
         ) { (tree) throws(ServiceError) in
             try check(tree)
-            return .immediate(.preencoded { _ in })
+            return .immediate(.encodedJSONObject { _ in })
         }
     }
 }
@@ -49,7 +49,8 @@ enum BackupRequestValidation {
         }
 
         var isTableResource: Bool {
-            self.path.count >= 2 && self.path[0] == "table" && TableNameParser.isValidName(self.path[1])
+            self.path.count >= 2 && self.path[0] == "table"
+                && TableNameParser.isValidName(self.path[1])
         }
 
         func checkAccount() throws(ServiceError) {
@@ -85,9 +86,11 @@ enum BackupRequestValidation {
             && parts[1].allSatisfy(\.isHexDigit)
     }
 
-    static func checkBackupARN(_ tree: ValidatedRequestJSON, _ member: String = "BackupArn") throws(ServiceError)
+    static func checkBackupARN(_ tree: ValidatedRequestJSON, _ member: String = "BackupArn")
+        throws(ServiceError)
     {
-        guard self.isResourceID(try self.parseResourceID(tree.string(named: member), of: "Backup")) else {
+        guard self.isResourceID(try self.parseResourceID(tree.string(named: member), of: "Backup"))
+        else {
             throw .invalidRequest("BackupArn is not valid")
         }
     }

@@ -4,7 +4,12 @@ extension ServiceOperation {
         "",
         members: "ImportArn! string(37..1024)"
     ) { (tree) throws(ServiceError) in
-        let id = try BackupRequestValidation.parseResourceID(tree.string(named: "ImportArn"), of: "Import")
-        guard BackupRequestValidation.isResourceID(id) else { throw .validation("Invalid Import ARN") }
+        let id = try BackupRequestValidation.parseResourceID(
+            tree.string(named: "ImportArn"),
+            of: "Import"
+        )
+        guard BackupRequestValidation.isResourceID(id) else {
+            throw .validation("Invalid Import ARN")
+        }
     }
 }

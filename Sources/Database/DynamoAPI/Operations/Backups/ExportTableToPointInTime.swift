@@ -33,7 +33,10 @@ extension ValidatedRequestJSON {
     ])
 
     fileprivate func checkExportType() throws(ServiceError) {
-        switch (self.string(named: "ExportType"), self.structure(named: "IncrementalExportSpecification")) {
+        switch (
+            self.string(named: "ExportType"),
+            self.structure(named: "IncrementalExportSpecification")
+        ) {
         case ("INCREMENTAL_EXPORT", nil):
             throw .invalidRequest(
                 "Incremental Export Specification expected when export type is set as Incremental "
@@ -41,7 +44,9 @@ extension ValidatedRequestJSON {
             )
         case ("INCREMENTAL_EXPORT", let period?):
             guard !period.hasMember("ExportFromTime") else { return }
-            throw .invalidRequest("ExportFromTime must be provided in IncrementalExportSpecification")
+            throw .invalidRequest(
+                "ExportFromTime must be provided in IncrementalExportSpecification"
+            )
         case (nil, _?):
             throw .invalidRequest(
                 "Export Type expected to be Incremental Export when incremental export "

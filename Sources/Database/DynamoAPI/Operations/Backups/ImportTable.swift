@@ -10,7 +10,9 @@ extension ServiceOperation {
         if let format = tree.string(named: "InputFormat"), format != "CSV",
             tree.structure(named: "InputFormatOptions")?.hasMember("Csv") == true
         {
-            throw .invalidRequest("Unsupported InputFormatOptions for the given input format: \(format).")
+            throw .invalidRequest(
+                "Unsupported InputFormatOptions for the given input format: \(format)."
+            )
         }
         // The request that creates the table validates the remaining parameters.
     }

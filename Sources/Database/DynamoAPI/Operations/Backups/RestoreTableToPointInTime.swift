@@ -17,7 +17,9 @@ extension ServiceOperation {
                 "The parameter 'TableName' is required but was not present in the request"
             )
         case (let arn?, false):
-            guard let parts = BackupRequestValidation.ParsedARN(arn), parts.isTableResource, parts.path.count == 2 else {
+            guard let parts = BackupRequestValidation.ParsedARN(arn), parts.isTableResource,
+                parts.path.count == 2
+            else {
                 throw .invalidParameter("sourceTableArn is not a valid ARN")
             }
             guard parts.isOwnAccount else {
@@ -27,7 +29,9 @@ extension ServiceOperation {
                 )
             }
         }
-        switch (tree.hasMember("RestoreDateTime"), tree.bool(named: "UseLatestRestorableTime") ?? false) {
+        switch (
+            tree.hasMember("RestoreDateTime"), tree.bool(named: "UseLatestRestorableTime") ?? false
+        ) {
         case (true, false), (false, true): break
         case (true, true):
             throw .invalidRequest(

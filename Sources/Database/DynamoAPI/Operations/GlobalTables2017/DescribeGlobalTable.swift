@@ -3,5 +3,7 @@ extension ServiceOperation {
         "DescribeGlobalTable",
         withdrawnNote,
         members: "GlobalTableName! name"
-    ) { (tree) throws(ServiceError) in throw .globalTableMissing(tree, "Global table not found: ") }
+    ) { (tree) throws(ServiceError) in
+        throw .globalTableNotFound(tree, prefix: "Global table not found: ")
+    }
 }

@@ -3,5 +3,5 @@ extension ServiceOperation {
         "DescribeGlobalTableSettings",
         withdrawnNote,
         members: "GlobalTableName! name"
-    ) { (tree) throws(ServiceError) in throw .globalTableMissing(tree) }
+    ) { (tree) throws(ServiceError) in throw .globalTableNotFound(tree) }
 }

@@ -8,7 +8,7 @@ extension ServiceOperation {
         members: "ExclusiveStartGlobalTableName name, Limit integer(1..), RegionName string"
     ) { _ in
         .immediate(
-            .preencoded { writer in
+            .encodedJSONObject { writer in
                 writer.beginArray("GlobalTables")
                 writer.endArray()
             }

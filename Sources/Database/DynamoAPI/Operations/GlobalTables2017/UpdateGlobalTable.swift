@@ -6,6 +6,6 @@ extension ServiceOperation {
     ) { (tree) throws(ServiceError) in
         let updates = tree.structures(named: "ReplicaUpdates") ?? []
         guard !updates.contains(where: { $0.hasMember("Create") }) else { throw .withdrawn }
-        throw .globalTableMissing(tree, "Global table not found: ")
+        throw .globalTableNotFound(tree, prefix: "Global table not found: ")
     }
 }

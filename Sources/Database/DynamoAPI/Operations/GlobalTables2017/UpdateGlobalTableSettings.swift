@@ -3,5 +3,5 @@ extension ServiceOperation {
         "UpdateGlobalTableSettings",
         withdrawnNote,
         members: "GlobalTableName! name"
-    ) { (tree) throws(ServiceError) in throw .globalTableMissing(tree) }
+    ) { (tree) throws(ServiceError) in throw .globalTableNotFound(tree) }
 }

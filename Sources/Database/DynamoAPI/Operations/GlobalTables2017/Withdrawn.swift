@@ -8,7 +8,9 @@ extension ServiceError {
             + "global tables version 2019.11.21, instead of version 2017.11.29 (Legacy)."
     )
 
-    static func globalTableMissing(_ tree: ValidatedRequestJSON, _ prefix: String = "") -> ServiceError {
+    static func globalTableNotFound(_ tree: ValidatedRequestJSON, prefix: String = "")
+        -> ServiceError
+    {
         let name = tree.string(named: "GlobalTableName") ?? ""
         let text = prefix + "Global table with name: '\(name)' does not exist."
         return ServiceError(.globalTableNotFound, text)

@@ -158,7 +158,11 @@ private struct BatchGetParameters {
             constraints.checkNotNull(false, at: path + "keys")
         }
         if let names = self.attributesToGet, names.isEmpty {
-            constraints.addViolation("[]", at: path + "attributesToGet", ConstraintValidator.lengthAtLeast + "1")
+            constraints.addViolation(
+                "[]",
+                at: path + "attributesToGet",
+                ConstraintValidator.lengthAtLeast + "1"
+            )
         }
     }
 
@@ -169,7 +173,7 @@ private struct BatchGetParameters {
             )
         }
         if let problem = self.problem { throw problem.makeError(.plain) }
-        try ItemParameters.checkDistinct(self.attributesToGet, .plain)
+        try ItemParameters.checkDistinctAttributes(self.attributesToGet, .plain)
         for index in self.keys.indices.dropFirst()
         where self.keys[..<index].contains(self.keys[index]) {
             throw .validation("Provided list of item keys contains duplicates")
@@ -204,8 +208,12 @@ extension JSONWriter {
         self.writeName(table.table)
         self.beginObject()
         self.writeArray("Keys", table.keys) { $0.writeItem($1) }
-        if let isConsistent = table.consistentRead { self.writeMember("ConsistentRead", isConsistent) }
-        if let projection = table.projection { self.writeMember("ProjectionExpression", projection) }
+        if let isConsistent = table.consistentRead {
+            self.writeMember("ConsistentRead", isConsistent)
+        }
+        if let projection = table.projection {
+            self.writeMember("ProjectionExpression", projection)
+        }
         if let attributes = table.attributesToGet {
             self.writeArray("AttributesToGet", attributes) { $0.writeString($1) }
         }

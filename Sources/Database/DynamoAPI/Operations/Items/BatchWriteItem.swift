@@ -128,7 +128,9 @@ private struct BatchWriteEntry {
             if reader.json.stringEquals(name, "PutRequest") {
                 try self.readWriteRequest(&reader, shape: "PutRequest", member: "Item") { .put($0) }
             } else if reader.json.stringEquals(name, "DeleteRequest") {
-                try self.readWriteRequest(&reader, shape: "DeleteRequest", member: "Key") { .delete(key: $0) }
+                try self.readWriteRequest(&reader, shape: "DeleteRequest", member: "Key") {
+                    .delete(key: $0)
+                }
             } else {
                 try reader.skipValue()
                 continue
@@ -165,7 +167,10 @@ private struct BatchWriteEntry {
             }
         }
         if !isThere {
-            self.missing.append(ConstraintValidator.memberPath(shape) + "." + ConstraintValidator.memberPath("\(member)"))
+            self.missing.append(
+                ConstraintValidator.memberPath(shape) + "."
+                    + ConstraintValidator.memberPath("\(member)")
+            )
         }
     }
 }
@@ -188,10 +193,10 @@ extension JSONWriter {
             switch write {
             case .put(let item):
                 self.beginObject("PutRequest")
-                self.member("Item", item)
+                self.writeItemMember("Item", item)
             case .delete(let key):
                 self.beginObject("DeleteRequest")
-                self.member("Key", key)
+                self.writeItemMember("Key", key)
             }
             self.endObject()
             self.endObject()

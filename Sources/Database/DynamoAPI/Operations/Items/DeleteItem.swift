@@ -5,6 +5,8 @@ extension ServiceOperation {
         .write,
         .writes
     ) { (reader) throws(ServiceError) in
-        try ItemWrite.decodePutOrDelete(subject: .key, shape: "DeleteItemInput", from: &reader) { .delete(key: $0) }
+        try ItemWrite.decodePutOrDelete(subject: .key, shape: "DeleteItemInput", from: &reader) {
+            .delete(key: $0)
+        }
     }
 }

@@ -53,7 +53,7 @@ extension ServiceOperation {
             request.consistentRead = parameters.consistentRead
             return .getItem(request)
         }
-        let checked = try parameters.checkRead(requiresKey: true)
+        let checked = try parameters.validateReadRequest(requiresKey: true)
         try parameters.checkExpressions([.projectionExpression], legacy: [.attributesToGet])
         var request = GetItemRequest(table: checked.table, key: try parameters.checkedKey())
         try parameters.checkLegacyCombination()
@@ -68,7 +68,7 @@ extension ServiceOperation {
 
 extension JSONWriter {
     mutating func writeGetItemResponse(_ response: GetItemResponse) {
-        if let item = response.item { self.member("Item", item) }
+        if let item = response.item { self.writeItemMember("Item", item) }
         self.writeConsumedCapacity(response.consumed)
     }
 }

@@ -107,14 +107,14 @@ extension ItemWrite {
         if let table = parameters.fastPathTableName(requiring: subject) {
             return .write(ItemWrite(table: table, action: action(try checkedItemOrKey())))
         }
-        let options = try parameters.checkWrite(requiring: subject)
+        let options = try parameters.validateWriteRequest(requiring: subject)
         try parameters.checkExpressions(
             [.conditionExpression],
             legacy: [.expected, .conditionalOperator]
         )
         let item = try checkedItemOrKey()
         guard options.returnValues == .none || options.returnValues == .allOld else {
-            throw .singleViolation("ReturnValues can only be ALL_OLD or NONE")
+            throw .singleValidationError("ReturnValues can only be ALL_OLD or NONE")
         }
         try parameters.checkLegacyCombination()
         var write = ItemWrite(table: parameters.table ?? "", action: action(item))
@@ -130,7 +130,7 @@ extension ItemParameters {
     ///
     /// The order and messages match DynamoDB as of June 2026, including its typo `UPDATE_NEW`.
     /// UpdateItem stops at the first invalid enumeration; the other two report all.
-    func checkWrite(
+    func validateWriteRequest(
         requiring required: ItemParameter,
         stopsEarly: Bool = false
     ) throws(ServiceError) -> ItemWriteOptions {
@@ -191,7 +191,7 @@ extension ItemParameters {
     /// Validates a write's condition values and adds the condition to its options.
     func addingCondition(_ options: ItemWriteOptions) throws(ServiceError) -> ItemWriteOptions {
         var options = options
-        if self.legacy != nil { options.expected = try self.checkedExpectations() }
+        if self.legacy != nil { options.expected = try self.checkedExpectedConditions() }
         if self.valuesProblem != nil { try self.checkExpressionValues() }
         options.condition = self.condition
         options.bindings = self.bindings
@@ -232,7 +232,7 @@ extension ItemParameters {
 
 extension JSONWriter {
     mutating func writeItemChangedResponse(_ response: ItemChangedResponse) {
-        if let attributes = response.attributes { self.member("Attributes", attributes) }
+        if let attributes = response.attributes { self.writeItemMember("Attributes", attributes) }
         self.writeConsumedCapacity(response.consumed)
         if let collection = response.collection {
             self.writeName("ItemCollectionMetrics")

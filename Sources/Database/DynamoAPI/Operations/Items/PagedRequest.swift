@@ -8,7 +8,7 @@ protocol PagedRequest {
     var projection: [UInt8]? { get set }
     var attributesToGet: [[UInt8]]? { get set }
     var bindings: ExpressionBindings { get set }
-    var select: Select? { get set }
+    var select: SelectMode? { get set }
     var limit: Int? { get set }
     var exclusiveStartKey: Item? { get set }
     var consistentRead: Bool { get set }
@@ -16,7 +16,10 @@ protocol PagedRequest {
 }
 
 extension PagedRequest {
-    mutating func applyParameters(_ parameters: ItemParameters, checked: ItemParameters.ValidatedRead) {
+    mutating func applyParameters(
+        _ parameters: ItemParameters,
+        checked: ItemParameters.ValidatedReadOptions
+    ) {
         self.index = parameters.index
         self.filter = parameters.filter
         self.projection = parameters.projection
@@ -31,7 +34,7 @@ extension PagedRequest {
 }
 
 /// `Select`: what Query and Scan return of each item that matches.
-public enum Select: UInt8, Equatable, Sendable, CaseIterable {
+public enum SelectMode: UInt8, Equatable, Sendable, CaseIterable {
     case allAttributes, allProjectedAttributes, specificAttributes, count
 }
 
@@ -67,7 +70,7 @@ extension JSONWriter {
         if let items = page.items { self.writeArray("Items", items) { $0.writeItem($1) } }
         self.writeMember("Count", page.count)
         self.writeMember("ScannedCount", page.scannedCount)
-        if let key = page.lastEvaluatedKey { self.member("LastEvaluatedKey", key) }
+        if let key = page.lastEvaluatedKey { self.writeItemMember("LastEvaluatedKey", key) }
         self.writeConsumedCapacity(page.consumed)
     }
 }

@@ -5,6 +5,8 @@ extension ServiceOperation {
         .write,
         .writes
     ) { (reader) throws(ServiceError) in
-        try ItemWrite.decodePutOrDelete(subject: .item, shape: "PutItemInput", from: &reader) { .put($0) }
+        try ItemWrite.decodePutOrDelete(subject: .item, shape: "PutItemInput", from: &reader) {
+            .put($0)
+        }
     }
 }

@@ -16,7 +16,7 @@ public struct QueryRequest: PagedRequest, Equatable, Sendable {
     public var attributesToGet: [[UInt8]]?
     public var bindings = ExpressionBindings()
     /// The `Select` value; nil selects all attributes, or those of the projection expression.
-    public var select: Select?
+    public var select: SelectMode?
     public var limit: Int?
     public var scansForward = true
     public var exclusiveStartKey: Item?
@@ -44,7 +44,7 @@ extension ServiceOperation {
         .reads
     ) { (reader) throws(ServiceError) in
         let parameters = try ItemParameters(request: "QueryInput", &reader, members)
-        let checked = try parameters.checkRead(isQuery: true)
+        let checked = try parameters.validateReadRequest(isQuery: true)
         try parameters.checkLimit(isQuery: true)
         try parameters.checkExpressions(
             [.projectionExpression, .filterExpression, .keyConditionExpression],

@@ -13,7 +13,7 @@ public struct ScanRequest: PagedRequest, Equatable, Sendable {
     /// `AttributesToGet`; never with an expression.
     public var attributesToGet: [[UInt8]]?
     public var bindings = ExpressionBindings()
-    public var select: Select?
+    public var select: SelectMode?
     public var limit: Int?
     public var segment: ScanSegment?
     public var exclusiveStartKey: Item?
@@ -61,7 +61,7 @@ extension ServiceOperation {
         .reads
     ) { (reader) throws(ServiceError) in
         let parameters = try ItemParameters(request: "ScanInput", &reader, members)
-        let checked = try parameters.checkRead()
+        let checked = try parameters.validateReadRequest()
         try parameters.checkLimit(isQuery: false)
         try parameters.checkExpressions(
             [.projectionExpression, .filterExpression],

@@ -23,7 +23,8 @@ public struct SearchVectorsRequest: Equatable, Sendable {
     }
 
     /// Parses the request's expressions.
-    public func parseExpressions() throws(ServiceError) -> (SearchCondition, ProjectionExpression?) {
+    public func parseExpressions() throws(ServiceError) -> (SearchCondition, ProjectionExpression?)
+    {
         do throws(ExpressionError) {
             var names = try ExpressionPlaceholders(self.bindings)
             let condition = try SearchCondition(parsing: self.condition, &names)
@@ -73,7 +74,8 @@ private struct SearchParameters {
             case "TopK": self.topK = try reader.readInteger()
             case "SearchConditionExpression": self.condition = try reader.readStringBytes()
             case "ProjectionExpression": self.projection = try reader.readStringBytes()
-            case "ExpressionAttributeNames": self.bindings.names = try ExpressionBindingsReader.readNames(&reader)
+            case "ExpressionAttributeNames":
+                self.bindings.names = try ExpressionBindingsReader.readNames(&reader)
             case "ExpressionAttributeValues":
                 let (values, error) = try ExpressionBindingsReader.readValues(&reader)
                 (self.bindings.values, self.valuesError) = (values, error)
@@ -168,9 +170,9 @@ extension OperationResponse {
         _ results: [(item: Item, score: Double)],
         requestBytes: Int?
     ) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.writeObjectArray("SearchResults", results) { writer, result in
-                writer.member("Item", result.item)
+                writer.writeItemMember("Item", result.item)
                 writer.writeMember("Score", number: result.score.description)
             }
             guard let requestBytes else { return }

@@ -10,7 +10,7 @@ extension ServiceOperation {
         .writes
     ) { (reader) throws(ServiceError) in
         let parameters = try ItemParameters(request: "UpdateItemInput", &reader, members, .counted)
-        let terms = try parameters.checkWrite(requiring: .key, stopsEarly: true)
+        let terms = try parameters.validateWriteRequest(requiring: .key, stopsEarly: true)
         try parameters.checkExpressions(
             [.updateExpression, .conditionExpression],
             legacy: [.attributeUpdates, .expected, .conditionalOperator]

@@ -24,19 +24,26 @@ extension ServiceOperation {
         "names the rules that CloudWatch reports on",
         members: "TableName string, IndexName name"
     ) { tree in
-        .table(.option(.describeInsights(table: tree.table, index: tree.string(named: "IndexName"))))
+        .table(
+            .option(.describeInsights(table: tree.table, index: tree.string(named: "IndexName")))
+        )
     }
 }
 
 extension OperationResponse {
     public static func contributorInsights(_ insights: InsightsDescription) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.writeInsightsSummary(insights)
             if !insights.rules.isEmpty {
-                writer.writeArray("ContributorInsightsRuleList", insights.rules) { $0.writeString($1) }
+                writer.writeArray("ContributorInsightsRuleList", insights.rules) {
+                    $0.writeString($1)
+                }
             }
             if let time = insights.changedAt {
-                writer.writeMember("LastUpdateDateTime", number: TimestampFormat.formatEpochSeconds(time))
+                writer.writeMember(
+                    "LastUpdateDateTime",
+                    number: TimestampFormat.formatEpochSeconds(time)
+                )
             }
         }
     }

@@ -14,9 +14,11 @@ extension OperationResponse {
         _ destinations: [KinesisDestination],
         table: String
     ) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.writeMember("TableName", table)
-            writer.writeObjectArray("KinesisDataStreamDestinations", destinations) { writer, destination in
+            writer.writeObjectArray("KinesisDataStreamDestinations", destinations) {
+                writer,
+                destination in
                 writer.writeMember("StreamArn", destination.stream)
                 writer.writeMember("DestinationStatus", destination.status.name)
                 writer.writeTimestampPrecision(destination.precision)

@@ -15,7 +15,7 @@ extension OperationResponse {
         _ table: TableDescription,
         _ summaries: [AutoScalingSummary]
     ) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.beginObject("TableAutoScalingDescription")
             writer.writeMember("TableName", table.table)
             writer.writeMember("TableStatus", APIEnums.tableStatus.name(of: table.status))
@@ -42,9 +42,17 @@ extension JSONWriter {
         self.writeObjectArray("GlobalSecondaryIndexes", indexes) { writer, index in
             writer.writeMember("IndexName", index)
             writer.writeMember("IndexStatus", APIEnums.indexStatus.name(of: .active))
-            writer.writeCapacityScaling(summaries.filter { $0.index == index }, as: "Provisioned", of: table)
+            writer.writeCapacityScaling(
+                summaries.filter { $0.index == index },
+                as: "Provisioned",
+                of: table
+            )
         }
-        self.writeCapacityScaling(summaries.filter { $0.index == nil }, as: "ReplicaProvisioned", of: table)
+        self.writeCapacityScaling(
+            summaries.filter { $0.index == nil },
+            as: "ReplicaProvisioned",
+            of: table
+        )
         self.writeMember("ReplicaStatus", APIEnums.replicaStatus.name(of: replica.status))
     }
 
@@ -83,7 +91,9 @@ extension JSONWriter {
             writer.writeMember("PolicyName", settings.policy)
             writer.beginObject("TargetTrackingScalingPolicyConfiguration")
             if settings.isScaleInDisabled { writer.writeMember("DisableScaleIn", true) }
-            if let seconds = settings.scaleInCooldown { writer.writeMember("ScaleInCooldown", seconds) }
+            if let seconds = settings.scaleInCooldown {
+                writer.writeMember("ScaleInCooldown", seconds)
+            }
             if let seconds = settings.scaleOutCooldown {
                 writer.writeMember("ScaleOutCooldown", seconds)
             }

@@ -11,7 +11,7 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func timeToLive(_ timeToLive: TimeToLive?) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.beginObject("TimeToLiveDescription")
             writer.writeMember("TimeToLiveStatus", (timeToLive?.status ?? .disabled).name)
             if let timeToLive, timeToLive.status != .disabled {

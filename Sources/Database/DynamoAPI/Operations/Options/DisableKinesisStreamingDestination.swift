@@ -7,6 +7,8 @@ extension ServiceOperation {
             """,
         shape: "KinesisStreamingDestinationInput"
     ) { tree in
-        tree.makeKinesisOperation(.disable(tree.readKinesisPrecision("EnableKinesisStreamingConfiguration")))
+        tree.makeKinesisOperation(
+            .disable(tree.readKinesisPrecision("EnableKinesisStreamingConfiguration"))
+        )
     }
 }

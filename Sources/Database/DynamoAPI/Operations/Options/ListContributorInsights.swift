@@ -28,9 +28,13 @@ extension ServiceOperation {
 }
 
 extension OperationResponse {
-    public static func contributorInsightsPage(_ page: [InsightsDescription], next: String?) -> OperationResponse {
-        .preencoded { writer in
-            writer.writeObjectArray("ContributorInsightsSummaries", page) { $0.writeInsightsSummary($1) }
+    public static func contributorInsightsPage(_ page: [InsightsDescription], next: String?)
+        -> OperationResponse
+    {
+        .encodedJSONObject { writer in
+            writer.writeObjectArray("ContributorInsightsSummaries", page) {
+                $0.writeInsightsSummary($1)
+            }
             if let next { writer.writeMember("NextToken", next) }
         }
     }

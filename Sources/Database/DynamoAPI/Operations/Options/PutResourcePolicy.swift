@@ -11,7 +11,10 @@ extension ServiceOperation {
         let text = tree.string(named: "Policy") ?? ""
         let policy = TableOptionOperation.putPolicy(
             resource,
-            text: try ResourcePolicyValidator.validated(text, isForStream: resource.subresource != nil),
+            text: try ResourcePolicyValidator.validated(
+                text,
+                isForStream: resource.subresource != nil
+            ),
             expected: tree.string(named: "ExpectedRevisionId")
         )
         return .table(.option(policy))

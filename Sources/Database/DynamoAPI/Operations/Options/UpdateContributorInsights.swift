@@ -22,6 +22,6 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func insightsChanged(_ insights: InsightsDescription) -> OperationResponse {
-        .preencoded { $0.writeInsightsSummary(insights) }
+        .encodedJSONObject { $0.writeInsightsSummary(insights) }
     }
 }

@@ -6,6 +6,8 @@ extension ServiceOperation {
             TableName string, StreamArn! string(37..1024), UpdateKinesisStreamingConfiguration
             """
     ) { tree in
-        tree.makeKinesisOperation(.update(tree.readKinesisPrecision("UpdateKinesisStreamingConfiguration")))
+        tree.makeKinesisOperation(
+            .update(tree.readKinesisPrecision("UpdateKinesisStreamingConfiguration"))
+        )
     }
 }

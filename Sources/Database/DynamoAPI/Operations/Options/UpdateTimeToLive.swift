@@ -22,7 +22,7 @@ extension OperationResponse {
         attribute: [UInt8],
         isEnabled: Bool
     ) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.beginObject("TimeToLiveSpecification")
             writer.writeMember("Enabled", isEnabled)
             writer.writeMember("AttributeName", attribute)

@@ -79,7 +79,7 @@ public struct PointReadStatement: Equatable, Sendable {
     }
 
     /// Parses the statement as a general request.
-    public func fullyParsed() throws(ServiceError) -> StatementRequest {
+    public func parseAsStatementRequest() throws(ServiceError) -> StatementRequest {
         var request = try StatementRequest(self.text, parameters: self.parameters)
         request.consistentRead = self.consistentRead
         request.returnConsumedCapacity = self.returnConsumedCapacity
@@ -103,7 +103,7 @@ public struct StatementRequest: Equatable, Sendable {
     init(_ text: [UInt8], parameters: [AttributeValue]) throws(ServiceError) {
         self.statement = try Statement(clientText: text, parameters)
         if self.isRead {
-            self.fingerprint = StatementPageCursor.fingerprint(text, parameters)
+            self.fingerprint = StatementPageCursor.statementHash(text, parameters: parameters)
         }
     }
 }

@@ -19,7 +19,7 @@ public struct StatementPageCursor: Equatable, Sendable {
     }
 
     /// Hashes a statement and its parameters.
-    static func fingerprint(_ text: [UInt8], _ parameters: [AttributeValue]) -> UInt64 {
+    static func statementHash(_ text: [UInt8], parameters: [AttributeValue]) -> UInt64 {
         var writer = ByteWriter(reserving: 512)
         writer.writeSizedBytes(text)
         for value in parameters { writer.writeSizedBytes(Item(["p": value]).bytes) }

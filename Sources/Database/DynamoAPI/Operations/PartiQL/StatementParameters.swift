@@ -46,7 +46,7 @@ struct StatementParameters {
                 self.parameters.append(value)
             } else if let problem = attributes.problem {
                 self.problem = self.problem ?? problem
-                attributes.clear()
+                attributes.resetForNextValue()
             }
         }
         self.parameterCount = count
@@ -65,7 +65,11 @@ struct StatementParameters {
             )
         }
         if self.parameterCount == 0 {
-            constraints.addViolation("[]", at: path + "parameters", ConstraintValidator.lengthAtLeast + "1")
+            constraints.addViolation(
+                "[]",
+                at: path + "parameters",
+                ConstraintValidator.lengthAtLeast + "1"
+            )
         }
         _ = constraints.parseEnum(
             self.onConditionFailure,

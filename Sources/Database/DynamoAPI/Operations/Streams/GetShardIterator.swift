@@ -24,7 +24,9 @@ extension ServiceOperation {
             }
             start = type == "AT_SEQUENCE_NUMBER" ? .at(position) : .after(position)
         case "AT_TIMESTAMP":
-            guard tree.hasMember("Timestamp") else { throw .invalidParameter("Timestamp cannot be null") }
+            guard tree.hasMember("Timestamp") else {
+                throw .invalidParameter("Timestamp cannot be null")
+            }
             guard let seconds = tree.integer(named: "Timestamp"), seconds >= 0 else {
                 throw .invalidParameter("Timestamp must be a number of seconds since 1970")
             }

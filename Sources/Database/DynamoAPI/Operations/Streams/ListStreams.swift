@@ -19,7 +19,8 @@ extension ServiceOperation {
         members: "TableName name, Limit integer(1..), ExclusiveStartStreamArn string(37..1024)",
         of: .streams
     ) { (tree) throws(ServiceError) in
-        let after = try tree.string(named: "ExclusiveStartStreamArn").map { (arn) throws(ServiceError) in
+        let after = try tree.string(named: "ExclusiveStartStreamArn").map {
+            (arn) throws(ServiceError) in
             try DynamoResourceARN(stream: arn)
         }
         let table = tree.string(named: "TableName")

@@ -15,7 +15,9 @@ public struct TableNameAndID: Equatable, Sendable {
 
     static let members = "TableName string, TableId! string(1..64)"
 
-    init(_ tree: ValidatedRequestJSON) { self.init(name: tree.table, id: tree.string(named: "TableId") ?? "") }
+    init(_ tree: ValidatedRequestJSON) {
+        self.init(name: tree.table, id: tree.string(named: "TableId") ?? "")
+    }
 }
 
 /// An idempotent request from the backup service to a region's catalog.
@@ -26,7 +28,7 @@ public enum ArchiveOperation: Equatable, Sendable {
     case setArchive(TableNameAndID, TableArchive?)
     case list
     /// Creates a table that becomes active only after it is loaded.
-    case beginLoad(CreateTableRequest, TableLoadJob)
+    case beginLoad(CreateTableRequest, RestoreOrImportJob)
     /// Completes a load, unless the table's partitions were replaced after LoadItems returned
     /// `placing`.
     case endLoad(TableNameAndID, placing: UInt64?)
@@ -80,7 +82,7 @@ extension ServiceOperation {
                 restoreTime: summary.time(named: "RestoreDateTime")
             )
         }
-        let load = TableLoadJob(job: tree.string(named: "Load") ?? "", restore: restore)
+        let load = RestoreOrImportJob(job: tree.string(named: "Load") ?? "", restore: restore)
         return .table(.archive(.beginLoad(try CreateTableRequest(tree), load)))
     }
 
@@ -101,10 +103,10 @@ extension ServiceOperation {
 
 extension OperationResponse {
     /// An empty JSON object.
-    public static let acknowledged = OperationResponse.preencoded { _ in }
+    public static let acknowledged = OperationResponse.encodedJSONObject { _ in }
 
     public static func archiveList(_ tables: [ArchivedTable]) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.writeObjectArray("Archives", tables) { writer, archived in
                 writer.writeMember("TableName", archived.table.name)
                 writer.writeMember("TableId", archived.table.id)

@@ -49,7 +49,9 @@ extension ServiceOperation {
         var reader = ByteReader(packed)
         var items: [Item] = []
         while !reader.isAtEnd {
-            guard let item = try? Item(validating: try reader.readSizedBytes()) else { throw rejection }
+            guard let item = try? Item(validating: try reader.readSizedBytes()) else {
+                throw rejection
+            }
             items.append(item)
         }
         return .load(LoadItemsRequest(TableNameAndID(tree), items))
@@ -61,10 +63,10 @@ extension OperationResponse {
     ///
     /// `placing` identifies the table's partitions, which are replaced if they are lost before the
     /// table is active.
-    public static func itemsLoaded(_ count: Int, placing: UInt64) -> OperationResponse {
-        .preencoded { writer in
+    public static func loadItemsResponse(count: Int, placementID: UInt64) -> OperationResponse {
+        .encodedJSONObject { writer in
             writer.writeMember("Taken", UInt64(count))
-            writer.writeMember("Placing", placing)
+            writer.writeMember("Placing", placementID)
         }
     }
 }

@@ -7,11 +7,14 @@ extension ServiceOperation {
         "returns the address of the request",
         .control
     ) { (reader) throws(ServiceError) in
-        let shape = APIShapeDefinitions.parseStructure(named: "DescribeEndpointsRequest", members: "")
+        let shape = APIShapeDefinitions.parseStructure(
+            named: "DescribeEndpointsRequest",
+            members: ""
+        )
         _ = try ValidatedRequestJSON(&reader, shape, namesTable: false)
         let address = reader.endpoint?.address ?? ""
         return .immediate(
-            .preencoded { writer in
+            .encodedJSONObject { writer in
                 writer.writeObjectArray("Endpoints", [address]) { writer, address in
                     writer.writeMember("Address", address)
                     writer.writeMember("CachePeriodInMinutes", 1_440)

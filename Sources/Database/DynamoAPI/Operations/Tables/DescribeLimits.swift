@@ -19,7 +19,7 @@ extension ServiceOperation {
     ) { _ in
         let limits = AccountLimits()
         return .immediate(
-            .preencoded { writer in
+            .encodedJSONObject { writer in
                 writer.writeMember("AccountMaxReadCapacityUnits", limits.accountReadUnits)
                 writer.writeMember("AccountMaxWriteCapacityUnits", limits.accountWriteUnits)
                 writer.writeMember("TableMaxReadCapacityUnits", limits.tableReadUnits)

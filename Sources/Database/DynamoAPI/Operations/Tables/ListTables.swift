@@ -31,7 +31,7 @@ extension ServiceOperation {
 extension OperationResponse {
     /// Returns a page of table names; `last` is set if more may follow.
     public static func tableNames(_ names: [String], last: String?) -> OperationResponse {
-        .preencoded { writer in
+        .encodedJSONObject { writer in
             writer.writeArray("TableNames", names) { $0.writeString($1) }
             if let last { writer.writeMember("LastEvaluatedTableName", last) }
         }

@@ -124,12 +124,15 @@ extension UpdateTableRequest {
     /// Reads and validates the consistency mode, witness and replica actions.
     ///
     /// The source is findings 257 to 260 of ack-api-quirks, run against DynamoDB in October 2026.
-    private mutating func readMultiRegionSettings(_ tree: ValidatedRequestJSON) throws(ServiceError) {
+    private mutating func readMultiRegionSettings(_ tree: ValidatedRequestJSON) throws(ServiceError)
+    {
         self.consistency = tree.string(named: "MultiRegionConsistency").map {
             $0 == "STRONG" ? .strong : .eventual
         }
-        self.witness = try ReplicaUpdate.parseAll(tree.structures(named: "GlobalTableWitnessUpdates") ?? [])
-            .first
+        self.witness = try ReplicaUpdate.parseAll(
+            tree.structures(named: "GlobalTableWitnessUpdates") ?? []
+        )
+        .first
         let created = self.replicas.count { $0 == .create(region: $0.region) }
         let deleted = self.replicas.count { $0 == .delete(region: $0.region) }
         let addsWitness = self.witness.map { $0 == .create(region: $0.region) } == true

@@ -65,7 +65,7 @@ extension ServiceOperation {
 extension JSONWriter {
     mutating func writeTransactGetResponse(_ response: TransactGetItemsResponse) {
         self.writeObjectArray("Responses", response.items) { writer, item in
-            if let item { writer.member("Item", item) }
+            if let item { writer.writeItemMember("Item", item) }
         }
         self.writeConsumedCapacities(response.consumed)
     }

@@ -15,7 +15,8 @@ extension ServiceOperation {
         }
         let source = try DynamoResourceARN(source: arn)
         let start = try Trigger.StartingPosition(tree)
-        let changes = try TriggerParameters.parseChanges(tree) + [.tag(try Tag.parseLambdaTags(tree))]
+        let changes =
+            try TriggerParameters.parseChanges(tree) + [.tag(try Tag.parseLambdaTags(tree))]
         return .table(.trigger(.create(source, start, changes)))
     }
 }
@@ -40,7 +41,8 @@ extension Trigger.StartingPosition {
         // AWS rejects this position for a DynamoDB stream. Released versions accepted it, so it
         // stays, and `atoll triggers` warns about it.
         case "AT_TIMESTAMP":
-            guard let seconds = tree.integer(named: "StartingPositionTimestamp"), seconds >= 0 else {
+            guard let seconds = tree.integer(named: "StartingPositionTimestamp"), seconds >= 0
+            else {
                 throw .invalidTrigger(
                     "AT_TIMESTAMP needs StartingPositionTimestamp: a number of seconds since 1970"
                 )

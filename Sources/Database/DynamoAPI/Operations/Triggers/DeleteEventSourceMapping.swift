@@ -4,5 +4,7 @@ extension ServiceOperation {
         "per region",
         members: "UUID! string",
         of: .lambda
-    ) { (tree) throws(ServiceError) in .table(.trigger(.delete(try TriggerParameters.parseMappingID(tree)))) }
+    ) { (tree) throws(ServiceError) in
+        .table(.trigger(.delete(try TriggerParameters.parseMappingID(tree))))
+    }
 }

@@ -4,11 +4,13 @@ extension ServiceOperation {
         "per region",
         members: "UUID! string",
         of: .lambda
-    ) { (tree) throws(ServiceError) in .table(.trigger(.get(try TriggerParameters.parseMappingID(tree)))) }
+    ) { (tree) throws(ServiceError) in
+        .table(.trigger(.get(try TriggerParameters.parseMappingID(tree))))
+    }
 }
 
 extension OperationResponse {
     public static func triggerDescription(_ description: TriggerDescription) -> OperationResponse {
-        .preencoded { $0.writeTriggerDescription(description) }
+        .encodedJSONObject { $0.writeTriggerDescription(description) }
     }
 }

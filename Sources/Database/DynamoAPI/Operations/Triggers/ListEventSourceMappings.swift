@@ -34,8 +34,10 @@ extension OperationResponse {
         _ triggers: [TriggerDescription],
         next: ResourceID?
     ) -> OperationResponse {
-        .preencoded { writer in
-            writer.writeObjectArray("EventSourceMappings", triggers) { $0.writeTriggerDescription($1) }
+        .encodedJSONObject { writer in
+            writer.writeObjectArray("EventSourceMappings", triggers) {
+                $0.writeTriggerDescription($1)
+            }
             if let next { writer.writeMember("NextMarker", next.text) }
         }
     }

@@ -1,0 +1,84 @@
+import CommandKit
+import ControlAPI
+import JSON
+import TemporaryClusters
+
+/// Reads the cluster's state, and renders it as a demo's regions or as its table's partitions.
+@MainLoop struct DemoClusterView {
+    let demo: Demo
+    let cluster: TestClusterHandle
+    let runner: DemoActionRunner
+    let style: TextStyle
+
+    /// Returns the current picture; `mark` annotates one reading.
+    func renderLines(_ scope: DemoVariableScope, annotation: JSONValue = .null) async -> [String] {
+        if let key = self.demo.file["ring"]?.string {
+            return await self.renderPartitions(marking: key)
+        }
+        var regions: [RegionDiagram.Region] = []
+        for (region, place) in Demo.locations.prefix(min(2, self.demo.regions.count)) {
+            var scope = scope
+            scope["in"] = .string(region)
+            var rows: [RegionDiagram.Row] = []
+            for reading in self.demo.file["readings"]?.members ?? [] {
+                var row = await self.fetchDiagramRow(reading, in: scope)
+                if annotation["in"]?.string == region, annotation["reading"]?.string == reading.name
+                {
+                    row.warning = annotation["text"]?.string
+                }
+                rows.append(row)
+            }
+            regions.append(.init(region, place: place, rows: rows))
+        }
+        var picture = RegionDiagram(left: regions[0], right: regions.dropFirst().first)
+        picture.addFaults(
+            (try? await self.cluster.callControlAPI(SupervisorAPI.faults).faults) ?? []
+        )
+        if picture.link.fault != nil {
+            picture.addReplicationBacklog(
+                (try? await self.cluster.callControlAPI(SupervisorAPI.lag).lag) ?? []
+            )
+        }
+        return picture.renderLines(self.style)
+    }
+
+    private func fetchDiagramRow(_ reading: JSONValue.Member, in scope: DemoVariableScope) async
+        -> RegionDiagram.Row
+    {
+        var scope = scope
+        do {
+            let outcome = try await self.runner.run([reading.value], in: &scope)
+            return .init(reading.name, value: outcome.value.int)
+        } catch {
+            let isMissing = error.message.contains("ResourceNotFoundException")
+            return .init(reading.name, value: nil, warning: isMissing ? "no table" : "unavailable")
+        }
+    }
+
+    /// Renders a row for each partition and a column for each node.
+    private func renderPartitions(marking key: String) async -> [String] {
+        let ring = try? await self.cluster.callControlAPI(SupervisorAPI.ring)
+        guard let ring, let partitions = ring.tables?.first?.partitions else {
+            return ["No node responds, so the partitions are unknown."]
+        }
+        let location = try? await self.cluster.callControlAPI(
+            SupervisorAPI.locate,
+            .init { ($0.table, $0.key) = (Demo.table, key) }
+        )
+        let home = location?.regions.first?.partitions.first?.id
+        var table = ReportTable(indent: 0)
+        let names = ring.nodes.map { "node " + $0.name.dropFirst(ring.region.count + 1) }
+        table.addRow((["partition"] + names + ["writes/s", "key"]).map(TableCell.dim))
+        for partition in partitions {
+            let roles = ring.nodes.map { node -> TableCell in
+                guard partition.nodes.contains(node.name) else { return .dim("·") }
+                guard node.state == "up" else { return .bad(node.state) }
+                return partition.leader == node.name ? .good("LEADER") : .plain("follower")
+            }
+            let load = TableCell.number(partition.writeUnitsMin.map { "\($0)" } ?? "–")
+            let marker = TableCell.warning(partition.id == home ? "◀ \(key)" : "")
+            table.addRow([.number("\(partition.place)")] + roles + [load, marker])
+        }
+        return table.rendered(self.style).split(separator: "\n").map(String.init)
+    }
+}

@@ -1,0 +1,29 @@
+public import JSON
+
+/// A type with a zero or empty value, which ``ZeroIfAbsent`` leaves out.
+public protocol HasZeroValue: Codable, Equatable, Sendable {
+    init()
+}
+
+extension Bool: HasZeroValue {}
+extension Int64: HasZeroValue {}
+extension UInt64: HasZeroValue {}
+extension [String]: HasZeroValue {}
+
+/// Marks a member of a request that is false, zero or empty when it is absent.
+@propertyWrapper
+public struct ZeroIfAbsent<Value: HasZeroValue>: Codable, Equatable, Sendable,
+    OmitIfNilMarker
+{
+    public var wrappedValue: Value
+
+    public init(wrappedValue: Value) { self.wrappedValue = wrappedValue }
+
+    public init(from decoder: any Decoder) throws {
+        self.wrappedValue = try Value?(from: decoder) ?? Value()
+    }
+
+    public func encode(to encoder: any Encoder) throws {
+        try (self.wrappedValue == Value() ? nil : self.wrappedValue).encode(to: encoder)
+    }
+}

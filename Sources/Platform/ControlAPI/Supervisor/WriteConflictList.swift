@@ -1,0 +1,77 @@
+import HTTP
+public import JSON
+
+extension SupervisorAPI {
+    public static let conflicts = Route<ConflictsRequest, WriteConflictList>(
+        .get,
+        "/v1/conflicts",
+        "Lists the latest writes that lost to another region's write."
+    )
+    public static let conflict = Route<ConflictRequest, WriteConflictInfo>(
+        .get,
+        "/v1/conflicts/{id}",
+        "Reports one conflict."
+    )
+
+    public struct ConflictsRequest: ControlAPIMessage {
+        /// The default is 50.
+        @OmitIfNil public var limit: Int?
+        /// Lists and counts only the conflicts of this table.
+        @OmitIfNil public var table: String?
+        public init() {}
+    }
+
+    public struct ConflictRequest: ControlAPIMessage {
+        public var id = ""
+        public init() {}
+    }
+
+    public struct WriteConflictList: ControlAPIMessage {
+        public var conflicts: [WriteConflictInfo] = []
+        public var total = 0
+        /// Whether older conflicts were discarded.
+        public var forgotten = false
+        /// The regions whose conflict logs cannot all be read.
+        public var silent: [String] = []
+        /// The file in which the cluster records requests, if it does.
+        @OmitIfNil public var recording: String?
+        public init() {}
+    }
+
+    public struct WriteConflictInfo: ControlAPIMessage {
+        public var id = ""
+        public var table = ""
+        public var key = JSONValue.null
+        /// `concurrent` or `skew-inversion`.
+        public var relation = ""
+        public var decidedAtNs: UInt64 = 0
+        public var decidedIn: [String] = []
+        public var marginNs: UInt64 = 0
+        public var winner = NodeAPI.WriteConflictInfo.Write()
+        public var loser = NodeAPI.WriteConflictInfo.Write()
+        public var differences: [AttributeDifference] = []
+        /// Older names for the kind and the item of ``loser``.
+        public var loserKind: String?
+        public var loserItem: JSONValue?
+        public var wrongClock: RegionClockSkew?
+        public init() {}
+
+        /// An attribute's value in each item; null if the item lacks it.
+        public struct AttributeDifference: ControlAPIMessage {
+            public var attribute = ""
+            public var won = JSONValue.null
+            public var lost = JSONValue.null
+            public init() {}
+        }
+
+        public struct RegionClockSkew: ControlAPIMessage {
+            public var region: String?
+            /// Empty means all nodes of the region.
+            public var nodes: [String] = []
+            public var leadNs = 0
+            /// Whether ``leadNs`` is only a lower bound.
+            public var isLeast = false
+            public init() {}
+        }
+    }
+}

@@ -1,0 +1,39 @@
+import CUV
+import Glibc
+
+/// Reads single key presses from a terminal without echo.
+public final class KeyPressReader {
+    private var former = termios()
+
+    /// Returns nil if there is no terminal or this process is in the background.
+    public init?() {
+        guard isatty(STDIN_FILENO) == 1, tcgetpgrp(STDIN_FILENO) == getpgrp(),
+            tcgetattr(STDIN_FILENO, &self.former) == 0
+        else { return nil }
+        var quiet = self.former
+        quiet.c_lflag &= ~tcflag_t(ICANON | ECHO)
+        withUnsafeMutableBytes(of: &quiet.c_cc) { keys in
+            // Ctrl-Z and Ctrl-\ would leave a cluster behind.
+            keys[Int(VSUSP)] = 0
+            keys[Int(VQUIT)] = 0
+            keys[Int(VMIN)] = 1
+            keys[Int(VTIME)] = 0
+        }
+        tcsetattr(STDIN_FILENO, TCSANOW, &quiet)
+    }
+
+    /// Discards pending key presses.
+    public func discardInput() { tcflush(STDIN_FILENO, TCIFLUSH) }
+
+    /// Whether a key was pressed since the last check.
+    public var wasPressed: Bool {
+        var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
+        guard poll(&entry, 1, 0) > 0 else { return false }
+        // A key such as an arrow sends several bytes.
+        var bytes = [UInt8](repeating: 0, count: 64)
+        return read(STDIN_FILENO, &bytes, bytes.count) > 0
+    }
+
+    /// Restores the terminal's original settings.
+    public func restore() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
+}

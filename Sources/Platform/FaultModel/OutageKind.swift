@@ -1,0 +1,149 @@
+import CommandKit
+public import ControlAPI
+import JSON
+public import Primitives
+import Topology
+
+/// How a region, or only its endpoint, fails; all outage faults share these names.
+public enum OutageKind: String, CaseIterable, Sendable {
+    /// The region's processes are killed.
+    case dead
+    /// The region is partitioned from clients and other regions.
+    case cut
+    /// Connections are refused.
+    case reject = "refuse"
+    /// Connections are accepted, but no request gets a response.
+    case silent
+    /// Every request gets an error.
+    case errors
+    /// Every response is delayed.
+    case slow
+
+    /// The shapes that an endpoint can have while its nodes stay healthy.
+    public static let ofEndpoints: [OutageKind] = [.reject, .silent, .errors, .slow]
+
+    /// Whether clients at the region's endpoint get no response.
+    public var isSilent: Bool { self == .silent || self == .cut }
+}
+
+/// The outcome of a write that reaches the endpoint of a silent or cut-off region.
+public enum InFlightWritePolicy: String, CaseIterable, Sendable {
+    /// The write never executes.
+    case drop
+    /// The write executes after the heal.
+    case deliver
+}
+
+/// An outage shape with its parameters.
+public struct Outage: Equatable, Sendable {
+    public var shape: OutageKind
+    /// The HTTP status or error name for ``OutageShape/errors``.
+    public var error: String?
+    /// The delay for ``OutageShape/slow``.
+    public var latency: Nanoseconds = 0
+    /// Applies only to ``OutageShape/silent`` and ``OutageShape/cut``.
+    public var inFlight = InFlightWritePolicy.drop
+
+    private static let errorDefault = "ServiceUnavailableException"
+    private static let latencyDefault: Nanoseconds = .seconds(1)
+
+    /// Validates the options of a fault; without a default, they must name a shape.
+    public init(
+        _ options: FaultSpec.EndpointOutage,
+        of kind: FaultSpec.Kind,
+        among known: [OutageKind],
+        default: OutageKind? = nil
+    ) throws(FaultError) {
+        func invalidOptionError(_ option: String, _ shape: OutageKind) -> FaultError {
+            let command = "atoll fault \(kind.rawValue) \(options.region)"
+            return FaultError(
+                "\(option) requires --shape \(shape.rawValue)",
+                hint: "Use: \(command) --shape \(shape.rawValue) \(option)"
+            )
+        }
+        let words = known.map(\.rawValue).joined(separator: ", ")
+        guard let word = options.shape ?? `default`?.rawValue else {
+            throw FaultError(
+                "the fault requires a shape",
+                hint: "Specify --shape, one of \(words)."
+            )
+        }
+        guard let shape = OutageKind(rawValue: word) else {
+            let near = SpellingSuggestion.nearest(to: word, among: known.map(\.rawValue))
+            throw FaultError(
+                "unknown shape \(word)",
+                hint: (near.map { "Did you mean \($0)? " } ?? "") + "Valid shapes: \(words)."
+            )
+        }
+        guard known.contains(shape) else {
+            throw FaultError(
+                "the endpoint fault does not support --shape \(word)",
+                hint: "For the whole region: atoll fault region-down REGION --shape \(word)"
+            )
+        }
+        self.shape = shape
+        let error = options.error?.string ?? options.error?.numberText
+        guard error == nil || shape == .errors else {
+            throw invalidOptionError("--error \(error ?? "")", .errors)
+        }
+        let latency = options.latencyUs
+        guard latency <= TopologyLimits.latencyMax / 1_000 else {
+            throw FaultError("the delay must be at most one minute")
+        }
+        guard latency == 0 || shape == .slow else {
+            let text = Quantity.format(nanoseconds: latency * 1_000)
+            throw invalidOptionError("--latency \(text)", .slow)
+        }
+        if shape == .errors { self.error = error ?? Self.errorDefault }
+        if shape == .slow { self.latency = latency == 0 ? Self.latencyDefault : latency * 1_000 }
+        guard let text = options.inFlight else { return }
+        guard let inFlight = InFlightWritePolicy(rawValue: text) else {
+            throw FaultError("invalid value \(text) for --in-flight", hint: "Use drop or deliver.")
+        }
+        guard shape.isSilent else {
+            let option = "--in-flight \(inFlight.rawValue)"
+            var error = invalidOptionError(option, .silent)
+            if known.contains(.cut) { error.message += " or cut" }
+            throw error
+        }
+        self.inFlight = inFlight
+    }
+
+    /// The effect on the region's endpoint.
+    public var endpoint: EndpointFaultEffect {
+        switch self.shape {
+        case .dead, .reject: EndpointFaultEffect(rejects: true)
+        case .cut, .silent: EndpointFaultEffect(isSilent: true, inFlight: self.inFlight)
+        case .errors: EndpointFaultEffect(error: self.error)
+        case .slow: EndpointFaultEffect(latency: self.latency)
+        }
+    }
+
+    /// The description in a fault's title: `errors AccessDeniedException`, `slow +1s`.
+    public var text: String {
+        switch self.shape {
+        case .dead, .cut, .reject, .silent:
+            self.shape.rawValue + (self.inFlight == .deliver ? ", writes held" : "")
+        case .errors: "errors \(self.error ?? "")"
+        case .slow: "slow +" + Quantity.format(nanoseconds: self.latency)
+        }
+    }
+}
+
+extension EndpointFaultEffect {
+    /// Describes how some or all requests fail; nil if they succeed, even if slowly.
+    public var outage: String? {
+        if self.rejects { return "refuses connections" }
+        if self.isSilent { return "never answers" }
+        if let error = self.error { return "answers \(error)" }
+        let failing = self.partial.filter { $0.effect != OutageKind.slow.rawValue }
+        guard let rule = failing.first(where: \.selector.selectsAll) else {
+            return failing.isEmpty ? nil : DegradedEndpointText.failsSome
+        }
+        return EndpointFaultEffect(
+            rejects: rule.effect == OutageKind.reject.rawValue,
+            isSilent: rule.effect == OutageKind.silent.rawValue,
+            error: rule.error
+        ).outage
+    }
+}

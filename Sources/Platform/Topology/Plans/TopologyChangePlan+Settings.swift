@@ -1,0 +1,188 @@
+import DNSFailover
+import Primitives
+
+/// Compares the links, clocks and settings of two topologies.
+extension TopologyChangePlan {
+    mutating func compareSettings(_ running: Topology, with requested: Topology) {
+        let regions = requested.regions.map(\.name).filter { running.region(named: $0) != nil }
+        for (index, one) in regions.enumerated() {
+            for other in regions[(index + 1)...] {
+                self.compareLinks(between: one, and: other, running: running, desired: requested)
+            }
+        }
+        let (now, desired) = (
+            running.applying(self.membership), requested.applying(self.membership)
+        )
+        for region in regions { self.compareClocks(of: region, current: now, desired: desired) }
+        for region in regions {
+            let (now, desired) = (
+                running.describeDaxSettings(of: region), requested.describeDaxSettings(of: region)
+            )
+            guard now != desired else { continue }
+            self.differences.append(
+                Difference(subject: "dax of \(region)", current: now, desired: desired)
+            )
+        }
+        var fixed: [String] = []
+        for (now, desired) in zip(running.settings, requested.settings)
+        where now.text != desired.text {
+            self.differences.append(
+                Difference(
+                    subject: now.key,
+                    current: now.text,
+                    desired: desired.text,
+                    steps: now.note
+                )
+            )
+            if !now.isLive { fixed.append(now.key) }
+        }
+        guard !fixed.isEmpty else { return }
+        self.reject(
+            "\(fixed.joined(separator: ", ")) cannot change while the cluster runs",
+            hint: "Restart to apply the whole file; the data is kept: atoll down; atoll up FILE"
+        )
+    }
+
+    /// Records link differences, combining both directions if they are equal.
+    private mutating func compareLinks(
+        between one: String,
+        and other: String,
+        running: Topology,
+        desired requested: Topology
+    ) {
+        var directions = [(one, other), (other, one)].map { from, to in
+            Difference(
+                subject: "link \(from) → \(to)",
+                current: running.describeLink(from: from, to: to),
+                desired: requested.describeLink(from: from, to: to)
+            )
+        }
+        if directions[0].current == directions[1].current,
+            directions[0].desired == directions[1].desired
+        {
+            directions.removeLast()
+            directions[0].subject = "link \(one) ⇄ \(other)"
+        }
+        self.differences += directions.filter { $0.current != $0.desired }
+    }
+
+    /// Records clock differences, combining a region's nodes if they are equal.
+    private mutating func compareClocks(of region: String, current now: Topology, desired: Topology)
+    {
+        var clocks = (now.region(named: region)?.nodes ?? []).map { id in
+            Difference(
+                subject: "clock of \(now.node(id).name)",
+                current: now.node(id).clock.text,
+                desired: desired.node(id).clock.text
+            )
+        }
+        if let first = clocks.first,
+            clocks.allSatisfy({ $0.current == first.current && $0.desired == first.desired })
+        {
+            clocks = [
+                Difference(
+                    subject: "clock of \(region)",
+                    current: first.current,
+                    desired: first.desired
+                )
+            ]
+        }
+        self.differences += clocks.filter { $0.current != $0.desired }
+    }
+}
+
+extension Topology {
+    /// One key of the file with its value.
+    fileprivate struct Setting {
+        var key: String
+        var text: String
+        /// Whether the setting can change while the cluster runs.
+        var isLive = true
+        var note = ""
+    }
+
+    /// All settings except regions, nodes, inter-region links and clocks.
+    fileprivate var settings: [Setting] {
+        let (tables, time) = (self.tables, Quantity.format(nanoseconds:))
+        let ports =
+            [
+                self.gatewayPort, self.basePorts.regions, self.controlPort,
+                self.basePorts.clients,
+                self.basePorts.peers, self.basePorts.dax,
+            ] + (self.routing == nil ? [] : [self.globalPort, self.dnsPort])
+        let limits = tables.reservedConcurrency.map { "\($0): \($1)" }.sorted()
+            .joined(separator: ", ")
+        let live: [Setting] = [
+            Setting(key: "link between zones", text: time(self.zoneLatency)),
+            Setting(key: "replication", text: self.replication.text),
+            Setting(key: "default-region", text: self.region(self.defaultRegion).name),
+            Setting(
+                key: "partitions-per-table",
+                text: "\(self.partitionsPerNewTable)",
+                note: "applies to new tables"
+            ),
+            Setting(key: "control-plane-delay", text: time(tables.controlPlaneDelay)),
+            Setting(key: "immediate", text: "\(tables.isImmediate)"),
+            Setting(key: "capacity", text: tables.capacity?.text ?? "off"),
+            Setting(key: "time", text: tables.time.text),
+            Setting(key: "ttl-sweep", text: time(tables.expiryPeriod)),
+            Setting(key: "eventual-reads", text: tables.eventualReads.rawValue),
+            Setting(key: "shard-age", text: time(tables.shardAge)),
+            Setting(key: "stream-retention", text: time(tables.streamRetention)),
+            Setting(key: "stream-limit", text: "\(tables.streamBytesMax)"),
+            Setting(key: "backup-limit", text: "\(tables.backupLimit)"),
+            Setting(key: "s3", text: tables.s3Port.map { "http://localhost:\($0)" } ?? "none"),
+            Setting(key: "sqs", text: tables.sqsPort.map { "http://localhost:\($0)" } ?? "none"),
+            Setting(key: "sns", text: tables.snsPort.map { "http://localhost:\($0)" } ?? "none"),
+            Setting(key: "reserved-concurrency", text: limits.isEmpty ? "none" : limits),
+            Setting(key: "export-period", text: time(tables.exportPeriod)),
+            Setting(key: "routing", text: self.routing?.text ?? "none"),
+            Setting(key: "split-size", text: String(tables.splits.bytes)),
+            Setting(key: "split-read-units", text: String(tables.splits.readUnits)),
+            Setting(key: "split-write-units", text: String(tables.splits.writeUnits)),
+            Setting(key: "split-after", text: time(tables.splits.splitAfter)),
+            Setting(key: "merge-after", text: time(tables.splits.mergeAfter)),
+        ]
+        let fixed: [(key: String, text: String)] = [
+            ("item-collection-limit", "\(tables.collectionBytesMax)"),
+            ("kinesis", tables.kinesisPort.map { "http://localhost:\($0)" } ?? "none"),
+            ("global-endpoint", self.routing == nil ? "off" : "on"),
+            ("any-region", "\(self.servesAnyRegion)"),
+            ("security", self.security.text),
+            ("durability", self.durability.rawValue),
+            ("stamps", self.timestamps.rawValue),
+            ("ports", ports.map { "\($0)" }.joined(separator: " ")),
+        ]
+        return live + fixed.map { Setting(key: $0.key, text: $0.text, isLive: false) }
+    }
+
+    fileprivate func describeDaxSettings(of region: String) -> String {
+        self.region(named: region)?.dax?.text ?? "off"
+    }
+
+    /// `35ms, jitter 2ms, loss 1%`.
+    fileprivate func describeLink(from source: String, to target: String) -> String {
+        guard let source = self.region(named: source), let target = self.region(named: target)
+        else { return "–" }
+        let link = self.linkSettings(from: source.id, to: target.id)
+        var parts = [Quantity.format(nanoseconds: link.latency)]
+        if link.jitter > 0 { parts.append("jitter " + Quantity.format(nanoseconds: link.jitter)) }
+        if link.lossPerMillion > 0 {
+            parts.append("loss " + Quantity.format(partsPerMillion: link.lossPerMillion))
+        }
+        if let bandwidth = link.bandwidth { parts.append(Quantity.format(bandwidth: bandwidth)) }
+        return parts.joined(separator: ", ")
+    }
+}
+
+extension ClockSettings {
+    /// `+120ms, 40ppm`.
+    fileprivate var text: String {
+        var parts: [String] = []
+        if self.offsetNanoseconds != 0 {
+            parts.append(Quantity.format(signedNanoseconds: self.offsetNanoseconds))
+        }
+        if self.driftPPM != 0 { parts.append("\(self.driftPPM)ppm") }
+        return parts.isEmpty ? "exact" : parts.joined(separator: ", ")
+    }
+}

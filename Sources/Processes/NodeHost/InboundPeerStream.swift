@@ -1,0 +1,45 @@
+import EventLoop
+import NodeCore
+import Primitives
+import TLS
+
+/// A stream that another node dialled, split into frames.
+final class InboundPeerStream {
+    @exclusivity(unchecked) private var stream: SecureStream
+    @exclusivity(unchecked) private var reader: FrameReader
+    @exclusivity(unchecked) private var isIdentified = false
+    /// Whether a frame was dropped, so that the stream must be closed when the link heals.
+    var hasDropped = false
+    /// Whether delivery from this stream has stopped.
+    @exclusivity(unchecked) var isClosed = false
+
+    init(connection: TCPConnection, hello: [UInt8], tls: TLSContext?) {
+        self.stream = SecureStream(connection)
+        if let tls { self.stream.beginTLS(tls) }
+        self.reader = FrameReader(ownHello: hello)
+    }
+
+    var connection: TCPConnection { self.stream.tcp }
+    var sender: NodeID? { self.reader.sender }
+    var formats: FormatVersions? { self.reader.formats }
+
+    /// Adds received bytes; returns false if they are not encrypted with the cluster's key.
+    func append(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        self.stream.read(bytes) { self.reader.append($0) }
+    }
+
+    func write(_ bytes: [UInt8]) { self.stream.write { $0 += bytes } }
+
+    /// Releases unused buffer capacity; call it periodically.
+    func shrinkBuffer() { self.reader.shrinkBuffer() }
+
+    /// Returns true exactly once, after the handshake has identified the sender.
+    func markSenderIdentified() -> Bool {
+        guard !self.isIdentified, self.sender != nil else { return false }
+        self.isIdentified = true
+        return true
+    }
+
+    /// Returns the next complete frame, or nil while more bytes are needed.
+    func nextFrame() throws(FrameError) -> ReceivedFrame? { try self.reader.nextFrame() }
+}
