@@ -11,6 +11,8 @@ extension NodeHost {
     func reportPartitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.PartitionsResponse {
         let reports = self.core.node.reporter.partitioningReports(of: request.table, now: self.now)
         let limits = self.core.node.settings.splitLimits ?? PartitionSplitLimits()
+        let isLeader = self.core.node.catalogLeader == self.member.id
+        let omitsList = request.listsOnLeaderOnly == true && !isLeader
         return .init {
             $0.catalogVersion = self.core.node.catalogVersion
             $0.catalogLeader = self.core.node.catalogLeader.map(self.nodeName(of:))
@@ -20,7 +22,11 @@ extension NodeHost {
                 ($0.readUnits, $0.writeUnits) = (limits.readUnits, limits.writeUnits)
                 ($0.splitAfterNs, $0.mergeAfterNs) = (limits.splitAfter, limits.mergeAfter)
             }
-            $0.tables = reports.map { self.encodeTablePartitions($0, key: request.key) }
+            $0.tables = reports.map { report in
+                var report = report
+                if omitsList { report.serving = [] }
+                return self.encodeTablePartitions(report, key: request.key)
+            }
         }
     }
 

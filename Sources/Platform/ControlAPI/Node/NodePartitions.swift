@@ -29,6 +29,8 @@ extension NodeAPI {
         @OmitIfNil public var table: String?
         /// A partition key, whose position each table and index reports as `place`.
         @OmitIfNil public var key: String?
+        /// Whether only the catalog's leader lists `partitions`, which all nodes would repeat.
+        @OmitIfNil public var listsOnLeaderOnly: Bool?
         public init() {}
     }
 

@@ -12,6 +12,8 @@ import JSON
 
     /// How long a split or a merge may take to begin: longer than an election.
     private static let timeout: UInt64 = 15_000_000_000
+    /// In a larger cluster, followers list the partitions only if their catalog's leader does not.
+    private static let nodesListingMax = 12
 
     /// Serves `GET /v1/partitions`.
     public func listPartitions(table: String?, region: String?) async throws(APIError)
@@ -160,8 +162,20 @@ import JSON
     public func pollPartitions(table: String?, region: String?, key: String? = nil) async
         -> [RegionPartitionSummary]
     {
+        var request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (table, key) }
+        if self.processes.nodes.count > Self.nodesListingMax {
+            request.listsOnLeaderOnly = true
+            let regions = await self.pollPartitions(request, region: region)
+            if regions.allSatisfy({ $0.latest?.listsPartitions != false }) { return regions }
+            request.listsOnLeaderOnly = nil
+        }
+        return await self.pollPartitions(request, region: region)
+    }
+
+    private func pollPartitions(_ request: NodeAPI.PartitionsRequest, region: String?) async
+        -> [RegionPartitionSummary]
+    {
         let nodes = self.processes.nodes
-        let request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (table, key) }
         let responses = await self.processes.pollNodes(NodeAPI.partitions, request: request)
         return self.cluster.regionNames.filter { region == nil || $0 == region }
             .map { region in

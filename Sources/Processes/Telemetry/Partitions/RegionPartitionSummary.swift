@@ -23,7 +23,10 @@ public struct RegionPartitionSummary: Sendable {
 
     public init(region: String, _ responses: [(node: String, response: Report)]) {
         (self.region, self.responders) = (region, Set(responses.map(\.node)))
-        self.latest = responses.map(\.response).max { $0.catalogVersion < $1.catalogVersion }
+        self.latest = responses.map(\.response).max {
+            ($0.catalogVersion, $0.listsPartitions ? 1 : 0)
+                < ($1.catalogVersion, $1.listsPartitions ? 1 : 0)
+        }
         for (node, response) in responses {
             if response.periodNs != nil { self.measuring.insert(node) }
             for table in response.tables {
@@ -138,4 +141,9 @@ public struct RegionPartitionSummary: Sendable {
         if lead?.report.hasConflicts == true { entry.waitsFor.append("the end of its conflicts") }
         return .init(entry, Listing.Leader { $0.leader = lead?.node })
     }
+}
+
+extension RegionPartitionSummary.Report {
+    /// False if the node left its partitions out, at the request of `listsOnLeaderOnly`.
+    var listsPartitions: Bool { self.tables.allSatisfy { !$0.partitions.isEmpty } }
 }
