@@ -52,7 +52,8 @@ public enum DemoCommand {
         }
         guard width >= DemoScreen.width else {
             throw ClusterError(
-                "two regions side by side need \(DemoScreen.width) columns; this terminal has \(width)",
+                "two regions side by side need \(DemoScreen.width) columns; "
+                    + "this terminal has \(width)",
                 hint: "Make the window wider, or the font smaller."
             )
         }

@@ -103,14 +103,19 @@ struct KubernetesManifest {
     }
 
     private func disruptionBudget(of region: Topology.Region) -> String {
-        """
-        \(self.objectHeader(apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: "\(self.name)-\(region.name)"))
-        spec:
-          maxUnavailable: 1
-          selector:
-            matchLabels:
-        \(self.renderLabels("node", region).indented(by: 6))
-        """
+        let header = self.objectHeader(
+            apiVersion: "policy/v1",
+            kind: "PodDisruptionBudget",
+            name: "\(self.name)-\(region.name)"
+        )
+        return """
+            \(header)
+            spec:
+              maxUnavailable: 1
+              selector:
+                matchLabels:
+            \(self.renderLabels("node", region).indented(by: 6))
+            """
     }
 
     private var attach: String {

@@ -118,11 +118,15 @@ struct ReplayTrafficCounters {
                     )
                 }
             case .row, .responseDropped, .abandoned, .table, .disassociate, .delivery, .final,
-                .settled, .fault,
-                .heal, .note:
+                .settled, .fault, .heal, .note:
                 break
             }
         }
+        self.recordUnansweredRequests(open)
+    }
+
+    /// Counts the requests that never ended as late, and sorts the times of all late requests.
+    private mutating func recordUnansweredRequests(_ open: [UInt64: PendingRequest]) {
         // The order of a dictionary does not matter: they are sorted.
         for query in open.values {
             self.clients[query.region].late.append(query.sentAt + Self.second)

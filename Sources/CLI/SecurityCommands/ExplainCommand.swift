@@ -64,13 +64,15 @@ struct ExplainCommand {
             ? style.yellow("inconclusive")
             : explanation.allowed ? style.green("allowed") : style.red("denied")
         var lines = [
-            "\(verdict): \(escapeForTerminal(explanation.operation)) in \(escapeForTerminal(explanation.region)) by "
+            "\(verdict): \(escapeForTerminal(explanation.operation)) in "
+                + "\(escapeForTerminal(explanation.region)) by "
                 + escapeForTerminal(explanation.principal)
         ]
         for table in explanation.missingTables ?? [] {
             lines += [
                 "",
-                "  there is no table \(escapeForTerminal(table)) in \(escapeForTerminal(explanation.region))",
+                "  there is no table \(escapeForTerminal(table)) in "
+                    + "\(escapeForTerminal(explanation.region))",
                 "    Its key, tags and resource policy are unknown, and can change the result.",
                 "    Create the table, then explain the request again.",
             ]
@@ -104,7 +106,8 @@ struct ExplainCommand {
             let values = (key.value.array ?? []).compactMap(\.string).joined(separator: ", ")
             lines.append(
                 style.dim(
-                    "    \(escapeForTerminal(key.name)) = \(TextEscaper.escapeForTerminal(values, max: 200))"
+                    "    \(escapeForTerminal(key.name)) = "
+                        + TextEscaper.escapeForTerminal(values, max: 200)
                 )
             )
         }
@@ -122,14 +125,16 @@ struct ExplainCommand {
             lines.append("    \(style.green("allowed")): the root user needs no policy")
         } else {
             lines.append(
-                "    \(style.red("not allowed")) by any \(escapeForTerminal(need.nothingAllowsIn)) policy"
+                "    \(style.red("not allowed")) by any "
+                    + "\(escapeForTerminal(need.nothingAllowsIn)) policy"
             )
         }
         return lines
             + need.statements.map { statement in
                 let verdict = statement.applies == true ? "applies" : "does not apply"
                 return
-                    "      \(escapeForTerminal(statement.effect)) \(Self.describeStatement(statement)) \(verdict): "
+                    "      \(escapeForTerminal(statement.effect)) "
+                    + "\(Self.describeStatement(statement)) \(verdict): "
                     + escapeForTerminal(statement.reason)
             }
     }

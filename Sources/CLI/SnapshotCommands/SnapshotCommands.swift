@@ -117,8 +117,9 @@ public struct SnapshotCommands {
         guard !self.command.hasOption("--json") else { return self.console.print(json) }
         let still = DisplayFormat.duration(response.stoodStillNs)
         self.console.print(
-            "saved \(cluster.name) in \(DisplayFormat.duration(self.elapsed)); nodes were paused for "
-                + "\(still)\n  \(file.path), \(DisplayFormat.bytes(UInt64(Files.size(file.path))))\n"
+            "saved \(cluster.name) in \(DisplayFormat.duration(self.elapsed)); nodes were paused "
+                + "for \(still)\n  \(file.path), "
+                + "\(DisplayFormat.bytes(UInt64(Files.size(file.path))))\n"
                 + Self.faultTitles(manifest).map { "  includes the fault \($0)\n" }.joined()
                 + "  to restore it: atoll snapshot load "
                 + "\(TextEscaper.quoteForShell(snapshot))\(self.command.clusterOption)\n"
@@ -187,7 +188,8 @@ public struct SnapshotCommands {
         }
         guard !self.command.hasOption("--json") else { return self.console.print(json) }
         var text =
-            "loaded \(snapshot) in \(DisplayFormat.duration(self.elapsed)): \(cluster.name) is as it "
+            "loaded \(snapshot) in \(DisplayFormat.duration(self.elapsed)): "
+            + "\(cluster.name) is as it "
         text += "was at \(Self.formatSavedTime(copy.manifest))\n"
         for fault in faults { text += "  active fault: \(fault.id) \(fault.title)\n" }
         if let past = response.recording { text += "  previous recording: \(past)\n" }
@@ -329,7 +331,8 @@ public struct SnapshotCommands {
                 "\(snapshot) was saved elsewhere, so these trigger functions are disabled:"
                     + stage.disabledFunctions.map { "\n  a function that " + $0 }.joined(),
                 hint:
-                    "To enable them: atoll snapshot load \(TextEscaper.quoteForShell(snapshot)) --trust"
+                    "To enable them: "
+                    + "atoll snapshot load \(TextEscaper.quoteForShell(snapshot)) --trust"
                     + self.command.clusterOption
             )
         }

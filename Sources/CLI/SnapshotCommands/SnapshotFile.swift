@@ -102,7 +102,8 @@ struct SnapshotFile {
             throw .damagedSnapshot(
                 self.path,
                 reason:
-                    "\(TextEscaper.escapeForTerminal(corrupt, max: .max)) does not match its checksum"
+                    "\(TextEscaper.escapeForTerminal(corrupt, max: .max)) does not "
+                    + "match its checksum"
             )
         }
         return manifest

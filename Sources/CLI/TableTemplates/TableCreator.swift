@@ -147,7 +147,8 @@ import UserText
         ClusterError(
             "table \(table) already exists in \(region) and differs: \(text); nothing was created",
             hint: "Delete it: aws dynamodb delete-table --region \(region) --table-name "
-                + "\(TextEscaper.quoteForShell(table)); or begin with empty tables: atoll up --fresh"
+                + "\(TextEscaper.quoteForShell(table)); or begin with empty tables: "
+                + "atoll up --fresh"
         )
     }
 

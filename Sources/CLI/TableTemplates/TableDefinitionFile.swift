@@ -67,7 +67,8 @@ public struct TableDefinitionFile: Sendable {
                 throw ClusterError(
                     "two files define table \(table.name); nothing was created",
                     hint:
-                        "Pass only one of them: \(TextEscaper.quoteForShell(other)), \(TextEscaper.quoteForShell(stack.path))"
+                        "Pass only one of them: \(TextEscaper.quoteForShell(other)), "
+                        + TextEscaper.quoteForShell(stack.path)
                 )
             }
             if reader.tables.isEmpty {
@@ -104,7 +105,8 @@ public struct TableDefinitionFile: Sendable {
         let path = stack.path
         guard !path.hasSuffix(".tf") else {
             throw ClusterError(
-                "\(TextEscaper.escapeForTerminal(path)) is Terraform source, which Atoll does not evaluate",
+                "\(TextEscaper.escapeForTerminal(path)) is Terraform source, "
+                    + "which Atoll does not evaluate",
                 hint:
                     "Pass its plan: terraform plan -out plan && terraform show -json plan "
                     + "> plan.json"
@@ -116,7 +118,8 @@ public struct TableDefinitionFile: Sendable {
             file = try TextFile(path, limit: TemplateDocument.limit, encoding: encoding)
         } catch {
             let create =
-                "Create one: aws dynamodb describe-table --table-name NAME > \(TextEscaper.quoteForShell(path))"
+                "Create one: aws dynamodb describe-table --table-name NAME > "
+                + TextEscaper.quoteForShell(path)
             throw ClusterError(error.description, hint: Files.exists(path) ? error.hint : create)
         }
         do { reader.readTables(try TemplateDocument.parse(file), stack: stack) } catch {

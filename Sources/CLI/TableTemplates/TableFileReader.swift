@@ -64,7 +64,8 @@ struct TableFileReader {
         }
         guard let first = self.nameless.first else { return }
         self.addNote(
-            "no TableName, so named by logical ID: \(TableCreationReport.abbreviatedList(self.nameless))"
+            "no TableName, so named by logical ID: "
+                + "\(TableCreationReport.abbreviatedList(self.nameless))"
                 + self.parameterOverrideHint(name: first, value: "NAME")
         )
     }
@@ -129,8 +130,8 @@ struct TableFileReader {
             sorted,
             hint: "Add the regions to the topology: \"regions: [\(all.joined(separator: ", "))]\" "
                 + "in a file for \"atoll up FILE\", or in an experiment; or create the tables in "
-                + "this cluster's regions: atoll table create \(TextEscaper.quoteForShell(self.path)) "
-                + "--regions all"
+                + "this cluster's regions: atoll table create "
+                + "\(TextEscaper.quoteForShell(self.path)) --regions all"
         )
     }
 }

@@ -87,8 +87,8 @@ public enum TablesCommand {
             let names = text == "all" ? regions : text.split(separator: ",").map(String.init)
             guard !names.isEmpty, names.allSatisfy(regions.contains) else {
                 throw ClusterError(
-                    "--regions \(TextEscaper.escapeForTerminal(text)) includes a region that is not in the "
-                        + "cluster",
+                    "--regions \(TextEscaper.escapeForTerminal(text)) includes a region that is "
+                        + "not in the cluster",
                     hint: "Use \"all\", or any of \(regions.joined(separator: ", "))."
                 )
             }

@@ -108,8 +108,8 @@ import UserText
             throw ClusterError(
                 "the cluster was not ready after \(DisplayFormat.duration(Self.startNanoseconds))",
                 hint: "Check free disk space (df -h "
-                    + "\(TextEscaper.quoteForShell(Files.parentDirectory(of: launch.log)))) and the "
-                    + "log: \(launch.log)"
+                    + "\(TextEscaper.quoteForShell(Files.parentDirectory(of: launch.log)))) and "
+                    + "the log: \(launch.log)"
             )
         }
         let text = String(decoding: Files.readTail(launch.log, limit: 2_000), as: UTF8.self)

@@ -98,7 +98,8 @@ struct MembershipChangeCommand {
                 ? "splits, merges or deleted tables" : "the streams or exports of deleted tables"
             text +=
                 "  \(moves.region): the total includes "
-                + "\(DisplayFormat.pluralize(moves.replicas - serving, "replica")) kept for \(purpose)\n"
+                + "\(DisplayFormat.pluralize(moves.replicas - serving, "replica")) kept "
+                + "for \(purpose)\n"
         }
         return text
     }

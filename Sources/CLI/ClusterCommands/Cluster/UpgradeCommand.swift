@@ -112,7 +112,8 @@ struct UpgradeCommand {
         }
         let isNoticed = step.unnoticed == false
         return (transferred ?? "")
-            + "ready in \(formatMilliseconds(step.readyMs)), caught up in \(formatMilliseconds(step.caughtUpMs)) "
+            + "ready in \(formatMilliseconds(step.readyMs)), "
+            + "caught up in \(formatMilliseconds(step.caughtUpMs)) "
             + style.green("✓")
             + (isNoticed
                 ? style.yellow(

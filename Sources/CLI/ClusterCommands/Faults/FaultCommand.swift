@@ -98,27 +98,7 @@ public enum FaultCommand {
             }
             cut.leader = try self.parseLeaderTarget(command)
             return .partition(cut)
-        case .slow:
-            var slow = FaultSpec.SlowNetwork {
-                ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay)
-            }
-            slow.leader = try self.parseLeaderTarget(command)
-            slow.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
-            slow.jitterUs = try (command.durationOption("--jitter") ?? 0) / 1_000
-            slow.lossPpm = UInt64(
-                try command.quantityOption(
-                    "--loss",
-                    kind: .ratio,
-                    parse: Quantity.parsePartsPerMillion
-                ) ?? 0
-            )
-            slow.bandwidth =
-                try command.quantityOption(
-                    "--bandwidth",
-                    kind: .bandwidth,
-                    parse: Quantity.parseBandwidth
-                ) ?? 0
-            return .slow(slow)
+        case .slow: return .slow(try self.parseSlowNetwork(command))
         case .clock:
             var clock = FaultSpec.ClockSkew { $0.target = first }
             clock.leader = try self.parseLeaderTarget(command)
@@ -155,6 +135,32 @@ public enum FaultCommand {
         case .request: return .request(try self.parseRequestFault(command))
         case .emptyDNS: return .emptyDNS(.init { $0.region = first })
         }
+    }
+
+    private static func parseSlowNetwork(_ command: ParsedCommand) throws(ClusterError)
+        -> FaultSpec.SlowNetwork
+    {
+        let (first, second) = (command.positional(at: 0) ?? "", command.positional(at: 1))
+        var slow = FaultSpec.SlowNetwork {
+            ($0.a, $0.b, $0.oneWay) = (first, second ?? "", command.hasOption("--one-way"))
+        }
+        slow.leader = try self.parseLeaderTarget(command)
+        slow.latencyUs = try (command.durationOption("--latency") ?? 0) / 1_000
+        slow.jitterUs = try (command.durationOption("--jitter") ?? 0) / 1_000
+        slow.lossPpm = UInt64(
+            try command.quantityOption(
+                "--loss",
+                kind: .ratio,
+                parse: Quantity.parsePartsPerMillion
+            ) ?? 0
+        )
+        slow.bandwidth =
+            try command.quantityOption(
+                "--bandwidth",
+                kind: .bandwidth,
+                parse: Quantity.parseBandwidth
+            ) ?? 0
+        return slow
     }
 
     private static func parseLeaderTarget(_ command: ParsedCommand) throws(ClusterError)

@@ -94,7 +94,8 @@ public struct FaultView {
         }
         return table.rendered(self.style) + faults.map(self.renderAffectedRequests).joined()
             + self.style.dim(
-                "heal one: atoll heal ID\(self.clusterOption); all: atoll heal --all\(self.clusterOption)\n"
+                "heal one: atoll heal ID\(self.clusterOption); "
+                    + "all: atoll heal --all\(self.clusterOption)\n"
             )
     }
 
@@ -122,7 +123,8 @@ public struct FaultView {
         guard let reason = requests.skipReason else { return text }
         let count = requests.skipped.map { DisplayFormat.pluralize(Int(clamping: $0), "request") }
         return text
-            + "  skipped \(count ?? "requests"): \(TextEscaper.escapeForTerminal(reason, max: 200))\n"
+            + "  skipped \(count ?? "requests"): "
+            + "\(TextEscaper.escapeForTerminal(reason, max: 200))\n"
     }
 
     private static func formatHitCount(of requests: RequestFaultHits) -> String {

@@ -46,7 +46,8 @@ public struct NemesisSchedule: Equatable, Sendable {
         let effect = pickRandom(["lost-response", "throttle", "error", "stale-read"])
         var faults = [
             "kill \(node)", "freeze \(node)",
-            "disk \(node) \(pickRandom(["--latency \(latency)", "--shape failing", "--shape full"]))",
+            "disk \(node) "
+                + pickRandom(["--latency \(latency)", "--shape failing", "--shape full"]),
             "clock \(node) --offset \(pickRandom(["+", "-"]))\(latency)",
             "endpoint \(region) --shape \(pickRandom(["refuse", "silent", "errors", "slow"]))",
         ]

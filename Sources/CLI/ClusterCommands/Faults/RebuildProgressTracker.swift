@@ -76,7 +76,8 @@ public struct RebuildProgressTracker {
     public var text: String {
         guard self.last.allResponded else { return "some nodes have not reported their replicas" }
         return "\(self.last.inSync) of \(self.last.placed) replicas in sync, "
-            + "\(DisplayFormat.bytes(self.last.bytesInSync)) of \(DisplayFormat.bytes(self.last.bytes))"
+            + "\(DisplayFormat.bytes(self.last.bytesInSync)) of "
+            + DisplayFormat.bytes(self.last.bytes)
     }
 
     /// The final totals: `17 replicas, 9.8 MB`.

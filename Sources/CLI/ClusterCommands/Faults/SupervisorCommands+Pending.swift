@@ -71,7 +71,8 @@ extension SupervisorCommands {
     private static func attributeValuesCell(for change: PendingChange) -> TableCell {
         guard let members = change.item.members else { return .dim("(deleted)") }
         let values = members.filter { change.key[$0.name] == nil }.map {
-            "\(TextEscaper.escapeForTerminal($0.name, max: 24))=\(AttributeFormatter.formatValue($0.value))"
+            "\(TextEscaper.escapeForTerminal($0.name, max: 24))="
+                + "\(AttributeFormatter.formatValue($0.value))"
         }
         return .plain(TextEscaper.escapeForTerminal(values.joined(separator: " ")))
     }

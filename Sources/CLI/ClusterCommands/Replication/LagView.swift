@@ -21,7 +21,8 @@ public struct LagView {
         let unlagged =
             strong.isEmpty
             ? ""
-            : "strongly consistent (MRSC), no replication lag: \(NameListFormatter.format(strong, max: 8))\n"
+            : "strongly consistent (MRSC), no replication lag: "
+                + "\(NameListFormatter.format(strong, max: 8))\n"
                 + self.style.dim("for the state of their replicas: atoll status\n")
         guard !entries.isEmpty else {
             guard strong.isEmpty else {

@@ -21,7 +21,8 @@ public struct TransactionView {
             ? "no transactions recorded\n" : self.renderOutcomeCounts(tables) + self.explanation
         if let since = self.report.countedSinceNs {
             text += self.style.dim(
-                "counts reset when a node starts; latest start: \(LocalTimeFormat.localTime(since))\n"
+                "counts reset when a node starts; latest start: "
+                    + "\(LocalTimeFormat.localTime(since))\n"
             )
         }
         for held in self.report.held { text += self.renderLockedItems(held) }

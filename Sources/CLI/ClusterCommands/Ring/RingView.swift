@@ -49,7 +49,8 @@ enum RingView {
         }
         let zones = DisplayFormat.pluralize(Set(ring.nodes.map(\.zone)).count, "zone")
         let text =
-            "\(style.bold(ring.region)): \(DisplayFormat.pluralize(ring.nodes.count, "node")) in \(zones)\n"
+            "\(style.bold(ring.region)): "
+            + "\(DisplayFormat.pluralize(ring.nodes.count, "node")) in \(zones)\n"
             + nodes.rendered(style)
         guard let tables = ring.tables else {
             return text + "\nNo node responds, so the partitions are unknown.\n"
@@ -86,8 +87,9 @@ enum RingView {
             }
         }
         return
-            "\(TextEscaper.escapeForTerminal(location.key, max: 60)) has the hash \(location.hash), "
-            + "at \(self.formatPercent(self.ringFraction(atBoundary: location.hash))) of all hashes\n"
+            "\(TextEscaper.escapeForTerminal(location.key, max: 60)) has the hash "
+            + "\(location.hash), at "
+            + "\(self.formatPercent(self.ringFraction(atBoundary: location.hash))) of all hashes\n"
             + rows.rendered(style)
             + location.silent.map { "No node in \($0) responds.\n" }.joined()
     }
@@ -125,7 +127,8 @@ enum RingView {
             table.partitions.dropFirst(limit).count
         )
         return
-            "\n\(style.bold(name)): \(DisplayFormat.pluralize(table.partitions.count, "partition"))\n"
+            "\n\(style.bold(name)): "
+            + "\(DisplayFormat.pluralize(table.partitions.count, "partition"))\n"
             + rows.rendered(style)
             + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
     }

@@ -40,7 +40,8 @@ struct AlarmsCommand {
             : table.rendered(style)
         for (action, address) in list.routes.sorted(by: <) {
             text +=
-                "notifications for \(TextEscaper.escapeForTerminal(action, max: .max)) go to \(address)\n"
+                "notifications for \(TextEscaper.escapeForTerminal(action, max: .max)) "
+                + "go to \(address)\n"
         }
         let unrouted = Set(alarms.flatMap { $0.stringArrayMember("Unrouted") }).sorted()
         for action in unrouted.prefix(5) {
@@ -67,7 +68,8 @@ struct AlarmsCommand {
             }
         let periods = alarm["EvaluationPeriods"]?.int ?? 1
         let condition =
-            "\(watched ?? "expression") \(self.signs[stringMember("ComparisonOperator") ?? ""] ?? "") "
+            "\(watched ?? "expression") "
+            + "\(self.signs[stringMember("ComparisonOperator") ?? ""] ?? "") "
             + "\(self.formatMetricValue(alarm["Threshold"])), "
             + "\(alarm["DatapointsToAlarm"]?.int ?? periods) of \(periods)"
             + (alarm["Period"]?.int.map { " × \($0) s" } ?? "")

@@ -32,7 +32,8 @@ struct RepartitionCommand {
         }
         let (began, ended) = (done.beganAtNs, done.endedAtNs ?? 0)
         var text =
-            "\(PartitionView.describeRepartition(done)), in \(DisplayFormat.duration(ended - min(began, ended))) "
+            "\(PartitionView.describeRepartition(done)), "
+            + "in \(DisplayFormat.duration(ended - min(began, ended))) "
             + self.console.style.green("✓") + "\n"
         for child in made {
             let items =

@@ -110,8 +110,8 @@ struct TriggerView {
         }
         if held > 0 {
             lines.append(
-                "invocations are paused in \(DisplayFormat.pluralize(held, "partition")): the leader has no "
-                    + "lease or cannot reach the catalog leader; see atoll faults"
+                "invocations are paused in \(DisplayFormat.pluralize(held, "partition")): the "
+                    + "leader has no lease or cannot reach the catalog leader; see atoll faults"
             )
         }
         if trigger.deleted {
@@ -134,8 +134,8 @@ struct TriggerView {
         }
         if let count = trigger.abandoned, count > 0, trigger.function.contains(":kinesis:") {
             lines.append(
-                "discarded \(DisplayFormat.pluralize(Int(clamping: count), "change")) that Kinesis cannot "
-                    + "accept (the limit is 1 MiB of JSON); the nodes' logs give the reasons"
+                "discarded \(DisplayFormat.pluralize(Int(clamping: count), "change")) that Kinesis "
+                    + "cannot accept (the limit is 1 MiB of JSON); the nodes' logs give the reasons"
             )
         }
         if let skipped = trigger.skipped, skipped > 0 {

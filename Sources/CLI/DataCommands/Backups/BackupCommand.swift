@@ -103,8 +103,8 @@ struct BackupCommand {
             )
         }
         return
-            "PITR is enabled; earliest restore time \(PITRWindow.formatRestoreTime(earliest: earliest)), "
-            + "retention "
+            "PITR is enabled; earliest restore time "
+            + "\(PITRWindow.formatRestoreTime(earliest: earliest)), retention "
             + DisplayFormat.pluralize(window.days, "day")
     }
 

@@ -84,7 +84,8 @@ extension DataCommandContext {
             throw ClusterError(
                 "\(option) \(LocalTimeFormat.localTime(time)) is in the future",
                 hint:
-                    "The local time is \(LocalTimeFormat.localTime(now)). Append Z to a time for UTC."
+                    "The local time is \(LocalTimeFormat.localTime(now)). "
+                    + "Append Z to a time for UTC."
             )
         }
         return time

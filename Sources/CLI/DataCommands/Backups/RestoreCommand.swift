@@ -127,8 +127,8 @@ struct RestoreCommand {
             hints: [
                 "InvalidRestoreTimeException": see, "BackupInUseException": see,
                 "":
-                    "The restore may still complete; check \(self.context.commandLine("backups")). To "
-                    + "use another region: --target-region",
+                    "The restore may still complete; check \(self.context.commandLine("backups")). "
+                    + "To use another region: --target-region",
             ]
         )
         return response["TableDescription"]?.stringMember("TableArn") ?? ""

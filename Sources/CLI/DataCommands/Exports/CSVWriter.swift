@@ -13,8 +13,8 @@ public struct CSVWriter {
     public var warning: String? {
         guard self.formulas > 0 else { return nil }
         return
-            "a spreadsheet would evaluate \(DisplayFormat.pluralize(self.formulas, "value")), such as "
-            + "\(self.firstFormula); to keep them as text: --escape-formulas"
+            "a spreadsheet would evaluate \(DisplayFormat.pluralize(self.formulas, "value")), such "
+            + "as \(self.firstFormula); to keep them as text: --escape-formulas"
     }
 
     /// Returns one line; lists and maps are written as JSON.

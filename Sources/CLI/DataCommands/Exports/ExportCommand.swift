@@ -212,8 +212,8 @@ struct ExportCommand {
                     separator: "\n  "
                 ),
                 "InvalidExportTimeException":
-                    "See \(self.context.commandLine("backups")). export-period in the topology is the "
-                    + "shortest period that --since accepts.",
+                    "See \(self.context.commandLine("backups")). export-period in the topology is "
+                    + "the shortest period that --since accepts.",
             ]
         )
         let arn = response["ExportDescription"]?.stringMember("ExportArn") ?? ""
@@ -237,8 +237,8 @@ struct ExportCommand {
         self.reporter.printText(
             "\(self.reporter.style.bold(location == "-" ? "exported" : location)): "
                 + "\(DisplayFormat.pluralize(items, noun)) of \(json.stringMember("table")) "
-                + "in \(json.stringMember("region")) as of \(BackupsView.formatTime(job.momentNs)), "
-                + "\(DisplayFormat.bytes(UInt64(bytes))), "
+                + "in \(json.stringMember("region")) as of "
+                + "\(BackupsView.formatTime(job.momentNs)), \(DisplayFormat.bytes(UInt64(bytes))), "
                 + self.stopwatch.formatElapsed(itemCount: items)
         )
         let isFullExport = self.format == .dynamoDBJSON && !self.command.hasOption("--since")

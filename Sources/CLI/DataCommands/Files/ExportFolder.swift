@@ -128,7 +128,8 @@ struct ExportFolder {
     }
 
     private var hint: String {
-        "Copy it again, or import it unverified: zcat -f \(TextEscaper.quoteForShell(self.folder))/data/* | "
+        "Copy it again, or import it unverified: "
+            + "zcat -f \(TextEscaper.quoteForShell(self.folder))/data/* | "
             + "atoll table import - --name NAME"
     }
 

@@ -29,7 +29,8 @@ enum FileSignature {
     {
         func unsupportedFormatError(_ format: String, _ hint: String) -> ClusterError {
             ClusterError(
-                "\(TextEscaper.escapeForTerminal(input.name, max: .max)) is \(format), which cannot be imported",
+                "\(TextEscaper.escapeForTerminal(input.name, max: .max)) is \(format), "
+                    + "which cannot be imported",
                 hint: hint + " If it has another format, set --format."
             )
         }

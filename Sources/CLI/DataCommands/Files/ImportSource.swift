@@ -102,8 +102,8 @@ public enum FileFormat: String, CaseIterable, Sendable {
             throw ClusterError(
                 "\(input.name) is a pg_dump archive, which only PostgreSQL reads",
                 hint:
-                    "pg_restore -f - \(TextEscaper.quoteForShell(input.name)) | atoll table import - "
-                    + "--name NAME"
+                    "pg_restore -f - \(TextEscaper.quoteForShell(input.name)) | "
+                    + "atoll table import - --name NAME"
             )
         } else if first.hasPrefix("$ION_1_0") {
             throw ClusterError(

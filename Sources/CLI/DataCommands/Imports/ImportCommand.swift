@@ -187,7 +187,8 @@ struct ImportCommand {
         guard let existing else { return mapping }
         guard existing.key == mapping.key else {
             throw ClusterError(
-                "the key of \(existing.table) is \(ImportMapping.formatKeySchema(existing.key)), not "
+                "the key of \(existing.table) is \(ImportMapping.formatKeySchema(existing.key)), "
+                    + "not "
                     + ImportMapping.formatKeySchema(mapping.key),
                 hint: "Change it in \(path), or import into a new table."
             )

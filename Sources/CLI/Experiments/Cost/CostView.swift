@@ -42,7 +42,8 @@ struct CostView {
         text += "extrapolated to 730 hours from the \(Self.formatSeconds(seen.seconds)) observed\n"
         if seen.scaleFactor != 1 {
             text +=
-                "  the cluster is scaled down: each request stands for \(seen.scaleFactor.displayText); "
+                "  the cluster is scaled down: "
+                + "each request stands for \(seen.scaleFactor.displayText); "
             text += "storage and GetRecords calls are not scaled\n"
         }
         if seen.seconds < Self.roughSeconds {
@@ -164,8 +165,8 @@ struct CostView {
         text += ": \(cost), included in the total; its hits save \(cache.saved.text).\n"
         guard let from = cache.breakEvenRate else { return text }
         return text
-            + "  Hits serve \(cache.hitUnits.displayText) of \(cache.readUnits.displayText) read units per "
-            + "second; break-even is \(from.displayText).\n"
+            + "  Hits serve \(cache.hitUnits.displayText) of \(cache.readUnits.displayText) read "
+            + "units per second; break-even is \(from.displayText).\n"
     }
 
     private func potentialDaxSavings(_ cache: DaxCostComparison) -> String {
@@ -193,8 +194,8 @@ struct CostView {
         )
         if !self.shownCaches.isEmpty {
             lines.append(
-                "DAX is priced as \(DaxCostComparison.nodeType), the smallest, at any load; its savings "
-                    + "are priced as on-demand reads."
+                "DAX is priced as \(DaxCostComparison.nodeType), the smallest, at any load; its "
+                    + "savings are priced as on-demand reads."
             )
         }
         if all.isUnchecked { lines.append("~ includes a price that is unverified or undated.") }

@@ -32,7 +32,8 @@ struct FaultTimingCheck {
             let delays = [("started", result.startDelay), ("ended", self.endDelay(of: result))]
             for case (let verb, let delay?) in delays where delay > tolerance {
                 return "the run missed its schedule: \"\(result.step.text)\" \(verb) "
-                    + "\(DisplayFormat.duration(delay)) late (limit \(DisplayFormat.duration(tolerance))); "
+                    + "\(DisplayFormat.duration(delay)) late (limit "
+                    + "\(DisplayFormat.duration(tolerance))); "
                     + "run it on a less busy machine, or with --simulate"
             }
         }

@@ -110,7 +110,8 @@ public enum JUnitReport {
     }
 
     private static func renderTestCaseStartTag(_ name: String, of suite: String) -> String {
-        "    <testcase classname=\"\(TextEscaper.escapeForXML(suite))\" name=\"\(TextEscaper.escapeForXML(name))\">\n"
+        "    <testcase classname=\"\(TextEscaper.escapeForXML(suite))\" "
+            + "name=\"\(TextEscaper.escapeForXML(name))\">\n"
     }
 
     private static func renderTestCase(_ line: JSONValue, of suite: String) -> String {

@@ -103,7 +103,8 @@ struct ReportView {
         let texts = rest.map { metric in
             let name = metric["name"]?.string ?? ""
             return
-                "\(ExperimentMetric(rawValue: name)?.displayName ?? name) \(metric["text"]?.string ?? "")"
+                "\(ExperimentMetric(rawValue: name)?.displayName ?? name) "
+                + "\(metric["text"]?.string ?? "")"
         }
         return self.style.dim("  also measured: " + texts.joined(separator: ", ")) + "\n"
     }

@@ -49,7 +49,8 @@ enum ScalingModelCommand {
                 "\(plan.name) is a deterministic model in virtual time and does not "
                     + "accept \(other)",
                 hint:
-                    "Run it alone: atoll run \(TextEscaper.quoteForShell(command.positional(at: 0) ?? ""))"
+                    "Run it alone: "
+                    + "atoll run \(TextEscaper.quoteForShell(command.positional(at: 0) ?? ""))"
             )
         }
         let texts = command.optionValues("--expect")

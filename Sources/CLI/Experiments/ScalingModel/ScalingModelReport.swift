@@ -120,9 +120,10 @@ struct ScalingModelReport {
     func render(_ style: TextStyle) -> String {
         var text = style.bold(self.plan.title) + "\n"
         text += style.dim(
-            "\(ScalingReportFormat.formatDuration(self.plan.seconds)) of virtual time. Real code: token "
-                + "bucket, alarms, auto scaling, limits on decreases.\nModeled: steady load "
-                + "without retries; an update takes \(ScalingReportFormat.formatDuration(self.plan.updateSeconds)), "
+            "\(ScalingReportFormat.formatDuration(self.plan.seconds)) of virtual time. Real code: "
+                + "token bucket, alarms, auto scaling, limits on decreases.\nModeled: steady load "
+                + "without retries; an update takes "
+                + "\(ScalingReportFormat.formatDuration(self.plan.updateSeconds)), "
                 + "alarms lag \(ScalingReportFormat.formatDuration(self.plan.alarmLag))."
         )
         text += "\n\n  \(ScalingModelChart.renderLegend(style))\n"
@@ -206,9 +207,11 @@ struct ScalingModelReport {
         let peak = self.outcome.seconds.map(\.demand).max() ?? 0
         let hours = { (units: Int) in DisplayFormat.groupThousands(units / 3_600) }
         return
-            "  throttled  \(DisplayFormat.groupThousands(self.outcome.totalUnits { $0.demand - $0.served })) "
+            "  throttled  "
+            + "\(DisplayFormat.groupThousands(self.outcome.totalUnits { $0.demand - $0.served })) "
             + "units (\(self.formatMeasuredValue(of: .rejected)) of the load) for "
-            + "\(self.formatMeasuredValue(of: .throttled))\n  billed     \(self.formatMeasuredValue(of: .unitHours)) "
+            + "\(self.formatMeasuredValue(of: .throttled))\n"
+            + "  billed     \(self.formatMeasuredValue(of: .unitHours)) "
             + "unit-hours; \(hours(self.outcome.totalUnits(\.served))) used; provisioning for the "
             + "peak would take \(hours(peak * self.plan.seconds))\n"
     }

@@ -102,7 +102,8 @@ struct SimulatedRun {
         let requests = duration / .seconds(1) * rate
         guard requests <= self.requestsMax else {
             throw ClusterError(
-                "\(length) at \(rate)/s is \(DisplayFormat.groupThousands(requests)) requests, but a simulation "
+                "\(length) at \(rate)/s is \(DisplayFormat.groupThousands(requests)) requests, "
+                    + "but a simulation "
                     + "can hold at most \(DisplayFormat.groupThousands(self.requestsMax))",
                 hint: "Lower the load, shorten the steps, or speed up long timeouts: --time x1000"
             )

@@ -19,7 +19,8 @@ extension TrialVerdict {
                 let expected = difference.expected?.elementCount, count != expected
             {
                 return
-                    "\(path) has \(DisplayFormat.pluralize(count, "element")) instead of \(expected)"
+                    "\(path) has \(DisplayFormat.pluralize(count, "element")) "
+                    + "instead of \(expected)"
             }
             let (actual, expected) = (
                 Self.formatValue(difference.actual), Self.formatValue(difference.expected)
@@ -41,7 +42,8 @@ extension TrialVerdict {
             case .vanished: "The program deleted an item that it otherwise keeps or replaces."
             case .swallowed: "The write was never applied, but the call returned as usual."
             case .dependsOnRead(let attribute):
-                "This write has no condition, and stores a value of \(TextEscaper.escapeForTerminal(attribute)) "
+                "This write has no condition, and stores a value of "
+                    + "\(TextEscaper.escapeForTerminal(attribute)) "
                     + "that comes from that read, so it can undo a recent write."
             }
         return "\(self.faultText) \(damage)" + (self.outcome == .passed ? " The test passed." : "")

@@ -206,7 +206,8 @@ struct TestSuitePlan {
             self.unlistedStepCount,
             unit: "step",
             reason:
-                "of the command outside its runners, or with repeated test names (see --whole-command)"
+                "of the command outside its runners, "
+                + "or with repeated test names (see --whole-command)"
         )
         coverage.faultsFromEarlierRuns = self.resumedProgress.covered.count
         report.coverage = coverage

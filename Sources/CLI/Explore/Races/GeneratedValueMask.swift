@@ -83,7 +83,8 @@ struct GeneratedValueMask {
             return "[\(texts.sorted().joined(separator: ","))]"
         case .object(let members):
             let texts = members.map {
-                "\(self.maskTextPiece($0.name, varies: false)):\(self.maskValue($0.value, varies: varies))"
+                "\(self.maskTextPiece($0.name, varies: false)):"
+                    + "\(self.maskValue($0.value, varies: varies))"
             }
             return "{\(texts.sorted().joined(separator: ","))}"
         case .null, .bool, .number: return String(decoding: value.serialized(), as: UTF8.self)

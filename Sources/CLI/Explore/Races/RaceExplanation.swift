@@ -67,8 +67,8 @@ extension SerializabilityAnomaly {
             return "Both passed the check and succeeded; one after the other, the second \(result)."
         case .replacedToken(let path):
             return
-                "The second replaced the \(TextEscaper.escapeForTerminal(path, max: 60)) of the first; "
-                + "one after the other, it keeps it."
+                "The second replaced the \(TextEscaper.escapeForTerminal(path, max: 60)) of the "
+                + "first; one after the other, it keeps it."
         case .blocked: return "It then waited for the call that had stopped."
         }
     }
@@ -97,7 +97,8 @@ extension FinalItemStates.Difference {
                 return "The item \(key) " + (self.kind == .extra ? "exists" : "is missing")
             }
             return
-                "The table has \(DisplayFormat.pluralize(self.counts.actual, "new item")) with \(key)"
+                "The table has "
+                + "\(DisplayFormat.pluralize(self.counts.actual, "new item")) with \(key)"
         }
         let (name, value, other) = self.comparedValues(at: path)
         if let count = value?.elementCount, count != other?.elementCount {

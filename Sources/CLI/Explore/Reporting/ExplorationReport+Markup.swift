@@ -35,8 +35,10 @@ extension ExplorationReport {
                     + lines.map(TextEscaper.escapeForXML).joined(separator: "\n") + "</\($0)>"
             }
             return
-                "  <testcase classname=\"\(TextEscaper.escapeForXML(finding?.test ?? "atoll explore"))\" "
-                + "name=\"\(TextEscaper.escapeForXML(name))\"\(place ?? "")>\(body ?? "")</testcase>\n"
+                "  <testcase classname=\""
+                + "\(TextEscaper.escapeForXML(finding?.test ?? "atoll explore"))\" "
+                + "name=\"\(TextEscaper.escapeForXML(name))\"\(place ?? "")>"
+                + "\(body ?? "")</testcase>\n"
         }
         let isInconclusive = self.verdict == .inconclusive
         let skipped = self.accepted + self.notes

@@ -141,12 +141,14 @@ extension ExplorationReport {
         return self.findings
             .map { finding in
                 let place = finding.file.map(repositoryRelativePath).map {
-                    "file=\(TextEscaper.escapeForGitHubActions($0, isProperty: true)),line=\(finding.line ?? 1),"
+                    "file=\(TextEscaper.escapeForGitHubActions($0, isProperty: true)),"
+                        + "line=\(finding.line ?? 1),"
                 }
                 let message = ([finding.location] + finding.details).joined(separator: "\n")
                 let title = TextEscaper.escapeForGitHubActions(finding.title, isProperty: true)
                 return
-                    "::error \(place ?? "")title=\(title)::\(TextEscaper.escapeForGitHubActions(message))\n"
+                    "::error \(place ?? "")title=\(title)::"
+                    + "\(TextEscaper.escapeForGitHubActions(message))\n"
             }
             .joined()
     }

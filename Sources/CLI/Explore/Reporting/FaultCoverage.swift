@@ -24,8 +24,10 @@ struct FaultCoverage: Codable, Sendable {
     var isComplete: Bool { self.gaps.isEmpty && self.testsLeft == 0 }
 
     var text: String {
-        "Coverage: \(self.callSitesCovered) of \(DisplayFormat.pluralize(self.callSites, "call site")) got "
-            + "every effect (\(self.faultsCovered) of \(DisplayFormat.pluralize(self.faults, "fault"))"
+        "Coverage: \(self.callSitesCovered) of "
+            + "\(DisplayFormat.pluralize(self.callSites, "call site")) got "
+            + "every effect (\(self.faultsCovered) of "
+            + DisplayFormat.pluralize(self.faults, "fault")
             + (self.faultsFromEarlierRuns > 0
                 ? ", \(self.faultsFromEarlierRuns) in earlier runs)" : ")")
             + (self.testsLeft > 0

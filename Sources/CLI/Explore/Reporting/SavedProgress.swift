@@ -48,7 +48,8 @@ struct ProgressFile {
             Files.currentDirectory, options.emulator?.rawValue ?? "",
             "\(options.isStrong) \(options.isWholeCommand) \(options.includesTestCode)",
             "\(options.shard)",
-            "\(options.hasExplicitEffects) \(options.assumesGlobalTables) \(Files.size(AtollBinary.ownPath))",
+            "\(options.hasExplicitEffects) \(options.assumesGlobalTables) "
+                + "\(Files.size(AtollBinary.ownPath))",
         ]
         settings += options.runner.arguments + options.tests.sorted()
         let words =

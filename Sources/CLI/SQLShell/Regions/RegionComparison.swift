@@ -148,7 +148,8 @@ struct RegionComparison {
 
     private func formatKey(_ key: JSONValue) -> String {
         (key.members ?? []).map {
-            "\(ShellItemFormatter.sanitizeName($0.name)) \(ShellItemFormatter.formatSingleLine($0.value, style: .plain))"
+            "\(ShellItemFormatter.sanitizeName($0.name)) "
+                + "\(ShellItemFormatter.formatSingleLine($0.value, style: .plain))"
         }
         .joined(separator: ", ")
     }

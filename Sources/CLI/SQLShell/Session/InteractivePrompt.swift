@@ -96,7 +96,8 @@ import PartiQL
             }
             if let next = try steps.next() {
                 self.session.console.printError(
-                    "skipped the remaining input: \(ShellItemFormatter.replacingControlCharacters(next))"
+                    "skipped the remaining input: "
+                        + "\(ShellItemFormatter.replacingControlCharacters(next))"
                 )
             }
             break

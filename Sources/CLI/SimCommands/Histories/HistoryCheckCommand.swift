@@ -65,7 +65,8 @@ public enum HistoryCheckCommand {
             throw ClusterError(
                 "\(folders[0]) and \(folders[1]) are two recordings",
                 hint:
-                    "Check them separately: atoll history check \(TextEscaper.quoteForShell(folders[0]))"
+                    "Check them separately: "
+                    + "atoll history check \(TextEscaper.quoteForShell(folders[0]))"
             )
         }
         guard let folder = folders.first else { return paths }

@@ -43,8 +43,8 @@ enum ScalabilityCommand {
             console.print(whole)
         } else {
             console.print(
-                "\n\(self.formatCount(streams.open)) streams, \(self.formatCount(streams.used)) of them used; "
-                    + "the table's record has \(self.formatCount(record)) bytes; "
+                "\n\(self.formatCount(streams.open)) streams, \(self.formatCount(streams.used)) of "
+                    + "them used; the table's record has \(self.formatCount(record)) bytes; "
                     + (heap.map { "memory per node: \(self.formatCount($0 / 1_000)) kB\n" }
                         ?? "memory per node is unknown\n")
             )

@@ -140,7 +140,8 @@ final class ShrinkScenarioCommand {
             """
 
             replay:                atoll sim --replay \(TextEscaper.quoteForShell(self.file))
-            every event:           atoll sim --replay \(TextEscaper.quoteForShell(self.file)) --trace
+            every event:           atoll sim --replay \(TextEscaper.quoteForShell(self.file)) \
+            --trace
             sequence diagram:      atoll sim --replay \(TextEscaper.quoteForShell(self.file)) --draw
 
             """

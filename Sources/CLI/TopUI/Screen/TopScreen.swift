@@ -156,8 +156,8 @@ public struct TopScreen: Sendable {
             return (sentence.text, sentence.style)
         case .silent:
             let text =
-                "No response from the cluster since \(self.formatTimeOfDay(last.at)) (\(ago) ago). Showing "
-                + "its last known state."
+                "No response from the cluster since \(self.formatTimeOfDay(last.at)) (\(ago) ago). "
+                + "Showing its last known state."
             return (text, ScreenStyle(tone: .bad, isBold: true))
         case .ended:
             let text =

@@ -151,8 +151,8 @@ struct JSONLayout {
             throw ClusterError(
                 "\(name) has several lists of objects: \(names)",
                 hint:
-                    "Choose one, such as --from \(TextEscaper.quoteForShell(path)), or import the outer "
-                    + "object as one item: --from ."
+                    "Choose one, such as --from \(TextEscaper.quoteForShell(path)), or import the "
+                    + "outer object as one item: --from ."
             )
         } else if isAlone {
             self.warnings = [

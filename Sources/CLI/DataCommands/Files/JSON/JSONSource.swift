@@ -27,8 +27,8 @@ final class JSONSource: ImportSource {
         var warnings = self.input.warnings + self.layout.warnings + self.notes
         if let name = self.typedAttribute {
             warnings.append(
-                "\(JSONLayout.formatNameList([name])) looks like DynamoDB JSON, but is imported as a map "
-                    + "because the file is plain JSON; to change that: --format dynamodb-json"
+                "\(JSONLayout.formatNameList([name])) looks like DynamoDB JSON, but is imported as "
+                    + "a map because the file is plain JSON; to change that: --format dynamodb-json"
             )
         }
         return warnings
@@ -123,7 +123,8 @@ final class JSONSource: ImportSource {
         let names = JSONLayout.formatNameList(tables)
         if let wanted = self.layout.table, !isSelectedFound {
             throw ClusterError(
-                "\(self.input.name) has no items of the table \(JSONLayout.formatNameList([wanted]))",
+                "\(self.input.name) has no items of the table "
+                    + "\(JSONLayout.formatNameList([wanted]))",
                 hint: tables.isEmpty ? "It names no table: omit --from." : "It has \(names)."
             )
         } else if self.layout.table == nil, tables.count > 1 {

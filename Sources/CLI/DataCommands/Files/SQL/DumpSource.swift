@@ -32,10 +32,12 @@ final class DumpSource: ImportSource {
         {
             guard let encoding = TextEncoding(declared: name, format: format) else {
                 throw survey.lexer.stream.makeError(
-                    "the dump declares the unsupported encoding \(TextEscaper.escapeForTerminal(name))",
+                    "the dump declares the unsupported encoding "
+                        + TextEscaper.escapeForTerminal(name),
                     line: line,
                     hint: "Dump it as UTF-8, or convert it: "
-                        + "iconv -f \(TextEscaper.quoteForShell(name)) -t UTF-8 \(TextEscaper.quoteForShell(input.name))"
+                        + "iconv -f \(TextEscaper.quoteForShell(name)) -t UTF-8 "
+                        + TextEscaper.quoteForShell(input.name)
                 )
             }
             self.setEncoding(encoding)

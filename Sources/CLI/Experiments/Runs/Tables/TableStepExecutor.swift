@@ -80,8 +80,9 @@ import TemporaryClusters
             try self.switchClientTables(to: [step.table] + (other.map { [$0] } ?? []))
             outcome = "clients read \(step.table), and write \(other == nil ? "it" : "both")"
         case .copy(let other):
+            let copiedCount = try await work.copyMissingItems(from: step.table, to: other)
             outcome =
-                "\(DisplayFormat.pluralize(try await work.copyMissingItems(from: step.table, to: other), "item")) copied"
+                "\(DisplayFormat.pluralize(copiedCount, "item")) copied"
         case .compare(let other):
             let (items, different) = try await work.compareTables(step.table, with: other)
             self.findings.recordMetric(.differ, value: UInt64(different))
