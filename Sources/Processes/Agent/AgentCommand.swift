@@ -9,7 +9,8 @@ public enum AgentCommand {
     public static let all = CommandSpec.parse(
         """
         agent: run one node on this host, for a remote "atoll up --attach"
-        TOPOLOGY: a file with 'hosts', the same on every host; \(HostsPreSharedKey.variable) is the key
+        TOPOLOGY: a file with 'hosts', the same on every host; \
+        \(HostsPreSharedKey.variable) is the key
         --node NAME: the node to run
         --host NAME: select the node by its host instead
         --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready

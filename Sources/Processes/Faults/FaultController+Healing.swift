@@ -175,6 +175,7 @@ extension FaultController {
         let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
         guard getloadavg(&load, 1) == 1, Int(load) > 2 * processors else { return "" }
         return
-            "; the machine is busy: load \(Int(load)) on \(DisplayFormat.pluralize(processors, "processor"))"
+            "; the machine is busy: "
+            + "load \(Int(load)) on \(DisplayFormat.pluralize(processors, "processor"))"
     }
 }

@@ -46,7 +46,8 @@ import UserText
         }
         guard older.isEmpty else {
             throw FaultError(
-                "the binary on \(NameListFormatter.format(older, max: 4)) does not support deny-replication",
+                "the binary on \(NameListFormatter.format(older, max: 4)) "
+                    + "does not support deny-replication",
                 hint: "Upgrade all nodes first: atoll cluster upgrade"
             )
         }
@@ -152,8 +153,8 @@ import UserText
         guard hasResponse, let unknown = names.first(where: { !known.contains($0) }) else { return }
         let scope = regions.count == 1 && !areGlobal ? "this region" : "these regions"
         throw FaultError(
-            "there is no \(areGlobal ? "global " : "")table \(TextEscaper.escapeForTerminal(unknown)) "
-                + "in \(scope)",
+            "there is no \(areGlobal ? "global " : "")table "
+                + "\(TextEscaper.escapeForTerminal(unknown)) in \(scope)",
             hint: SpellingSuggestion.nearest(to: unknown, among: known.sorted())
                 .map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all tables."
         )

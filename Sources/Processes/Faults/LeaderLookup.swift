@@ -130,7 +130,8 @@ import UserText
             let found = table.partitions.last(where: { $0.from <= position })
         else {
             throw FaultError(
-                "--key \(TextEscaper.escapeForTerminal(key)) does not match the types of the table's key",
+                "--key \(TextEscaper.escapeForTerminal(key)) does not match "
+                    + "the types of the table's key",
                 hint: "Write numbers in decimal, and binaries in hexadecimal."
             )
         }

@@ -75,7 +75,8 @@ final class AccessKeysFile {
         }
         guard status.st_uid == geteuid(), status.st_mode & 0o022 == 0 else {
             return
-                "other users of this machine can write it; chmod 600 \(TextEscaper.quoteForShell(self.path))"
+                "other users of this machine can write it; "
+                + "chmod 600 \(TextEscaper.quoteForShell(self.path))"
         }
         guard let bytes = readFileBytes(self.path) else {
             // Retry next time: the process may only be out of descriptors.

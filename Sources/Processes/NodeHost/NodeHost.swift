@@ -10,20 +10,6 @@ import RaftGroups
 import RocksStore
 import Topology
 
-/// Why a node could not start.
-public struct NodeHostError: Error, CustomStringConvertible, Sendable {
-    public var description: String
-    /// Whether the node's data is corrupt, so that restarting with it will fail again.
-    public var isCorruption = false
-
-    init(_ description: String) { self.description = description }
-
-    init(_ error: StoreError) {
-        self.description = error.message
-        if case .corrupt = error { self.isCorruption = true }
-    }
-}
-
 /// Runs one database node on a libuv loop.
 ///
 /// The host turns bytes and time into events for the core, and the core's effects into writes and
@@ -145,70 +131,6 @@ public final class NodeHost {
         )
         self.disk = opened.disk
         self.core = NodeEventLoop(opened.node)
-    }
-
-    private struct NodeAndDisk: ~Copyable {
-        var disk: NodeDisk
-        var node: Node
-    }
-
-    private static func openNode(
-        options: NodeOptions,
-        membership found: NodeMembershipLoader,
-        topology: Topology,
-        member: Topology.Node,
-        keys: Keychain?,
-        now: UInt64
-    ) throws(NodeHostError) -> NodeAndDisk {
-        do throws(StoreError) {
-            let instant = Instant(nanoseconds: now)
-            let known = found.storedIdentity
-            guard known != nil || options.bootstraps else {
-                // A lost disk leaves an empty directory, so reject one that holds unknown files.
-                let entries = directoryEntries(options.data)
-                if let file = entries.first(where: { $0 != "identity.new" }) {
-                    throw .io(
-                        "\(options.data) holds files that are not Atoll's (\(file)); "
-                            + "choose another directory, or move them away"
-                    )
-                }
-                let disk = try NodeDisk.none
-                let settings = NodeSettings(options, found.membership, topology, member, 0)
-                let node = try Node(settings: settings, storage: disk.storage, now: instant)
-                return NodeAndDisk(disk: disk, node: node)
-            }
-            let incarnation = known?.incarnation ?? 1
-            let disk = try NodeDisk(
-                options.data,
-                Self.makeStoreIdentity(
-                    options: options,
-                    membership: found.membership,
-                    incarnation: incarnation
-                ),
-                create: known == nil,
-                isSynced: topology.durability == .disk,
-                keys: keys,
-                lastStart: options.lastStart
-            )
-            let settings = NodeSettings(options, found.membership, topology, member, incarnation)
-            let node = try Node(settings: settings, storage: disk.storage, now: instant)
-            return NodeAndDisk(disk: disk, node: node)
-        } catch {
-            throw NodeHostError(error)
-        }
-    }
-
-    private static func makeStoreIdentity(
-        options: NodeOptions,
-        membership: ClusterMembership,
-        incarnation: UInt32
-    ) -> StoreIdentity {
-        StoreIdentity(
-            cluster: options.cluster,
-            node: options.node,
-            incarnation: incarnation,
-            membership: membership.text
-        )
     }
 
     private func start() throws(NodeHostError) {

@@ -38,8 +38,8 @@ public struct HistorySettings: Sendable {
 /// lost, stays indeterminate. A node's response is recorded even if the client has disconnected.
 public final class HistoryRecorder: TrafficRecorder {
     private let loop: EventLoop
-    private let file: AppendOnlyFile
-    private let schemas: KeySchemaCache
+    let file: AppendOnlyFile
+    let schemas: KeySchemaCache
     private let responses = ResponseOutcomeReader()
     private let ranks: [String: RegionRank]
     private var names: HistoryStringTable
@@ -125,85 +125,9 @@ public final class HistoryRecorder: TrafficRecorder {
         self.resolveSchemasAndRecord(request, operation, api: String(decoding: api, as: UTF8.self))
     }
 
-    /// Records a request's operations and forwards it, once its tables' key schemas are known.
-    ///
-    /// `isFresh` means that a schema was just fetched. `absent` lists the tables known not to
-    /// exist.
-    private func resolveSchemasAndRecord(
-        _ request: RecordableRequest,
-        _ operation: Operation,
-        api: String,
-        isFresh: Bool = false,
-        absent: [String] = []
-    ) {
-        guard self.file.failure == nil, request.isOpen else { return request.forward() }
-        let region = request.regionName
-        switch operation {
-        case .table(.create(let request)): self.schemas.invalidate(request.table, in: region)
-        case .table(.delete(let table)): self.schemas.invalidate(table, in: region)
-        case .table(.update(let request)):
-            for changed in [region] + request.replicas.map(\.region) {
-                self.schemas.invalidate(request.table, in: changed)
-            }
-        default: break
-        }
-        let tables = RecordedOperation.accessedTables(of: operation)
-        let index = RecordedQueryPage.tableAndIndex(of: operation)?.index
-        let unknown = tables.first { table in
-            if absent.contains(table) { return false }
-            guard let keys = self.schemas.cachedKeySchema(of: table, in: region) else {
-                return true
-            }
-            // The index may have been created after the schema was cached.
-            return !isFresh && index.map { keys.keys(ofIndex: $0) == nil } ?? false
-        }
-        guard let unknown else {
-            return request.forward(
-                recordedAs: self.recordInvocations(of: operation, api: api, request: request)
-            )
-        }
-        self.schemas.fetchKeySchema(unknown, in: region, from: request.nodePorts) { finding in
-            switch finding {
-            case .known:
-                self.resolveSchemasAndRecord(
-                    request,
-                    operation,
-                    api: api,
-                    isFresh: true,
-                    absent: absent
-                )
-            case .absent where operation.isStatementBatch:
-                // The batch's other statements still execute.
-                self.resolveSchemasAndRecord(
-                    request,
-                    operation,
-                    api: api,
-                    isFresh: true,
-                    absent: absent + [unknown]
-                )
-            case .absent:
-                self.recordSchemaFailure(
-                    of: request,
-                    table: unknown,
-                    error: "ResourceNotFoundException"
-                )
-                request.forward()
-            case .unreachable:
-                self.recordSchemaFailure(
-                    of: request,
-                    table: unknown,
-                    error: "ServiceUnavailableException"
-                )
-                request.rejectAsUnavailable(
-                    "No node of \(region) returned the key schema of \(unknown)."
-                )
-            }
-        }
-    }
-
     /// Records a request whose table's key schema is unavailable as a failed read, which constrains
     /// no item.
-    private func recordSchemaFailure(
+    func recordSchemaFailure(
         of request: RecordableRequest,
         table: String,
         error: String
@@ -227,7 +151,7 @@ public final class HistoryRecorder: TrafficRecorder {
         self.recordFailure(of: id, error: error)
     }
 
-    private func recordInvocations(
+    func recordInvocations(
         of operation: Operation,
         api: String,
         request: RecordableRequest

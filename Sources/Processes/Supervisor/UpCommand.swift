@@ -58,16 +58,7 @@ public struct UpCommand {
             renewed: self.command.optionValues("--fresh-region"),
             reader
         )
-        if recording != nil,
-            let region = admission.membership.regions.first(where: { $0.state == .leaving })
-        {
-            throw ClusterError(
-                "\(region.name) cannot leave while a history is recorded: a history has a fixed "
-                    + "set of regions",
-                hint: "Start once without recording: "
-                    + start.commandLine(without: ["--record", "--history"])
-            )
-        }
+        if recording != nil { try self.checkNoRegionIsLeaving(in: admission, start: start) }
         var options = SupervisorOptions(
             cluster: name,
             startupPlan: admission,
@@ -94,6 +85,21 @@ public struct UpCommand {
             ports: ports,
             options: options,
             remote: remote
+        )
+    }
+
+    /// Rejects a plan in which a region leaves, which a recorded history cannot represent.
+    private func checkNoRegionIsLeaving(in plan: StartupPlan, start: StartCommand)
+        throws(ClusterError)
+    {
+        guard let region = plan.membership.regions.first(where: { $0.state == .leaving }) else {
+            return
+        }
+        throw ClusterError(
+            "\(region.name) cannot leave while a history is recorded: a history has a fixed "
+                + "set of regions",
+            hint: "Start once without recording: "
+                + start.commandLine(without: ["--record", "--history"])
         )
     }
 

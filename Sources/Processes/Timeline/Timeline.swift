@@ -177,7 +177,8 @@ import Topology
             }
         case "/v1/moment":
             let name =
-                "\(self.cluster.options.cluster)-\(LocalTimeFormat.fileNameTimestamp(LocalTimeFormat.now)).html"
+                "\(self.cluster.options.cluster)-"
+                + "\(LocalTimeFormat.fileNameTimestamp(LocalTimeFormat.now)).html"
             // The saved page opens at the time that the user was viewing.
             let opening = request.queryValue("at").flatMap { UInt64($0) }
             let positioned = opening.map {

@@ -108,7 +108,8 @@ public struct TriggerTimelineMonitor {
         return TimelineEvent(
             at: 0,
             .heal,
-            "\(metric.name) resumed in \(trigger.region) after \(DisplayFormat.duration(held))\(price)"
+            "\(metric.name) resumed in \(trigger.region) "
+                + "after \(DisplayFormat.duration(held))\(price)"
         )
     }
 

@@ -119,7 +119,8 @@ import Topology
         ClusterError(
             "\(self.directory.path) was deleted, moved or replaced, so the cluster is stopping",
             hint:
-                "Start it again: \(self.options.start.commandLine(without: StartCommand.dataResetOptions))"
+                "Start it again: "
+                + self.options.start.commandLine(without: StartCommand.dataResetOptions)
         )
     }
 }

@@ -129,8 +129,8 @@ extension ClusterProcessManager {
                 await self.annotateHistory(
                     kind: "note",
                     text:
-                        "the gateway exited (\(end.cause)) and was restarted; requests in flight have "
-                        + "unknown outcomes"
+                        "the gateway exited (\(end.cause)) and was restarted; "
+                        + "requests in flight have unknown outcomes"
                 )
             }
         case .historyEnded(let reason):

@@ -52,8 +52,9 @@ import Topology
         guard !others.isEmpty else { return }
         self.cluster.logLine(
             warning
-                + "the topology file of \(NameListFormatter.format(others.map(\.name), max: 4)) differs "
-                + "from this one; nodes use their own file, except for link and clock settings"
+                + "the topology file of \(NameListFormatter.format(others.map(\.name), max: 4)) "
+                + "differs from this one; nodes use their own file, "
+                + "except for link and clock settings"
         )
     }
 
@@ -70,7 +71,8 @@ import Topology
             throw ClusterError(
                 "some data was not deleted: " + NameListFormatter.format(errors, max: 3),
                 hint:
-                    "When all agents respond, run again: \(self.cluster.options.start.commandLine())"
+                    "When all agents respond, run again: "
+                    + self.cluster.options.start.commandLine()
             )
         }
         // An agent that misses this request starts its node on the next one.

@@ -171,8 +171,8 @@ import Topology
                 )
             else { continue }
             self.cluster.logLine(
-                "  \(mismatch.key): keeping \(mismatch.stored) from the last run, although the file "
-                    + "specifies \(mismatch.requested); see: atoll cluster plan"
+                "  \(mismatch.key): keeping \(mismatch.stored) from the last run, "
+                    + "although the file specifies \(mismatch.requested); see: atoll cluster plan"
             )
         }
     }

@@ -140,7 +140,8 @@ import Topology
         let region = rebalance.region
         let all = max(rebalance.moved + report.movesLeft, rebalance.expected.moves)
         round.progress.append(
-            "\(region): \(rebalance.moved) of \(all) replicas moved, \(DisplayFormat.bytes(rebalance.bytes))"
+            "\(region): \(rebalance.moved) of \(all) replicas moved, "
+                + DisplayFormat.bytes(rebalance.bytes)
         )
         let nodes = self.processes.members.filter { $0.region == region }
         let awaited = report.blockingNodes
@@ -166,8 +167,8 @@ import Topology
         if absent.isEmpty, let newcomer = silent.first?.name {
             round.blockers.append(
                 "\(newcomer), which is new and does not respond; it will be removed after "
-                    + "\(DisplayFormat.duration(JoiningNodeManager.timeout)); to remove it now: atoll node "
-                    + "remove \(newcomer)"
+                    + "\(DisplayFormat.duration(JoiningNodeManager.timeout)); "
+                    + "to remove it now: atoll node remove \(newcomer)"
             )
         } else {
             round.blockers.append(Self.stallMessage(region: region, silent: absent.map(\.name)))
@@ -176,7 +177,8 @@ import Topology
 
     private static func stallMessage(region: String, silent: [String]) -> String {
         var text =
-            "\(region), where nothing has moved for \(DisplayFormat.duration(ChangeStallDetector.timeout))"
+            "\(region), where nothing has moved for "
+            + DisplayFormat.duration(ChangeStallDetector.timeout)
         if !silent.isEmpty {
             text += "; no response from \(NameListFormatter.format(silent, max: 4))"
         }

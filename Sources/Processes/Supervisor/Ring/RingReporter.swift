@@ -80,10 +80,11 @@ import UserText
             guard let position = table.place else {
                 throw APIError(
                     400,
-                    "\(TextEscaper.escapeForTerminal(request.key, max: 60)) is not a key of this table",
+                    "\(TextEscaper.escapeForTerminal(request.key, max: 60)) "
+                        + "is not a key of this table",
                     hint:
-                        "Write the values of \(TextEscaper.escapeForTerminal(table.keyForm)), with numbers in "
-                        + "decimal and binaries in hexadecimal."
+                        "Write the values of \(TextEscaper.escapeForTerminal(table.keyForm)), "
+                        + "with numbers in decimal and binaries in hexadecimal."
                 )
             }
             location.hash = String(position.prefix(Self.hashDigits))

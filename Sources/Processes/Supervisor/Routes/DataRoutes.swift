@@ -52,7 +52,8 @@ extension Supervisor {
         guard Self.operations.contains(request.operation) else {
             throw APIError(
                 400,
-                "this route does not send the operation \"\(TextEscaper.escapeForTerminal(request.operation))\"",
+                "this route does not send the operation "
+                    + "\"\(TextEscaper.escapeForTerminal(request.operation))\"",
                 hint: "Use an SDK, or one of \(Self.operations.joined(separator: ", "))."
             )
         }

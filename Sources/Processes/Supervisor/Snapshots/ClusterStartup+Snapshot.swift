@@ -50,7 +50,8 @@ extension ClusterStartup {
         if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }
         let elapsed = DisplayFormat.duration(self.cluster.loop.now - self.cluster.startedAt)
         self.cluster.logEvent(
-            "loaded snapshot \(TextEscaper.escapeForTerminal(snapshot.name)); ready after \(elapsed)"
+            "loaded snapshot \(TextEscaper.escapeForTerminal(snapshot.name)); "
+                + "ready after \(elapsed)"
         )
     }
 }

@@ -53,7 +53,8 @@ public enum ManualRepartitionStep: Equatable, Sendable {
             ?? request.partition ?? 0
         guard position >= 1, position <= partitions.count - (isMerge ? 1 : 0) else {
             let has =
-                "\(name) has \(DisplayFormat.pluralize(partitions.count, "partition")) in this region"
+                "\(name) has \(DisplayFormat.pluralize(partitions.count, "partition")) "
+                + "in this region"
             let text =
                 position == partitions.count
                 ? "partition \(position) is the last one: there is no next partition to merge it "

@@ -138,7 +138,8 @@ import JSON
         }
         throw APIError(
             503,
-            "the catalog of \(summary.region) did not confirm the request; it may still take effect",
+            "the catalog of \(summary.region) did not confirm the request; "
+                + "it may still take effect",
             hint: "See atoll status, and atoll partitions \(table)"
         )
     }

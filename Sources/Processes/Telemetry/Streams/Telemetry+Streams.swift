@@ -72,7 +72,8 @@ extension Telemetry {
                 let regions = left.keys.sorted().joined(separator: ", ")
                 throw APIError(
                     409,
-                    "\(DisplayFormat.pluralize(count, "shard")) of \(table) did not roll over in \(regions)",
+                    "\(DisplayFormat.pluralize(count, "shard")) of \(table) "
+                        + "did not roll over in \(regions)",
                     hint: "See atoll streams \(table), and atoll status."
                 )
             }

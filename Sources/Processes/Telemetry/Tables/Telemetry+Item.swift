@@ -28,7 +28,8 @@ extension Telemetry {
         guard let key = matching.first?.key else {
             throw APIError(
                 400,
-                "the key does not match the key schema of \(name): \(TextEscaper.escapeForTerminal(schema))",
+                "the key does not match the key schema of \(name): "
+                    + TextEscaper.escapeForTerminal(schema),
                 hint:
                     "Pass only these, in DynamoDB JSON such as {\"pk\": {\"S\": \"a\"}}."
             )

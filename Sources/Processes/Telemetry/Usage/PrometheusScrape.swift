@@ -187,7 +187,8 @@ public struct PrometheusScrape {
             "capacity_limit_units",
             kind: .gauge,
             help:
-                "Scaled limit in capacity units per second; for on-demand tables, the initial limit."
+                "Scaled limit in capacity units per second; "
+                + "for on-demand tables, the initial limit."
         )
         for resource in self.resources {
             for use in CapacityKind.allCases {

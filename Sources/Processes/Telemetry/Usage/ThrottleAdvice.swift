@@ -38,7 +38,8 @@ struct ThrottleAdvice {
                     + "spread the keys more evenly, or raise the warm throughput beforehand"
             }
             return pressure
-                + "more capacity does not help the key \(TextEscaper.escapeForTerminal(hot.text, max: 60)): "
+                + "more capacity does not help the key "
+                + "\(TextEscaper.escapeForTerminal(hot.text, max: 60)): "
                 + (use == .read
                     ? "cache it, use eventually consistent reads, or keep copies under several "
                         + "keys"
