@@ -85,7 +85,8 @@ public final class Keychain: Sendable {
         guard status.st_mode & 0o077 == 0 else {
             throw KeyError(
                 message:
-                    "other users can access \(path); restrict it: chmod 600 \(TextEscaper.quoteForShell(path))"
+                    "other users can access \(path); restrict it: "
+                    + "chmod 600 \(TextEscaper.quoteForShell(path))"
             )
         }
         var bytes = [UInt8](repeating: 0, count: min(Int(status.st_size), Self.fileBytesMax))

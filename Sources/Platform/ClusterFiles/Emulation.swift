@@ -62,7 +62,8 @@ extension ClusterDirectory {
                 ? " and \(DisplayFormat.pluralize(group.count - 1, "more table"))" : ""
             let count = DisplayFormat.pluralize(group.map(\.count).reduce(0, +), "request")
             text +=
-                "  \(group[0].operation) \(TextEscaper.escapeForTerminal(group[0].table))\(others) (\(count))"
+                "  \(group[0].operation) \(TextEscaper.escapeForTerminal(group[0].table))"
+                + "\(others) (\(count))"
             text += "\n    \(TextEscaper.escapeForTerminal(group[0].reason, max: 300))\n"
         }
         let rest = groups.dropFirst(Self.reasonsShownMax).joined().map(\.count)

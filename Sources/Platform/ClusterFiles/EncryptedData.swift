@@ -22,7 +22,8 @@ extension ClusterDirectory {
             throw ClusterError(
                 "cannot decrypt the snapshot: \(error.message)",
                 hint: "Add the keys of the cluster that saved it: "
-                    + "(umask 077; cat ITS/storage.keys >> \(TextEscaper.quoteForShell(target.storageKeys))); "
+                    + "(umask 077; cat ITS/storage.keys >> "
+                    + "\(TextEscaper.quoteForShell(target.storageKeys))); "
                     + "then create a new key: atoll key rotate"
             )
         }

@@ -17,8 +17,8 @@ public enum MultiHostRestrictions {
                 ? ClusterError(
                     "\(topology.path) lists hosts, so agents run its nodes",
                     hint:
-                        "Attach to them: \(start.commandLine(adding: [("--attach", "")])); or remove "
-                        + "'hosts' to run all nodes on this machine."
+                        "Attach to them: \(start.commandLine(adding: [("--attach", "")])); "
+                        + "or remove 'hosts' to run all nodes on this machine."
                 )
                 : ClusterError(
                     "\(topology.path) lists no hosts to attach to",

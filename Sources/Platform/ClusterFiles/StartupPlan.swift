@@ -50,22 +50,7 @@ public struct StartupPlan: Equatable, Sendable {
                     + "ATOLL_DIR=PLACE atoll up --cluster \(known.cluster)"
             )
         }
-        var membership = known
-        for region in Set(renewed).sorted() {
-            guard known.regionIndex(named: region) != nil else {
-                let names = known.regions.filter { !$0.isGone }.map(\.name)
-                throw ClusterError(
-                    "there is no data for region \(region)"
-                        + SpellingSuggestion.didYouMeanSuffix(
-                            for: region,
-                            among: names,
-                            otherwise: ""
-                        ),
-                    hint: "Regions with data are \(names.joined(separator: ", "))."
-                )
-            }
-            membership.retireRegion(region)
-        }
+        var membership = try Self.retiringRegions(renewed, from: known)
         // Manual node additions and removals persist until the topology file is edited.
         let mismatches = membership.mismatches(with: topology).filter { mismatch in
             mismatch.region.map { membership.hasNodeListChanged(region: $0, in: topology) } ?? true
@@ -105,6 +90,29 @@ public struct StartupPlan: Equatable, Sendable {
             return admitted.isSameOrLaterVersion(of: stored)
                 && admitted.id(ofNode: node) != stored.id(ofNode: node)
         }
+    }
+
+    /// Returns the membership with the renewed regions retired, each of which must have data.
+    private static func retiringRegions(_ renewed: [String], from known: ClusterMembership)
+        throws(ClusterError) -> ClusterMembership
+    {
+        var membership = known
+        for region in Set(renewed).sorted() {
+            guard known.regionIndex(named: region) != nil else {
+                let names = known.regions.filter { !$0.isGone }.map(\.name)
+                throw ClusterError(
+                    "there is no data for region \(region)"
+                        + SpellingSuggestion.didYouMeanSuffix(
+                            for: region,
+                            among: names,
+                            otherwise: ""
+                        ),
+                    hint: "Regions with data are \(names.joined(separator: ", "))."
+                )
+            }
+            membership.retireRegion(region)
+        }
+        return membership
     }
 
     /// Prepares to attach to nodes on other hosts; any local data belongs to another cluster.

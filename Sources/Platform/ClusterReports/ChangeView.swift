@@ -83,7 +83,8 @@ extension TopologyChangeStatus {
 
     private func formatMoves(_ moves: ReplicaMoveCounts) -> String {
         let text =
-            "\(moves.region): \(moves.formatReplicaShare(moves.moved)) moved, \(DisplayFormat.bytes(moves.bytes))"
+            "\(moves.region): \(moves.formatReplicaShare(moves.moved)) moved, "
+            + "\(DisplayFormat.bytes(moves.bytes))"
         guard !self.resumed else { return text + ", since the cluster started" }
         return text + "; planned: \(moves.byRing), \(moves.idealText)"
             + (moves.undone == 0

@@ -12,6 +12,7 @@ extension ClockOffset {
     public var text: String {
         let error = min(self.error, .max / 2) + 100_000
         return (self.nanoseconds < 0 ? "-" : "+")
-            + "\(DisplayFormat.milliseconds(self.nanoseconds.magnitude)) ± \(DisplayFormat.milliseconds(error))"
+            + "\(DisplayFormat.milliseconds(self.nanoseconds.magnitude)) "
+            + "± \(DisplayFormat.milliseconds(error))"
     }
 }

@@ -28,8 +28,9 @@ public struct GlobalEndpointView {
                 + "metrics and cost\n"
         }
         return self.endpoints + (read ?? "")
-            + "health checks every \(formatMilliseconds(self.routing.intervalMs)), failure threshold "
-            + "\(self.routing.threshold); DNS TTL \(formatMilliseconds(self.routing.ttlMs))\n\n"
+            + "health checks every \(formatMilliseconds(self.routing.intervalMs)), failure "
+            + "threshold \(self.routing.threshold); "
+            + "DNS TTL \(formatMilliseconds(self.routing.ttlMs))\n\n"
             + self.table
             + (events.isEmpty ? "" : "\n" + events.joined())
     }

@@ -125,7 +125,8 @@ public struct PartitionView {
             default: "requested manually"
             }
         return
-            "\(repartition.kind) of \(Self.boundaryText(repartition.from, key: repartition.fromKey)) to "
+            "\(repartition.kind) of "
+            + "\(Self.boundaryText(repartition.from, key: repartition.fromKey)) to "
             + "\(Self.boundaryText(repartition.to, key: repartition.toKey)) at "
             + "\(Self.boundaryText(repartition.at, key: repartition.atKey)), \(cause)"
             + (repartition.phase == "abandoned" ? ": aborted" : "")
@@ -144,7 +145,8 @@ public struct PartitionView {
         let waiting = partitions.filter { !$0.waitsFor.isEmpty }
         let kept = DisplayFormat.pluralize(partitions.count - waiting.count, "partition")
         return waiting.map {
-            "retired: \(Self.boundaryText($0.from, key: $0.fromKey)) to \(Self.boundaryText($0.to, key: $0.toKey)), "
+            "retired: \(Self.boundaryText($0.from, key: $0.fromKey)) "
+                + "to \(Self.boundaryText($0.to, key: $0.toKey)), "
                 + "waiting for " + $0.waitsFor.map(Self.waitReasonText).joined(separator: ", ")
         }
             + (waiting.count == partitions.count

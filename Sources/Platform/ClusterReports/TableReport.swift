@@ -78,7 +78,8 @@ public struct TableReport: Sendable {
         if self.isKeyless { return .bad(self.status) }
         if !self.awaitedRegions.isEmpty {
             return .plain(
-                "\(self.status), waiting for \(self.awaitedRegions.sorted().joined(separator: ", "))"
+                "\(self.status), "
+                    + "waiting for \(self.awaitedRegions.sorted().joined(separator: ", "))"
             )
         }
         guard self.status == "ACTIVE", self.ledCount < self.partitions.count else {

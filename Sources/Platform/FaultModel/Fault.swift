@@ -73,8 +73,8 @@ public struct Fault: Sendable {
                 oneWay: options.oneWay,
                 targets: targets
             )
-            self.title +=
-                " \(options.a) \(Self.directionArrow(oneWay: options.oneWay)) \(options.b ?? "all others")"
+            let arrow = Self.directionArrow(oneWay: options.oneWay)
+            self.title += " \(options.a) \(arrow) \(options.b ?? "all others")"
             self.restrict(toTables: options.tables)
             try self.restrict(toKey: options.key)
         case .denyReplication(let options):
@@ -114,15 +114,21 @@ public struct Fault: Sendable {
             let effect = try DiskFaultEffect(options)
             (self.disk, self.diskNodes) = (effect, try targets.resolveNodes(options.target))
             self.title += " \(targets.displayName(of: options.target)) \(effect.text)"
-        case .emptyDNS(let options):
-            var effect = EndpointFaultEffect.none
-            effect.hasEmptyRecord = true
-            self.endpoint = (try targets.resolveRegion(options.region), effect)
-            self.title += " \(options.region)"
-            guard targets.topology.routing != nil else {
-                let error = APIError.noGlobalEndpoint
-                throw FaultError(error.message, hint: error.hint ?? "")
-            }
+        case .emptyDNS(let options): try self.emptyDNSRecord(of: options.region, targets: targets)
+        }
+    }
+
+    /// Empties the DNS record of a region, which requires a global endpoint.
+    private mutating func emptyDNSRecord(of region: String, targets: FaultTargetResolver)
+        throws(FaultError)
+    {
+        var effect = EndpointFaultEffect.none
+        effect.hasEmptyRecord = true
+        self.endpoint = (try targets.resolveRegion(region), effect)
+        self.title += " \(region)"
+        guard targets.topology.routing != nil else {
+            let error = APIError.noGlobalEndpoint
+            throw FaultError(error.message, hint: error.hint ?? "")
         }
     }
 
@@ -209,7 +215,8 @@ public struct Fault: Sendable {
         let sides = try targets.resolvePartitionSides(a, b)
         self.setLinks(between: sides.a, and: sides.b, oneWay: oneWay, to: effect)
         self.title +=
-            " \(targets.displayName(of: a)) \(Self.directionArrow(oneWay: oneWay)) \(targets.displayName(of: b))"
+            " \(targets.displayName(of: a)) \(Self.directionArrow(oneWay: oneWay)) "
+            + "\(targets.displayName(of: b))"
     }
 
     private mutating func setLinks(

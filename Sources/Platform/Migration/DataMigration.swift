@@ -71,7 +71,8 @@ public struct DataMigration {
 
     private func migrate(nodes: [String], cluster: String, requested: Topology) throws {
         self.progress.print(
-            "Migrating cluster \(cluster) from data format 1 to format \(FormatVersions.own.written)"
+            "Migrating cluster \(cluster) from data format 1 "
+                + "to format \(FormatVersions.own.written)"
         )
         // A file size limit must fail the write instead of killing the process.
         let handler = signal(SIGXFSZ, SIG_IGN)

@@ -125,8 +125,8 @@ struct StoreIdentityFile: Equatable {
             let other = format > FormatVersions.own.newest ? "a newer" : "an older"
             throw .io(
                 "\(file) was written by \(other) Atoll (format \(format), this one reads "
-                    + "\(FormatVersions.own.readText)); use that version, or \"atoll up\" to migrate "
-                    + "format 1"
+                    + "\(FormatVersions.own.readText)); use that version, or \"atoll up\" "
+                    + "to migrate format 1"
             )
         }
         guard let format, lines.count >= 8, lines.last?.isEmpty == true,

@@ -50,8 +50,8 @@ extension TopologyReader {
             if text == "none" { return .none }
             self.reportError(
                 line: node.line,
-                "replication is \(Self.describeNode(node)); expected aws, none, or a mapping such as "
-                    + "{delay: 400ms, jitter: 300ms}"
+                "replication is \(Self.describeNode(node)); expected aws, none, or a mapping "
+                    + "such as {delay: 400ms, jitter: 300ms}"
             )
             return .none
         }

@@ -12,7 +12,8 @@ extension InputError {
         {
             offset = member.offset
             cause =
-                "the member \"\(TextEscaper.escapeForTerminal(member.name, max: 60))\" appears twice"
+                "the member \"\(TextEscaper.escapeForTerminal(member.name, max: 60))\" "
+                + "appears twice"
         } else if error.reason == .unexpectedByte || error.reason == .trailingBytes {
             if let previous, text[previous] == UInt8(ascii: ","),
                 rest.first.map("]}".utf8.contains) == true

@@ -76,7 +76,8 @@ extension HistoryIndex {
             ? "delete \(self.describeValue(record.write))" : self.describeValue(record.write)
         let against = record.comparedWith.map { " against \(self.formatTimestamp($0))" } ?? ""
         return "\(self.names.displayName(record.node)) partition \(record.partition) sequence "
-            + "\(record.sequence): \(version), timestamp \(self.formatTimestamp(record.timestamp)), "
+            + "\(record.sequence): \(version), "
+            + "timestamp \(self.formatTimestamp(record.timestamp)), "
             + "\(record.decision.rawValue)\(against)"
     }
 

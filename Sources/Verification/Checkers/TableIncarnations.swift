@@ -114,20 +114,7 @@ extension CheckerInput {
             let incarnation = incarnations.incarnation(of: table, in: state.region, at: .max)
             self.finalStates[row].key = made.renamedKey(state.key, incarnation: incarnation)
         }
-        for (number, page) in self.pages.pages.enumerated() {
-            let request = page.request
-            let rank = page.isReceived ? page.responded : page.requested
-            let incarnation = incarnations.incarnation(
-                of: request.table,
-                in: request.region,
-                at: rank
-            )
-            guard incarnation > 0 else { continue }
-            let table = made.renamedTable(request.table, incarnation: incarnation)
-            self.pages.remapTableAndKeys(page: number, table: table) {
-                made.renamedKey($0, incarnation: incarnation)
-            }
-        }
+        self.assignPagesToIncarnations(incarnations: incarnations, names: &made)
         for (row, request) in self.disassociations.enumerated() {
             let earlier = self.creations.partitionPoint { $0.table.time <= request.time }
             let rank = earlier == 0 ? 0 : self.creations[earlier - 1].rank
@@ -153,6 +140,27 @@ extension CheckerInput {
             )
         }
         names = made.names
+    }
+
+    /// Renames the table and keys of each page after the incarnation that it read.
+    private mutating func assignPagesToIncarnations(
+        incarnations: TableIncarnations,
+        names made: inout TableIncarnationNames
+    ) {
+        for (number, page) in self.pages.pages.enumerated() {
+            let request = page.request
+            let rank = page.isReceived ? page.responded : page.requested
+            let incarnation = incarnations.incarnation(
+                of: request.table,
+                in: request.region,
+                at: rank
+            )
+            guard incarnation > 0 else { continue }
+            let table = made.renamedTable(request.table, incarnation: incarnation)
+            self.pages.remapTableAndKeys(page: number, table: table) {
+                made.renamedKey($0, incarnation: incarnation)
+            }
+        }
     }
 
     /// Returns the position of each table's first successful use.

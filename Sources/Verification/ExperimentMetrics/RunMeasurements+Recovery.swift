@@ -141,8 +141,9 @@ extension RunMeasurements {
             $0.lowerBound > 2 * probed + Downtime.second
         }
         .map {
-            "DynamoDB \($0.source.rawValue) were down for at least \($0.lowerBound / Downtime.second) "
-                + "s, much longer than the probe. Check that the probe depends on them."
+            "DynamoDB \($0.source.rawValue) were down for at least "
+                + "\($0.lowerBound / Downtime.second) s, much longer than the probe. "
+                + "Check that the probe depends on them."
         }
     }
 }

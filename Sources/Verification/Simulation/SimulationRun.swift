@@ -31,14 +31,14 @@ final class SimulationRun: SimulationObserver {
     private(set) var nodeNames: [InternedNode] = []
     /// For each region, the faults that keep it out of the table, and whether a change is in
     /// flight.
-    private var leaves: [Int]
-    private var isChanging: [Bool]
+    private(set) var leaves: [Int]
+    private(set) var isChanging: [Bool]
     /// Whether a request to change indexes is in flight.
     var isChangingIndexes = false
     var sweeps = TTLSweepMonitor()
     @exclusivity(unchecked) private var clocks: TimestampDriftMonitor
     /// The operators of the second table.
-    private let churn: TableChurnWorkload?
+    let churn: TableChurnWorkload?
     let bank: BankWorkload?
     let vectors: VectorSearchWorkload?
     private let repartitions: RepartitionWorkload?
@@ -107,6 +107,14 @@ final class SimulationRun: SimulationObserver {
         self.injector.logEvent = { [unowned self] isHeal, text, faultIndex in
             self.logFault(isHeal: isHeal, text, index: faultIndex)
         }
+        self.addOptionalComponents(scenario, options)
+        self.injector.leader = { [unowned self] in self.leader(in: $0, ofKey: $1) }
+        self.injector.sendCommand = { [unowned self] order in self.executeFaultCommand(order) }
+    }
+
+    /// Creates the workloads, caches and injectors that only some scenarios have.
+    private func addOptionalComponents(_ scenario: Scenario, _ options: SimulationOptions) {
+        let (seeds, clients) = (scenario.seeds, self.clients)
         self.backups = scenario.backups.map { plan in
             BackupWorkload(plan, scenario, self.clients, self.bank) { [unowned self] text in
                 if options.keepsHistory { self.recordFailure(.restore, text) }
@@ -132,8 +140,6 @@ final class SimulationRun: SimulationObserver {
         if scenario.faults.contains(where: { FaultKind.targeted.contains($0.fault.kind) }) {
             self.targeted = TargetedFaultInjector(clients, seed: seeds.run)
         }
-        self.injector.leader = { [unowned self] in self.leader(in: $0, ofKey: $1) }
-        self.injector.sendCommand = { [unowned self] order in self.executeFaultCommand(order) }
     }
 
     var hasFailed: Bool { !self.failures.isEmpty }
@@ -438,51 +444,6 @@ final class SimulationRun: SimulationObserver {
         }
         if !agrees { self.recordFailure(.convergence, self.describeDivergence(all)) }
         return agrees
-    }
-
-    private var ringViolation: String? {
-        self.world.findPlacementViolation(
-            noTablesDeleted: self.churn == nil && self.backups == nil && self.vectors == nil
-                && self.scenario.workload.table.indexes.isEmpty
-                && self.scenario.strong?.dissolvesAt == nil
-                && !self.scenario.faults.contains { $0.fault.kind == .rejoin }
-        )
-    }
-
-    private func describeDivergence(_ regions: [Int]) -> String {
-        let table = WorkloadRequestBuilder.table
-        var parts: [String] = []
-        for region in self.world.plan.regions.indices {
-            let name = self.world.plan.regions[region].name
-            if !self.world.isFullyReplicated(region) { parts.append("\(name) lacks replicas") }
-            guard regions.contains(region) else { continue }
-            if !self.world.isTableAvailable(table, in: region) {
-                parts.append("\(name) is unavailable")
-            }
-            if self.isChanging[region] {
-                parts.append(
-                    "\(name) still \(self.leaves[region] == 0 ? "joins" : "leaves") the table"
-                )
-            }
-            if self.world.tableDigest(of: table, in: region) == nil {
-                parts.append("replicas in \(name) differ")
-            }
-        }
-        let backlog = self.world.replicationBacklog(among: regions)
-        if backlog > 0 { parts.append("\(backlog) changes are not acknowledged") }
-        if let fault = self.findTableViolation(in: regions) ?? self.churn?.violation {
-            parts.append(fault)
-        }
-        if let fault = self.ringViolation ?? self.strong?.violation { parts.append(fault) }
-        if !self.world.transactionStatesMatch(in: regions) {
-            parts.append("replicas disagree about transactions")
-        }
-        if let text = self.world.unfinishedRepartition(in: regions) { parts.append(text) }
-        if parts.isEmpty { parts.append("regions hold different items") }
-        parts += self.world.describeDivergentKeys(in: regions, max: 3)
-        return
-            "no convergence within \(self.scenario.livenessTimeout.seconds) after all faults were "
-            + "healed: " + parts.joined(separator: "; ")
     }
 
     // MARK: WorldObserver

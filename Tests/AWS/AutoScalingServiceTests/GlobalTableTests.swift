@@ -26,7 +26,8 @@ extension Rig {
         #expect(failures.isEmpty)
         return self.scaling.policySummaries(of: "orders").map { note in
             "\(note["IndexName"]?.string ?? "table") \(note.uint64Member("MinimumUnits"))-"
-                + "\(note.uint64Member("MaximumUnits")) at \(note.uint64Member("TargetHundredths") / 100)"
+                + "\(note.uint64Member("MaximumUnits")) "
+                + "at \(note.uint64Member("TargetHundredths") / 100)"
         }
     }
 

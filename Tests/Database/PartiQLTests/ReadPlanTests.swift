@@ -39,8 +39,8 @@ import Testing
             let key = ["pk", "sk"][Int(random.next(below: 2))]
             return "\(key) = size('\(["a", "bb"][Int(random.next(below: 2))])')"
         case 10:
-            return
-                "sk \(["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"][Int(random.next(below: 2))])"
+            let tests = ["IN [1, size('abc')]", "BETWEEN 1 AND size('ab')"]
+            return "sk \(tests[Int(random.next(below: 2))])"
         case 11: return "NOT (\(self.condition(&random, depth: depth - 1)))"
         case 12, 13:
             let left = self.condition(&random, depth: depth - 1)

@@ -147,13 +147,14 @@ import Testing
         let old = Self.entry(Self.item(10))
         let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))
         let fresh = Self.sample(old, ["stamp": "1.0"])
-        let looks:
-            [(primary: JSONValue, sample: CacheStalenessSample?, at: UInt64, [TimelineEvent.Kind])] =
-                [
-                    ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
-                    ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
-                    ("b", stale, 6, []), ("b", stale, 11, [.cache]),
-                ]
+        typealias Look = (
+            primary: JSONValue, sample: CacheStalenessSample?, at: UInt64, [TimelineEvent.Kind]
+        )
+        let looks: [Look] = [
+            ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
+            ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
+            ("b", stale, 6, []), ("b", stale, 11, [.cache]),
+        ]
         var news = CacheEventDetector()
         for (primary, sample, at, kinds) in looks {
             let told = news.detectEvents(

@@ -127,16 +127,19 @@ struct HistoryGenerator {
             guard self.chance.oneIn(3) else { return .settled(time) }
             let last = self.chance.oneIn(2) ? self.history.names.internString("p|7") : nil
             return .page(PageCompletion(id: self.number(), last: last, time: time))
-        default:
-            let logEvent = HistoryAnnotation(
-                self.history.names.internString("cut"),
-                time: self.chance.oneIn(2) ? time : nil
-            )
-            switch self.chance.below(3) {
-            case 0: return .fault(logEvent)
-            case 1: return .heal(logEvent)
-            default: return .note(logEvent)
-            }
+        default: return self.annotationEvent(at: time)
+        }
+    }
+
+    private mutating func annotationEvent(at time: HistoryTime) -> HistoryEvent {
+        let logEvent = HistoryAnnotation(
+            self.history.names.internString("cut"),
+            time: self.chance.oneIn(2) ? time : nil
+        )
+        switch self.chance.below(3) {
+        case 0: return .fault(logEvent)
+        case 1: return .heal(logEvent)
+        default: return .note(logEvent)
         }
     }
 

@@ -87,7 +87,8 @@ public struct HistoryRecordingFiles: Equatable, Sendable {
         throw ClusterError(
             "\(self.folder)/\(first)\(more) would be lost: the folder contains a recording",
             hint:
-                "\(other); or delete the recording: rm \(TextEscaper.quoteForShell(self.folder))/*.jsonl"
+                "\(other); or delete the recording: "
+                + "rm \(TextEscaper.quoteForShell(self.folder))/*.jsonl"
         )
     }
 

@@ -35,7 +35,8 @@ extension ParsedCommand {
             throw ClusterError(
                 "unknown encoding \(TextEscaper.escapeForTerminal(name))",
                 hint: "Choose one of \(TextEncoding.names.joined(separator: ", ")); "
-                    + "or convert the file: iconv -f \(TextEscaper.quoteForShell(name)) -t UTF-8 FILE"
+                    + "or convert the file: "
+                    + "iconv -f \(TextEscaper.quoteForShell(name)) -t UTF-8 FILE"
             )
         }
         return encoding

@@ -62,8 +62,8 @@ extension TopologyChangePlan {
                 Difference(subject: "replication-factor", current: now, desired: desiredText)
             )
             self.reject(
-                "replication-factor cannot change from \(now) to \(desiredText): existing partitions "
-                    + "depend on it",
+                "replication-factor cannot change from \(now) to \(desiredText): existing "
+                    + "partitions depend on it",
                 hint: "Restore the old value; or start a second cluster: atoll up FILE --cluster "
                     + "NAME; or delete the data: atoll up FILE --fresh"
             )
@@ -130,7 +130,8 @@ extension TopologyChangePlan {
         let strong = Set(inventory.strong.filter { $0.regions.contains(region) }.map(\.name))
         guard strong.isEmpty else {
             return self.reject(
-                "\(region) is one of the three regions of MRSC \(Self.formatTableList(strong.sorted()))",
+                "\(region) is one of the three regions of "
+                    + "MRSC \(Self.formatTableList(strong.sorted()))",
                 hint: "Keep \(region) in the file until a single UpdateTable call in a remaining "
                     + "region has removed the other two regions."
             )

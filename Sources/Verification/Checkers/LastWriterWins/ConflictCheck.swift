@@ -150,8 +150,10 @@ struct ConflictCheck {
         )
         let name = self.history.formatKey(key)
         let text =
-            "\(self.history.describeValue(loser.write)) (\(self.history.formatTimestamp(loser.timestamp))) lost to "
-            + "\(self.history.describeValue(winner.write)) (\(self.history.formatTimestamp(winner.timestamp)))"
+            "\(self.history.describeValue(loser.write)) "
+            + "(\(self.history.formatTimestamp(loser.timestamp))) lost to "
+            + "\(self.history.describeValue(winner.write)) "
+            + "(\(self.history.formatTimestamp(winner.timestamp)))"
         let why = isConflict ? "a concurrent write" : "an earlier write (clock skew)"
         self.result.addNotice("\(name): \(text), \(why)")
     }

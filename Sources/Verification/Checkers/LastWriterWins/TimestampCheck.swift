@@ -45,7 +45,8 @@ struct TimestampCheck {
         guard let known = self.history.timestamp(of: write), known != timestamp else { return }
         let name = self.history.names.displayName(write)
         let summary =
-            "\(name) has two timestamps: \(self.history.formatTimestamp(known)) and \(self.history.formatTimestamp(timestamp))"
+            "\(name) has two timestamps: \(self.history.formatTimestamp(known)) "
+            + "and \(self.history.formatTimestamp(timestamp))"
         let writer = self.history.writerRow(of: write).map {
             [self.history.describeOperation(self.history.operationAtRow($0))]
         }

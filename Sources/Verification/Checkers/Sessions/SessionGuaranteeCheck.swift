@@ -269,7 +269,8 @@ struct SessionGuaranteeCheck {
             "\(history.names.displayName(operation.key)): \(guarantee.violationText)",
             details: [
                 "\(former) — timestamp \(history.formatTimestamp(bound.timestamp))",
-                "\(history.describeOperation(operation)) — timestamp \(history.formatTimestamp(seen))",
+                "\(history.describeOperation(operation)) — "
+                    + "timestamp \(history.formatTimestamp(seen))",
             ]
         )
     }

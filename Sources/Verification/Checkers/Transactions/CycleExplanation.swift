@@ -65,7 +65,8 @@ struct CycleExplanation {
         switch edge.kind {
         case .writeWrite:
             why =
-                "\(self.describeVersion(yours)) is a newer version of \(item) than \(self.describeVersion(mine))"
+                "\(self.describeVersion(yours)) is a newer version of \(item) "
+                + "than \(self.describeVersion(mine))"
         case .writeRead:
             let isOwn = yours?.seen.name.map { $0 == mine?.write } ?? (mine?.kind == .delete)
             why =
@@ -74,7 +75,8 @@ struct CycleExplanation {
                     ? "as written by \(one)" : "which came after \(self.describeVersion(mine))")
         case .readWrite:
             why =
-                "\(one) saw \(self.describeReadValue(of: mine)) in \(item), before \(other) changed it"
+                "\(one) saw \(self.describeReadValue(of: mine)) in \(item), "
+                + "before \(other) changed it"
         case .realTime: why = "\(one) finished before \(other) began"
         }
         return "\(one) comes before \(other): \(why)"

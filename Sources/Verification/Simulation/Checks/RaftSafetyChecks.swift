@@ -133,19 +133,7 @@ struct RaftSafetyChecks {
                     + "\(view.commit.value) <= last \(view.last.index.value) does not hold"
             )
         }
-        if let old {
-            if view.term < old.term {
-                self.reportViolation(
-                    "\(location()): term \(old.term.value) becomes \(view.term.value)"
-                )
-            }
-            if view.applied < old.applied, !view.isInstalling, view.installs == old.installs {
-                self.reportViolation(
-                    "\(location()): applied \(old.applied.value) becomes "
-                        + "\(view.applied.value)"
-                )
-            }
-        }
+        if let old { self.checkMonotonicity(view, since: old, location: location) }
         var compared = seen?.compared ?? view.base.index
         if view.last.index < compared { compared = view.commit }
         if old?.last != view.last || old?.term != view.term {
@@ -186,6 +174,25 @@ struct RaftSafetyChecks {
             compared: compared,
             record: record
         )
+    }
+
+    /// Checks that the term never decreases, nor the applied index unless a snapshot is installed.
+    private mutating func checkMonotonicity(
+        _ view: RaftReplicaView,
+        since old: RaftReplicaView,
+        location: () -> String
+    ) {
+        if view.term < old.term {
+            self.reportViolation(
+                "\(location()): term \(old.term.value) becomes \(view.term.value)"
+            )
+        }
+        if view.applied < old.applied, !view.isInstalling, view.installs == old.installs {
+            self.reportViolation(
+                "\(location()): applied \(old.applied.value) becomes "
+                    + "\(view.applied.value)"
+            )
+        }
     }
 
     /// Checks that a rebuilt replica serves no reads until it has everything that its old disk had.

@@ -130,8 +130,8 @@ extension SimulatedCluster {
         let left = items.filter { $0.value != nil }.keys.min { $0.lexicographicallyPrecedes($1) }
         return left.map {
             "still contains "
-                + "\(String(decoding: builder.keyTextForHistory(stored: $0), as: UTF8.self)), which was "
-                + "deleted"
+                + "\(String(decoding: builder.keyTextForHistory(stored: $0), as: UTF8.self)), "
+                + "which was deleted"
         }
     }
 }

@@ -37,7 +37,8 @@ extension History {
         }
         return returned.first { !applied.contains($0.version) }.map { id, version in
             "a stale read returned a version that the item never had: operation \(id) read "
-                + "\(self.names.displayName(version.write)) of \(self.names.displayName(version.key)) in "
+                + "\(self.names.displayName(version.write)) "
+                + "of \(self.names.displayName(version.key)) in "
                 + self.names.regions[Int(version.region)]
         }
     }

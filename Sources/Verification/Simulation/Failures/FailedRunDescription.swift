@@ -97,7 +97,8 @@ public struct FailedRunDescription {
         for cache in self.scenario.caches?.clusters ?? [] {
             lines.append(
                 "  cache      \(plan.regions[cache.region].name), \(cache.nodes) nodes, "
-                    + "\(cache.bytesMax) bytes, items \(Self.formatMilliseconds(cache.itemLifetime)), "
+                    + "\(cache.bytesMax) bytes, "
+                    + "items \(Self.formatMilliseconds(cache.itemLifetime)), "
                     + "pages \(Self.formatMilliseconds(cache.pageLifetime))"
             )
         }

@@ -114,22 +114,12 @@ extension ScenarioGenerator.Overrides {
         case .copyCountedEarly: Self(faults: [.wipe])
         case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain:
             Self(tables: .plain, requests: .single, faults: [.nodes, .freeze], rate: 20)
-        case .staleLeaderRegroups:
-            Self(tables: .plain, requests: .single, faults: [.nodes, .partition], rate: 5)
+        case .staleLeaderRegroups: .nodeChangesDuringPartition
         case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
-        case .tombstoneDroppedByAge:
-            Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
-        case .splitForgetsMark, .tokensNotInherited:
-            Self(requests: .transactions, faults: [.stall, .crash], repartitions: true)
-        case .parentOwnsOn, .copyMissesChanges:
-            Self(tables: .plain, requests: .single, faults: [.stall], repartitions: true)
-        case .heirOvertakesIndex, .heirOvertakesTrigger:
-            Self(
-                tables: .full,
-                requests: .single,
-                faults: [.stall, .partition],
-                repartitions: true
-            )
+        case .tombstoneDroppedByAge: .rebootsAndReplicationFaults
+        case .splitForgetsMark, .tokensNotInherited: .repartitionedTransactions
+        case .parentOwnsOn, .copyMissesChanges: .repartitionedPlainTable
+        case .heirOvertakesIndex, .heirOvertakesTrigger: .repartitionedFullTable
         case .parentDropsBacklog: .repartitionedDuringCut
         case .throttledWriteHappens, .throttledChangesDropped: .throttled
         case .archiveCursorEarly, .lateLoadOverwrites:
@@ -158,6 +148,31 @@ extension ScenarioGenerator.Overrides {
             .acknowledgedBeforeSync, .newSegmentUnsynced:
             Self(tables: .swarm)
         }
+    }
+
+    private static var nodeChangesDuringPartition: Self {
+        Self(tables: .plain, requests: .single, faults: [.nodes, .partition], rate: 5)
+    }
+
+    private static var rebootsAndReplicationFaults: Self {
+        Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
+    }
+
+    private static var repartitionedTransactions: Self {
+        Self(requests: .transactions, faults: [.stall, .crash], repartitions: true)
+    }
+
+    private static var repartitionedPlainTable: Self {
+        Self(tables: .plain, requests: .single, faults: [.stall], repartitions: true)
+    }
+
+    private static var repartitionedFullTable: Self {
+        Self(
+            tables: .full,
+            requests: .single,
+            faults: [.stall, .partition],
+            repartitions: true
+        )
     }
 
     private static func indexPreset(faults: [FaultKind], rate: UInt64? = nil) -> Self {

@@ -459,7 +459,8 @@ extension Fault {
             .silence(let node, let inbound, let outbound):
             let direction = inbound && outbound ? "" : inbound ? " inbound" : " outbound"
             return
-                "\(self.kind == .silence ? "silence" : "isolate") \(world.nodeName(node))\(direction)"
+                "\(self.kind == .silence ? "silence" : "isolate") "
+                + "\(world.nodeName(node))\(direction)"
         case .regionClock(let region, let difference):
             return "clock \(regions[region]) \(difference / 1_000_000) ms"
         case .regionCut(let from, let to): return "cut \(regions[from]) > \(regions[to])"

@@ -362,27 +362,12 @@ extension PlannedFault {
         kind: String,
         cluster plan: ClusterPlan
     ) throws(ScenarioError) -> Fault {
-        func parseNodeIndex(_ name: String = "node") throws(ScenarioError) -> Int {
-            try json.requireIndex(name, below: plan.nodeCount)
-        }
         func parseRegionIndex(_ name: String = "region") throws(ScenarioError) -> Int {
             try json.requireIndex(name, below: plan.regions.count)
         }
         switch kind {
-        case "crash": return .crash(node: try parseNodeIndex())
-        case "power": return .powerLoss(node: try parseNodeIndex())
-        case "freeze", "pause": return .freeze(node: try parseNodeIndex())
-        case "disk-loss": return .diskLoss(node: try parseNodeIndex())
-        case "wipe": return .wipe(node: try parseNodeIndex())
-        case "silence": return .silence(node: try parseNodeIndex(), inbound: true, outbound: true)
-        case "silence-inbound":
-            return .silence(node: try parseNodeIndex(), inbound: true, outbound: false)
-        case "silence-outbound":
-            return .silence(node: try parseNodeIndex(), inbound: false, outbound: true)
         case "region-clock":
             return .regionClock(region: try parseRegionIndex(), by: json.int64OrZero("by"))
-        case "full-disk": return .fullDisk(node: try parseNodeIndex())
-        case "broken-disk": return .brokenDisk(node: try parseNodeIndex())
         case "region-crash": return .regionCrash(region: try parseRegionIndex())
         case "region-isolate": return .regionIsolate(region: try parseRegionIndex())
         case "ambush": return .ambush(region: try parseRegionIndex())
@@ -402,14 +387,6 @@ extension PlannedFault {
             )
         case "deny": return .deny(region: try parseRegionIndex())
         case "rejoin": return .rejoin(region: try parseRegionIndex())
-        case "isolate": return .isolate(node: try parseNodeIndex(), inbound: true, outbound: true)
-        case "isolate-inbound":
-            return .isolate(node: try parseNodeIndex(), inbound: true, outbound: false)
-        case "isolate-outbound":
-            return .isolate(node: try parseNodeIndex(), inbound: false, outbound: true)
-        case "cut": return .cut(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
-        case "stall": return .stall(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
-        case "reset": return .reset(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
         case "region-cut":
             return .regionCut(from: try parseRegionIndex("from"), to: try parseRegionIndex("to"))
         case "region-reset":
@@ -433,6 +410,40 @@ extension PlannedFault {
                 throw ScenarioError("\"shape\" must be one of \(known)")
             }
             return .endpoint(region: try parseRegionIndex(), shape)
+        default: return try Self.parseNodeFault(json, kind: kind, cluster: plan)
+        }
+    }
+
+    /// Parses a fault of one node or of the link between two nodes, and rejects any other kind.
+    private static func parseNodeFault(
+        _ json: JSONValue,
+        kind: String,
+        cluster plan: ClusterPlan
+    ) throws(ScenarioError) -> Fault {
+        func parseNodeIndex(_ name: String = "node") throws(ScenarioError) -> Int {
+            try json.requireIndex(name, below: plan.nodeCount)
+        }
+        switch kind {
+        case "crash": return .crash(node: try parseNodeIndex())
+        case "power": return .powerLoss(node: try parseNodeIndex())
+        case "freeze", "pause": return .freeze(node: try parseNodeIndex())
+        case "disk-loss": return .diskLoss(node: try parseNodeIndex())
+        case "wipe": return .wipe(node: try parseNodeIndex())
+        case "silence": return .silence(node: try parseNodeIndex(), inbound: true, outbound: true)
+        case "silence-inbound":
+            return .silence(node: try parseNodeIndex(), inbound: true, outbound: false)
+        case "silence-outbound":
+            return .silence(node: try parseNodeIndex(), inbound: false, outbound: true)
+        case "full-disk": return .fullDisk(node: try parseNodeIndex())
+        case "broken-disk": return .brokenDisk(node: try parseNodeIndex())
+        case "isolate": return .isolate(node: try parseNodeIndex(), inbound: true, outbound: true)
+        case "isolate-inbound":
+            return .isolate(node: try parseNodeIndex(), inbound: true, outbound: false)
+        case "isolate-outbound":
+            return .isolate(node: try parseNodeIndex(), inbound: false, outbound: true)
+        case "cut": return .cut(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
+        case "stall": return .stall(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
+        case "reset": return .reset(from: try parseNodeIndex("from"), to: try parseNodeIndex("to"))
         case "clock": return .clock(node: try parseNodeIndex(), .init(json: json["clock"] ?? .null))
         case "clock-step": return .clockStep(node: try parseNodeIndex(), by: json.int64OrZero("by"))
         case "slow-disk":
