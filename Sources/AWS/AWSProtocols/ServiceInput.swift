@@ -83,7 +83,8 @@ extension ServiceFailure {
         return ServiceFailure(
             code,
             "1 validation error detected: Value \(value.map { "'\($0)'" } ?? "null") at "
-                + "'\(components.joined(separator: "."))' failed to satisfy constraint: Member must "
+                + "'\(components.joined(separator: "."))' failed to satisfy constraint: "
+                + "Member must "
                 + rule
         )
     }

@@ -13,19 +13,7 @@ struct DataPlanePermissions {
     func requiredPermissions(for decoded: Operation) throws(ServiceError) -> [RequiredPermission]? {
         switch decoded {
         case .write(let write): [self.makePermission(on: write.table, ItemAccessContext(write))]
-        case .getItem(let get):
-            [
-                self.makePermission(
-                    on: get.table,
-                    ItemAccessContext(
-                        reading: [get.key],
-                        get.projection,
-                        get.attributesToGet,
-                        get.bindings
-                    )
-                    .withReturnConsumedCapacity(get.returnConsumedCapacity)
-                )
-            ]
+        case .getItem(let get): [self.getItemPermission(for: get)]
         case .query(let query): [self.makePermission(on: query.table, ItemAccessContext(query))]
         case .scan(let scan): [self.makePermission(on: scan.table, ItemAccessContext(scan))]
         // DynamoDB gives a search none of the condition keys of fine-grained access control.
@@ -78,22 +66,36 @@ struct DataPlanePermissions {
                 )
             }
         case .statement(let statements): try self.requiredPermissions(for: statements)
-        case .stream(.records(let iterator, _)):
-            [
-                RequiredPermission(
-                    self.operation.actions[0],
-                    .table(
-                        RegionalTableLocator(
-                            region: self.region,
-                            identifier: .partition(iterator.partition),
-                            stream: iterator.streamLabel
-                        ),
-                        .stream(label: iterator.streamLabel)
-                    )
-                )
-            ]
+        case .stream(.records(let iterator, _)): [self.getRecordsPermission(for: iterator)]
         case .stream, .table, .immediate, .load: nil
         }
+    }
+
+    private func getItemPermission(for get: GetItemRequest) -> RequiredPermission {
+        self.makePermission(
+            on: get.table,
+            ItemAccessContext(
+                reading: [get.key],
+                get.projection,
+                get.attributesToGet,
+                get.bindings
+            )
+            .withReturnConsumedCapacity(get.returnConsumedCapacity)
+        )
+    }
+
+    private func getRecordsPermission(for iterator: ShardIterator) -> RequiredPermission {
+        RequiredPermission(
+            self.operation.actions[0],
+            .table(
+                RegionalTableLocator(
+                    region: self.region,
+                    identifier: .partition(iterator.partition),
+                    stream: iterator.streamLabel
+                ),
+                .stream(label: iterator.streamLabel)
+            )
+        )
     }
 
     private func requiredPermissions(for statements: StatementOperation) throws(ServiceError)

@@ -59,7 +59,8 @@ extension AutoScaling {
         }
         guard self.observedTables[activity.key.table]?.isActive == true else { return }
         let done =
-            "Successfully set \(ScalingActivity.describeCapacity(of: activity.key, units: change.to)). "
+            "Successfully set "
+            + "\(ScalingActivity.describeCapacity(of: activity.key, units: change.to)). "
         if units == change.to {
             let message = done + "Change successfully fulfilled by dynamodb."
             self.activities.endActivity(activity, status: .successful, message: message, at: time)

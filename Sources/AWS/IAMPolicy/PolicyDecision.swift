@@ -61,8 +61,8 @@ public struct PolicyDecision: Equatable, Sendable {
             cause = "because no \(type.text) allows the \(query.action) action"
         case .overBudget:
             cause =
-                "because the policies take more than \(PolicyEvaluationBudget.stepsMax) steps to evaluate for "
-                + "this request; give them fewer patterns, or send less at once"
+                "because the policies take more than \(PolicyEvaluationBudget.stepsMax) steps to "
+                + "evaluate for this request; give them fewer patterns, or send less at once"
         }
         return "User: \(principal.arn) is not authorized to perform: \(query.action) "
             + "on resource: \(query.resource) \(cause)"

@@ -12,7 +12,8 @@ public enum TimestampFormat {
         let seconds = milliseconds / 1_000
         let (year, month, day) = self.civilDate(epochDay: seconds / 86_400)
         return
-            "\(self.zeroPadded(year, width: 4))-\(self.zeroPadded(month, width: 2))-\(self.zeroPadded(day, width: 2))T"
+            "\(self.zeroPadded(year, width: 4))-\(self.zeroPadded(month, width: 2))-"
+            + "\(self.zeroPadded(day, width: 2))T"
             + "\(self.formatTimeOfDay(seconds)).\(self.zeroPadded(milliseconds % 1_000, width: 3))"
     }
 
@@ -31,7 +32,8 @@ public enum TimestampFormat {
     }
 
     private static func formatTimeOfDay(_ seconds: UInt64) -> String {
-        "\(self.zeroPadded(seconds / 3_600 % 24, width: 2)):\(self.zeroPadded(seconds / 60 % 60, width: 2)):"
+        "\(self.zeroPadded(seconds / 3_600 % 24, width: 2)):"
+            + "\(self.zeroPadded(seconds / 60 % 60, width: 2)):"
             + self.zeroPadded(seconds % 60, width: 2)
     }
 

@@ -298,16 +298,7 @@ public struct CatalogReconciler {
             return [.propose(.recreatePartitions(table.id, lost: lost, version: table.version))]
         }
         var next = table
-        if table.status == .creating, self.isCreationComplete(table, in: catalog),
-            self.isTableLoaded(table, in: catalog)
-        {
-            next.status = .active
-            next.options.load = nil
-            for slot in next.options.globals.indices
-            where next.options.globals[slot].status == .creating {
-                next.options.globals[slot].status = .active
-            }
-        }
+        self.completeCreation(of: &next, in: catalog)
         self.completeIndexChanges(of: &next, in: catalog)
         self.completeOptionChanges(of: &next)
         self.activateReadyStreams(of: &next, in: catalog)
@@ -326,15 +317,7 @@ public struct CatalogReconciler {
             return [.propose(command)]
         }
         let informed = self.confirmations.confirmingRegions(atLeast: global.version, of: table.id)
-        // Keep sending to a leaving or denied replica until it reports that it has left. Keep
-        // sending to the backfill source too: a late message may have reported this replica as
-        // absent.
-        let source = global.pendingBackfillSource(of: self.region)
-        var steps = global.replicas.filter {
-            $0.region != self.region
-                && (!informed.contains($0.region) || $0.status == .deleting
-                    || $0.deniedSince != nil || $0.disassociation != nil || $0.region == source)
-        }.map { ReconcileAction.sendRecord($0.region, table) }
+        var steps = self.makeSendRecordSteps(for: table, global: global, informed: informed)
         let step = global.nextMembershipStep(
             in: self.region,
             informed: informed,
@@ -365,6 +348,36 @@ public struct CatalogReconciler {
         }
         if next != table { steps.append(.propose(self.makeChangeCommand(from: table, to: next))) }
         return steps
+    }
+
+    /// Activates a new table and its global indexes once it is created and loaded.
+    private mutating func completeCreation(of table: inout TableRecord, in catalog: Catalog) {
+        guard table.status == .creating, self.isCreationComplete(table, in: catalog),
+            self.isTableLoaded(table, in: catalog)
+        else { return }
+        table.status = .active
+        table.options.load = nil
+        for slot in table.options.globals.indices
+        where table.options.globals[slot].status == .creating {
+            table.options.globals[slot].status = .active
+        }
+    }
+
+    /// Returns the steps that send a table's record to the regions that still need it.
+    private func makeSendRecordSteps(
+        for table: TableRecord,
+        global: GlobalTableState,
+        informed: [RegionID]
+    ) -> [ReconcileAction] {
+        // Keep sending to a leaving or denied replica until it reports that it has left. Keep
+        // sending to the backfill source too: a late message may have reported this replica as
+        // absent.
+        let source = global.pendingBackfillSource(of: self.region)
+        return global.replicas.filter {
+            $0.region != self.region
+                && (!informed.contains($0.region) || $0.status == .deleting
+                    || $0.deniedSince != nil || $0.disassociation != nil || $0.region == source)
+        }.map { ReconcileAction.sendRecord($0.region, table) }
     }
 
     func makeDeleteCommand(for table: TableRecord) -> CatalogCommand {

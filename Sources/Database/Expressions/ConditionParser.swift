@@ -343,7 +343,8 @@ struct ConditionParser: ~Copyable {
                     ? "S,SS,N,NS,B,BS,BOOL,NULL,L,M" : "B,NULL,SS,BOOL,L,BS,N,NS,S,M"
             self.core.recordError(
                 .semantic,
-                "Invalid attribute type name found; type: \(decodeUTF8(code)), valid types: {\(types)}"
+                "Invalid attribute type name found; type: \(decodeUTF8(code)), "
+                    + "valid types: {\(types)}"
             )
             return .invalid
         }

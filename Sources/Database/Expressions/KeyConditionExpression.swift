@@ -345,7 +345,8 @@ extension KeyConditionExpression {
         }
         guard !open.isEmpty else { return }
         throw ExpressionError(
-            "RANGE key attributes \(open.map { decodeUTF8($0.name) }.joined(separator: ", ")) must have "
+            "RANGE key attributes \(open.map { decodeUTF8($0.name) }.joined(separator: ", ")) "
+                + "must have "
                 + "equality conditions specified in the query because a condition is present on "
                 + "key attribute \(decodeUTF8(keys[last].name))"
         )

@@ -111,8 +111,8 @@ extension UpdateExpression {
             let name = self.paths.rootAttribute(of: action.path)
             guard schema.isKeyAttribute(name) else { continue }
             throw ExpressionError(
-                "One or more parameter values were invalid: Cannot update attribute \(decodeUTF8(name)). "
-                    + "This attribute is part of the key"
+                "One or more parameter values were invalid: Cannot update attribute "
+                    + "\(decodeUTF8(name)). This attribute is part of the key"
             )
         }
     }

@@ -38,23 +38,7 @@ extension Node {
             self.context.turn.clocks.hybrid.setWallClockOrigin(zero, now: self.context.turn.now)
         case .probe(let node, let id):
             self.context.outbox.send(.probe(id: id, sentAt: self.context.turn.now), to: node)
-        case .pauseReplication(let regions):
-            self.context.turn.peers.pausedRegions = regions
-            self.context.groups.applyReplicationPauses(&self.context.turn)
-        case .pauseTables(let pauses):
-            self.context.turn.peers.pausedTables = pauses
-            self.context.groups.applyReplicationPauses(&self.context.turn)
-        case .pauseFeeds(let pauses):
-            self.context.turn.pauses = pauses
-            for case let group? in self.context.groups.partitions {
-                group.applyFeedPauses(&self.context.turn)
-            }
-            self.triggers.pollAndInvoke(
-                self.context.catalog,
-                self.context.groups,
-                &self.context.turn,
-                &self.context.outbox
-            )
+        case .pauseReplication, .pauseTables, .pauseFeeds: self.applyPauseEvent(event)
         case .deliver(let number, let selection):
             self.deliveryController.startDelivery(selection, as: number, &self.context)
         case .duplicateDeliveries(let rules): self.triggers.setDuplicateRules(rules)
@@ -89,6 +73,30 @@ extension Node {
                 self.context.groups,
                 &self.context.turn
             )
+        }
+    }
+
+    /// Pauses or resumes replication or change feeds.
+    private mutating func applyPauseEvent(_ event: NodeEvent) {
+        switch event {
+        case .pauseReplication(let regions):
+            self.context.turn.peers.pausedRegions = regions
+            self.context.groups.applyReplicationPauses(&self.context.turn)
+        case .pauseTables(let pauses):
+            self.context.turn.peers.pausedTables = pauses
+            self.context.groups.applyReplicationPauses(&self.context.turn)
+        case .pauseFeeds(let pauses):
+            self.context.turn.pauses = pauses
+            for case let group? in self.context.groups.partitions {
+                group.applyFeedPauses(&self.context.turn)
+            }
+            self.triggers.pollAndInvoke(
+                self.context.catalog,
+                self.context.groups,
+                &self.context.turn,
+                &self.context.outbox
+            )
+        default: preconditionFailure("the event is not a pause")
         }
     }
 
@@ -148,7 +156,6 @@ extension Node {
             .partitionLoad, .capacity:
             self.receivePeerReport(message, from: sender)
         case .partitionEnded(let partition): self.handleTableDeletedReport(partition)
-
         case .quorum(let envelope): self.routeQuorumMessage(envelope)
         case .survive(let partition, let log):
             self.tables.proposeSurvivingRegion(partition, log: log, &self.context)
@@ -159,25 +166,8 @@ extension Node {
             if let (action, request) = self.tables.handleSyncResponse(response, &self.context) {
                 self.performRouteAction(action, for: request)
             }
-        case .probe(let id, let sentAt):
-            let response = Message.probeResponse(
-                id: id,
-                sentAt: sentAt,
-                arrivedAt: self.context.turn.now
-            )
-            self.context.outbox.send(response, to: sender)
-        case .probeLoad, .clockReading, .trace:
-            break
-        case .probeResponse(let id, let sentAt, let arrivedAt):
-            self.context.outbox.addEffect(
-                .probed(
-                    sender,
-                    id: id,
-                    sentAt: sentAt,
-                    arrivedAt: arrivedAt,
-                    returnedAt: self.context.turn.now
-                )
-            )
+        case .probe, .probeResponse: self.context.handleProbeMessage(message, from: sender)
+        case .probeLoad, .clockReading, .trace: break
         }
     }
 
@@ -328,5 +318,31 @@ extension InFlightRequests {
     fileprivate mutating func removePeerCall(_ number: UInt64, sentTo node: NodeID) -> PeerCall? {
         guard self.calls[number]?.node == node else { return nil }
         return self.calls.remove(number)
+    }
+}
+
+extension NodeContext {
+    /// Answers a peer's probe, or reports a peer's answer to the host.
+    fileprivate mutating func handleProbeMessage(_ message: Message, from sender: NodeID) {
+        switch message {
+        case .probe(let id, let sentAt):
+            let response = Message.probeResponse(
+                id: id,
+                sentAt: sentAt,
+                arrivedAt: self.turn.now
+            )
+            self.outbox.send(response, to: sender)
+        case .probeResponse(let id, let sentAt, let arrivedAt):
+            self.outbox.addEffect(
+                .probed(
+                    sender,
+                    id: id,
+                    sentAt: sentAt,
+                    arrivedAt: arrivedAt,
+                    returnedAt: self.turn.now
+                )
+            )
+        default: preconditionFailure("the message is not part of a probe")
+        }
     }
 }

@@ -245,6 +245,18 @@ extension Partition {
                 self.billedBytes(from: stored?.sizedItem, to: record.sizedItem) ?? cost.bytes
         }
         builder.chargeWriteUnits(cost)
+        try self.addRemoteWrite(record, key: key, over: stored, builder: &builder, store: store)
+        return true
+    }
+
+    /// Adds a winning change to the batch, together with its index and stream updates.
+    private func addRemoteWrite(
+        _ record: ItemRecord,
+        key: ItemKey,
+        over stored: ItemRecord?,
+        builder: inout RemoteBatchBuilder,
+        store: any Store
+    ) throws(StoreError) {
         let part = try self.makeIndexWriteInfo(
             key,
             replacing: stored,
@@ -268,7 +280,6 @@ extension Partition {
             indexInfo: part,
             streamInfo: streamed
         )
-        return true
     }
 }
 

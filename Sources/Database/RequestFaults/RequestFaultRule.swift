@@ -160,7 +160,8 @@ public struct RequestFaultRule: Sendable {
         try Self.require(
             isPossible,
             orThrow:
-                "\(name) applies to no request that is selected by \(selector); remove that selector"
+                "\(name) applies to no request that is selected by \(selector); "
+                + "remove that selector"
         )
     }
 

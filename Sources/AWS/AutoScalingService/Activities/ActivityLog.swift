@@ -37,7 +37,8 @@ struct ActivityLog: Sendable {
         else { return }
         self.open[index].status = .inProgress
         self.open[index].message =
-            "Successfully set \(ScalingActivity.describeCapacity(of: self.open[index].key, units: change.to)). "
+            "Successfully set "
+            + "\(ScalingActivity.describeCapacity(of: self.open[index].key, units: change.to)). "
             + "Waiting for change to be fulfilled by dynamodb."
         self.revision += 1
     }

@@ -128,8 +128,8 @@ extension AutoScaling {
                 isDisabled
                     ? "Failed to update settings for global table with name ‘\(key.table)’: "
                         + "Parameters \(names) must be left blank when disabling auto scaling."
-                    : "\(Self.failureMessage(key.table)): Parameters \(names) are required unless auto "
-                        + "scaling is being disabled."
+                    : "\(Self.failureMessage(key.table)): Parameters \(names) are required "
+                        + "unless auto scaling is being disabled."
             )
         }
         if let role = settings["AutoScalingRoleArn"]?.string,

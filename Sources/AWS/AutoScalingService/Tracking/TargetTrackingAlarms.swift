@@ -69,7 +69,8 @@ struct TargetTrackingAlarms: Sendable {
         for kind in Kind.allCases where kind != .low || policy.settings.isScaleInDisabled != true {
             // The name of an alarm has 255 characters at most.
             let name =
-                "TargetTracking-\(policy.key.resource.prefix(175))-\(kind.rawValue)-\(ids.nextUUID())"
+                "TargetTracking-\(policy.key.resource.prefix(175))-"
+                + "\(kind.rawValue)-\(ids.nextUUID())"
             var alarm = Self.makeAlarm(name: name, kind: kind, units: units, policy: policy)
             alarm.description =
                 "DO NOT EDIT OR DELETE. For TargetTrackingScaling policy \(policy.arn)."

@@ -63,7 +63,8 @@ struct BackupTask: Equatable, Sendable {
         guard let reason = self.failureReason else { return subject + " is done" }
         if self.isCancelled { return subject + " is cancelled" }
         return
-            "\(subject) has failed: \(reason.stringOrEmpty("code")): \(reason.stringOrEmpty("message"))"
+            "\(subject) has failed: \(reason.stringOrEmpty("code")): "
+            + "\(reason.stringOrEmpty("message"))"
     }
 }
 

@@ -83,14 +83,6 @@ public struct UpstreamResponseReader {
             Self.parseConsumedCapacity
         )
         let metrics = self.metadata["ItemCollectionMetrics"]
-        let collections = { () throws in
-            try (metrics?.members ?? []).map {
-                TableItemCollectionSizes(
-                    table: $0.name,
-                    sizes: try ($0.value.array ?? []).map(Self.parseCollectionSize)
-                )
-            }
-        }
         switch operation {
         case .getItem: return .getItem(GetItemResponse(item: item, consumed: consumed.first))
         case .write:
@@ -100,17 +92,29 @@ public struct UpstreamResponseReader {
             batch.consumed = consumed
             return .batchGetItem(batch)
         case .batchWriteItem:
-            let sizes = try collections()
+            let sizes = try Self.parseCollectionSizesByTable(metrics)
             return .batchWriteItem(
                 .init(unprocessed: writes, consumed: consumed, collections: sizes)
             )
         case .transactGetItems: return .transactGetItems(.init(items: slots, consumed: consumed))
         case .transactWriteItems:
-            return .transactWriteItems(.init(consumed: consumed, collections: try collections()))
+            let sizes = try Self.parseCollectionSizesByTable(metrics)
+            return .transactWriteItems(.init(consumed: consumed, collections: sizes))
         case .query, .scan:
             return .page(self.makePage(items: items, lastKey: item, consumed: consumed.first))
         case .statement, .table, .stream, .load, .immediate, .searchVectors:
             preconditionFailure("a host passes these on as they came")
+        }
+    }
+
+    private static func parseCollectionSizesByTable(_ metrics: JSONValue?) throws
+        -> [TableItemCollectionSizes]
+    {
+        try (metrics?.members ?? []).map {
+            TableItemCollectionSizes(
+                table: $0.name,
+                sizes: try ($0.value.array ?? []).map(Self.parseCollectionSize)
+            )
         }
     }
 

@@ -57,7 +57,8 @@ extension ControlPlane {
                 .limitExceeded,
                 "Subscriber limit exceeded: Update to PayPerRequest mode are limited to "
                     + "\(Self.switchesMax) times in 1 day(s). Last update at "
-                    + "\(Self.formatDate(switches[switches.count - 1])). Next update can be made at "
+                    + "\(Self.formatDate(switches[switches.count - 1])). "
+                    + "Next update can be made at "
                     + Self.formatDate(next)
             )
         }

@@ -69,7 +69,8 @@ public struct ThroughputChangeHistory: Equatable, Sendable {
         }
         let hour = time.nanoseconds / Self.hour % 24
         return
-            "\(fullName(words[0])), \(fullName(words[2])) \(words[1].drop { $0 == "0" }), \(words[3]) "
+            "\(fullName(words[0])), \(fullName(words[2])) "
+            + "\(words[1].drop { $0 == "0" }), \(words[3]) "
             + "\((hour + 11) % 12 + 1)\(words[4].dropFirst(2)) \(hour < 12 ? "AM" : "PM") UTC"
     }
 }

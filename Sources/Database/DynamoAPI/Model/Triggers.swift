@@ -171,7 +171,8 @@ public struct TriggerDescription: Equatable, Sendable {
 
     /// `EventSourceMappingArn`.
     public var arn: String {
-        "arn:aws:lambda:\(self.stream.region):\(EmulatedAccount.id):event-source-mapping:\(self.id.text)"
+        "arn:aws:lambda:\(self.stream.region):\(EmulatedAccount.id):"
+            + "event-source-mapping:\(self.id.text)"
     }
 }
 

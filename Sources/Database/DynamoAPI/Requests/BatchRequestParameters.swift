@@ -70,8 +70,8 @@ struct BatchRequestParameters {
                 self.shown,
                 at: "requestItems",
                 "Map keys must satisfy constraint: [\(ConstraintValidator.lengthAtMost)255, "
-                    + "\(ConstraintValidator.lengthAtLeast)3, Member must satisfy regular expression "
-                    + "pattern: \(ConstraintValidator.namePattern)]"
+                    + "\(ConstraintValidator.lengthAtLeast)3, Member must satisfy regular "
+                    + "expression pattern: \(ConstraintValidator.namePattern)]"
             )
         }
         return options

@@ -90,7 +90,8 @@ extension DiscardedTriggerBatch {
     var requestID: ResourceID {
         ResourceID(
             of:
-                "\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/\(self.first.sequence)"
+                "\(self.mapping.text)/\(StreamIdentifiers.formatShard(self.shard))/"
+                + "\(self.first.sequence)"
         )
     }
 }

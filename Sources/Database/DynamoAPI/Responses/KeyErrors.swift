@@ -89,7 +89,8 @@ extension ServiceError {
         case .tooLong(let attribute, _, let limit):
             return .invalidParameter(
                 "Size limit exceeded for Index Key \(Self.utf8String(attribute.name)) Actual "
-                    + "Size: \(violation.size) bytes Max Size: \(limit) bytes IndexName: \(violation.index)"
+                    + "Size: \(violation.size) bytes Max Size: \(limit) bytes "
+                    + "IndexName: \(violation.index)"
             )
         case .empty(let attribute):
             let kind = attribute.type == .binary ? "binary" : "string"

@@ -177,19 +177,15 @@ struct GlobalReplicator {
         until: Instant?,
         _ context: inout NodeContext
     ) {
+        if batch.extent == .query {
+            return self.respondWithChangeCount(to: batch, in: message, on: group, &context)
+        }
         var response = self.makeResponse(
             .appliedChunk(message.chunk),
             to: batch,
             in: message,
             context
         )
-        if batch.extent == .query {
-            guard let changes = group.localChangeCount(for: batch.source, context.turn) else {
-                return
-            }
-            response.outcome = .changeCount(query: message.chunk, by: group.id, changes: changes)
-            return context.outbox.send(.replicated(response), to: message.sourceNode)
-        }
         if case .following(_, let ordinal) = batch.extent {
             response.outcome = .applied(upTo: ordinal)
         }
@@ -209,10 +205,7 @@ struct GlobalReplicator {
             case .gap(let have):
                 response.outcome = .gap(have: have, sentAt: batch.sentAt)
                 context.outbox.send(.replicated(response), to: message.sourceNode)
-            case .malformed:
-                let source = context.settings.layout.name(of: batch.source)
-                let text = "changes of \(message.table) that \(source) sent cannot be applied"
-                context.outbox.addEffect(.logWarning(text))
+            case .malformed: Self.warnOfMalformedBatch(batch, in: message, &context)
             case .proposal(let proposal, let counts):
                 guard let index = try? group.propose(proposal, &context.turn) else {
                     return self.holdBatch(message, until: until, &context)
@@ -239,18 +232,53 @@ struct GlobalReplicator {
                     return context.outbox.send(.replicated(response), to: message.sourceNode)
                 }
                 if !batch.changes.isEmpty, !counts.isOutOfUnits {
-                    let bytes = message.batch.count
-                    context.admission.usage.recordReplication(
-                        bytes: bytes,
-                        from: batch.source,
-                        of: group.tableOrIndex
-                    )
+                    Self.recordUsage(of: batch, in: message, on: group, &context)
                 }
                 context.respondWhenApplied(index, in: group, with: .replication(message, response))
             }
         } catch {
             context.turn.failure = error
         }
+    }
+
+    /// Answers a query for the number of local changes, if that number is known.
+    private func respondWithChangeCount(
+        to batch: ChangeBatch,
+        in message: ReplicationBatch,
+        on group: PartitionReplica,
+        _ context: inout NodeContext
+    ) {
+        guard let changes = group.localChangeCount(for: batch.source, context.turn) else { return }
+        let response = self.makeResponse(
+            .changeCount(query: message.chunk, by: group.id, changes: changes),
+            to: batch,
+            in: message,
+            context
+        )
+        context.outbox.send(.replicated(response), to: message.sourceNode)
+    }
+
+    private static func warnOfMalformedBatch(
+        _ batch: ChangeBatch,
+        in message: ReplicationBatch,
+        _ context: inout NodeContext
+    ) {
+        let source = context.settings.layout.name(of: batch.source)
+        let text = "changes of \(message.table) that \(source) sent cannot be applied"
+        context.outbox.addEffect(.logWarning(text))
+    }
+
+    private static func recordUsage(
+        of batch: ChangeBatch,
+        in message: ReplicationBatch,
+        on group: PartitionReplica,
+        _ context: inout NodeContext
+    ) {
+        context.admission.usage.recordReplication(
+            bytes: message.batch.count,
+            from: batch.source,
+            of: group.tableOrIndex
+        )
     }
 
     /// Sends a local leader's changes to another region.

@@ -132,6 +132,27 @@ enum ItemExecutor {
             }
             throw ServiceError(error, plan)
         }
+        return try self.completeWrite(
+            decision,
+            of: plan,
+            key: key,
+            on: group,
+            for: origin,
+            hasLease: hasLease,
+            &context
+        )
+    }
+
+    /// Charges an evaluated write, proposes it if it changes the item, and arranges its response.
+    private static func completeWrite(
+        _ decision: WriteEvaluation,
+        of plan: ItemOperationPlan,
+        key: ItemKey,
+        on group: PartitionReplica,
+        for origin: OperationOrigin,
+        hasLease: Bool,
+        _ context: inout NodeContext
+    ) throws(ServiceError) -> RouteAction {
         switch decision {
         case .proposal(let proposal, let outcome):
             self.chargeWrite(

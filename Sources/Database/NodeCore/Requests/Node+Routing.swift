@@ -104,16 +104,7 @@ extension Node {
     )
         throws(ServiceError) -> RouteAction
     {
-        if self.tables.keys.hasUnusableKey,
-            let error = self.tables.makeKMSKeyService(self.context).keyAccessError(of: operation)
-        {
-            throw error
-        }
-        if self.context.features.hasDenials,
-            let error = self.context.catalog.replicationDeniedError(for: operation)
-        {
-            throw error
-        }
+        try self.tables.checkTableAccess(for: operation, self.context)
         if self.staleReads.isActive {
             self.staleReads.prepareStaleRead(of: operation, origin, &self.context)
         }
@@ -373,6 +364,24 @@ extension Node {
             } else {
                 self.context.requests.holdUntilCatalogCatchesUp(entry)
             }
+        }
+    }
+}
+
+extension CatalogController {
+    /// Throws if an unusable KMS key or denied replication blocks the operation.
+    fileprivate func checkTableAccess(for operation: Operation, _ context: NodeContext)
+        throws(ServiceError)
+    {
+        if self.keys.hasUnusableKey,
+            let error = self.makeKMSKeyService(context).keyAccessError(of: operation)
+        {
+            throw error
+        }
+        if context.features.hasDenials,
+            let error = context.catalog.replicationDeniedError(for: operation)
+        {
+            throw error
         }
     }
 }

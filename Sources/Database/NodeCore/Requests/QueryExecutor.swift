@@ -69,6 +69,24 @@ enum QueryExecutor {
         }
         // Attribute the load to the whole partition key: a split within it would not divide it.
         let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
+        let page = try self.readAndChargePage(
+            read,
+            at: collection,
+            on: group,
+            isConsistent: request.consistentRead,
+            &context
+        )
+        return .succeed(.page(PageResponse(page, of: read, request, view)))
+    }
+
+    /// Admits the read, reads one page and charges its capacity to `collection`.
+    private static func readAndChargePage(
+        _ read: RangeRead,
+        at collection: ItemKey,
+        on group: PartitionReplica,
+        isConsistent: Bool,
+        _ context: inout NodeContext
+    ) throws(ServiceError) -> RangeReadPage {
         try context.admission.admitRequest(
             .read,
             at: collection,
@@ -80,7 +98,7 @@ enum QueryExecutor {
         let halfUnits = Capacity.readHalfUnits(
             bytes: page.scannedBytes,
             fetchedBlocks: page.fetchedBlocks,
-            isConsistent: request.consistentRead
+            isConsistent: isConsistent
         )
         context.admission.chargeCapacity(
             .read,
@@ -89,7 +107,7 @@ enum QueryExecutor {
             group,
             now: context.turn.now
         )
-        return .succeed(.page(PageResponse(page, of: read, request, view)))
+        return page
     }
 
     private static func readPage(

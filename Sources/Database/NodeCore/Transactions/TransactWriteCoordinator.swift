@@ -25,42 +25,6 @@ import Throttling
 /// arrives late, its intents are rolled back because the home partition reports the transaction as
 /// cancelled.
 struct TransactWriteCoordinator {
-    enum Phase: Equatable {
-        case checkingToken, preparing, deciding, committing, cancelling, over
-    }
-
-    /// The state of a part in the current phase.
-    private enum ParticipantState: Equatable {
-        case unsent, sent
-        /// The partition has placed its write intents.
-        case prepared
-        /// The partition has placed no intents and never will.
-        case rejected
-        /// The partition may have placed intents, or may still do so.
-        case unknown
-        case done
-
-        var isOpen: Bool { self == .unsent || self == .sent }
-    }
-
-    private struct Participant {
-        let partition: PartitionID
-        let table: TableID
-        let positions: [Int]
-        var progress = ParticipantState.unsent
-    }
-
-    /// The reason why this attempt does not commit.
-    private enum AbortReason {
-        case error(ServiceError)
-        /// Another request with the same token is in flight.
-        case running
-        /// The request repeats a committed transaction.
-        case repeated(IdempotencyTokenRecord)
-        /// A partition is being split or merged, so the request restarts with its children.
-        case moved
-    }
-
     let origin: OperationOrigin
     let request: TransactWriteItemsRequest
     private let actions: [TransactionActionPlan]

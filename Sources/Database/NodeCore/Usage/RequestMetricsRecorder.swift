@@ -96,39 +96,15 @@ public struct RequestMetricsRecorder: Sendable {
     ) {
         let result = RequestResultKind(response)
         guard self.prepareToRecord(result), let operation else { return }
+        func record(_ kind: OperationKind, table: String, items: Int? = nil) {
+            self.recordResult(kind, table: table, result: result, latency: latency, items: items)
+        }
         switch operation {
-        case .getItem(let request):
-            self.recordResult(.getItem, table: request.table, result: result, latency: latency)
-        case .write(let write):
-            self.recordResult(
-                OperationKind(write.action),
-                table: write.table,
-                result: result,
-                latency: latency
-            )
-        case .query(let request):
-            self.recordResult(
-                .query,
-                table: request.table,
-                result: result,
-                latency: latency,
-                items: response.itemCount
-            )
-        case .scan(let request):
-            self.recordResult(
-                .scan,
-                table: request.table,
-                result: result,
-                latency: latency,
-                items: response.itemCount
-            )
-        case .searchVectors(let request):
-            self.recordResult(
-                .searchVectors,
-                table: request.table,
-                result: result,
-                latency: latency
-            )
+        case .getItem(let request): record(.getItem, table: request.table)
+        case .write(let write): record(OperationKind(write.action), table: write.table)
+        case .query(let request): record(.query, table: request.table, items: response.itemCount)
+        case .scan(let request): record(.scan, table: request.table, items: response.itemCount)
+        case .searchVectors(let request): record(.searchVectors, table: request.table)
         case .batchGetItem(let request):
             self.recordPerTable(
                 .batchGetItem,

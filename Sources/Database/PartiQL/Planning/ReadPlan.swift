@@ -30,8 +30,8 @@ public struct ReadPlan: Equatable, Sendable {
         }
         if let term = selection.order.first(where: { !keys.isKeyAttribute($0.attribute) }) {
             throw StatementError(
-                "Attribute \(Self.decodeUTF8(term.attribute)) in ORDER BY clause must be part of the "
-                    + "primary key"
+                "Attribute \(Self.decodeUTF8(term.attribute)) in ORDER BY clause must be part "
+                    + "of the primary key"
             )
         }
         self.isFiltered = logic.map { !Self.usesOnlyKeys($0, keys) } ?? false
