@@ -2,7 +2,7 @@
 struct ExactNumber: Comparable, Sendable {
     /// -1, 0 or 1.
     private var sign = 0
-    /// The power of ten, such that the magnitude is 0.`digits` × 10^`exponent`.
+    /// The power of ten that multiplies `digits`, which are read as a fraction below one.
     private var exponent = 0
     /// The digits, without leading or trailing zeros so that each number has one representation.
     private var digits: [UInt8] = []
