@@ -127,7 +127,9 @@ def test_a_finding_is_reported_replayed_accepted_and_kept_as_a_test(project):
     page = (results / "report.html").read_text()
     assert "pk=&lt;b&gt;#*" in page and "<b>" not in page
 
-    (again,) = project.explore("--replay", finding["replay"], status=1)["findings"]
+    (again,) = project.explore("--timeout", "2m", "--replay", finding["replay"], status=1)[
+        "findings"
+    ]
     assert again["what"] == finding["what"]
 
     (regression,) = project.folder.glob("test_atoll_*.py")
@@ -142,7 +144,9 @@ def test_a_finding_is_reported_replayed_accepted_and_kept_as_a_test(project):
 
     (project.folder / "shop.py").write_text(FIXED_SHOP)
     project.run(*PYTEST, regression, status=0)
-    assert project.explore("--replay", finding["replay"], status=0)["trials"] == 1
+    assert (
+        project.explore("--timeout", "2m", "--replay", finding["replay"], status=0)["trials"] == 1
+    )
 
 
 def test_the_pytest_option_runs_the_command(project):

@@ -29,7 +29,7 @@ def test_two_commands_drive_any_runner(project):
     report = project.explore("--emit-test", *words, status=1)
     [finding] = report["findings"]
     assert (report["tests"], finding["tests"], report["notes"]) == (2, ["adds $(touch x)"], [])
-    project.explore("--replay", finding["replay"], status=1)
+    project.explore("--timeout", "2m", "--replay", finding["replay"], status=1)
     project.explore("--test", "sets", *words, status=0)
 
     [regression] = project.folder.glob("test_atoll_*.sh")
@@ -99,6 +99,22 @@ def test_only_a_step_that_prepares_tables_allows_a_pass(project, script, steps_l
     command = ["sh", "-c", script.format(shlex.join(PYTEST))]
     report = project.explore(*LOST_RESPONSE, "--", *command, status=2 if steps_left else 0)
     assert (report["trials"], report["coverage"]["testsLeft"]) == (1, steps_left)
+
+
+THRESHOLD = """
+import pytest
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtestloop(session):
+    yield
+    session.testsfailed += 1
+"""
+
+
+def test_a_missed_coverage_threshold_is_no_failing_step(project):
+    write_tests(project, "def test_a(): shop.save(table)\n")
+    (project.folder / "conftest.py").write_text(THRESHOLD)
+    report = project.explore(*LOST_RESPONSE, "--", "sh", "-c", shlex.join(PYTEST), status=0)
+    assert report["trials"] == 1
 
 
 def test_a_line_without_a_call_site_accepts_one_only_in_a_released_file(project):

@@ -17,12 +17,13 @@ struct RunnerOptions: Codable, Sendable {
     }
 
     func mayStartSeveralRunners(_ command: [String]) -> Bool {
-        let name = String(command[0].split(separator: "/").last ?? "")
+        let names = command.map { String($0.split(separator: "/").last ?? "") }
+        let name = names[0]
         let isInterpreter =
             name.hasPrefix("python") || ["uv", "poetry", "bundle", "npx"].contains(name)
         let isOneRunner =
             Self.runners.contains(name)
-            || isInterpreter && command.contains(where: Self.runners.contains)
+            || isInterpreter && names.contains(where: Self.runners.contains)
         return self.listCommand == nil && !isOneRunner
     }
 
