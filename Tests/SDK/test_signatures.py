@@ -247,6 +247,9 @@ def test_a_compressed_body_is_signed_as_sent_and_judged_as_meant(cluster, table)
 
     assert (send("packed").error, send("hidden").error) == (None, "AccessDeniedException")
     assert [cluster.get(table, US, key) for key in ("packed", "hidden")] == [{"pk": "packed"}, None]
+    huge = gzip.compress(put(table, "packed") + b" " * (17 << 20))
+    rejection = Signed(user, "PutItem", huge, {"Content-Encoding": "gzip"}).send()
+    assert rejection.error == "SerializationException"
 
 
 def test_a_session_needs_its_token_and_ends(cluster):

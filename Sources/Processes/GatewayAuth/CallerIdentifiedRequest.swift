@@ -48,6 +48,11 @@ extension PendingAuthRequest {
 
 /// A request whose caller has been determined.
 final class CallerIdentifiedRequest {
+    private static let unreadableBody = ServiceError(
+        .serialization,
+        "The body is too large, or cannot be inflated."
+    )
+
     let candidate: PendingAuthRequest
     let caller: RequestCaller
     let context: RequestOrigin
@@ -99,7 +104,7 @@ final class CallerIdentifiedRequest {
         let candidate = self.candidate
         if let service = candidate.otherService {
             guard let relayed = candidate.relayed else {
-                throw ServiceError(.serialization, "The body is too large, or cannot be inflated.")
+                throw Self.unreadableBody
             }
             let other = NonDynamoDBRequest(relayed, of: service, region: candidate.region)
             self.otherServiceCall = other
@@ -112,7 +117,7 @@ final class CallerIdentifiedRequest {
         guard let operation = self.operation else {
             throw .unknownOperation(candidate.bytes[candidate.request.operation])
         }
-        guard let parts else { throw .internalServer }
+        guard let parts else { throw Self.unreadableBody }
         self.body = (parts.bytes, parts.body)
         return try AuthorizationRequest(
             operation,
