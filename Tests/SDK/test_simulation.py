@@ -151,6 +151,7 @@ def test_a_history_can_be_judged_again(tmp_path):
 
 @pytest.mark.parametrize("words, text", [
     (["--seeds", "5"], "not a range of seeds"),
+    (["--seeds", f"0..{2**64 - 1}", "--jobs", "2"], "not a range of seeds"),
     (["--seed", "x"], "not a valid seed"),
     (["--faults", "gremlins"], "unknown fault"),
     (["--for", "1"], "not a duration"),

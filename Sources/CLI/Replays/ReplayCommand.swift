@@ -51,7 +51,8 @@ public struct ReplayCommand {
     private static let simulationFlags = [
         "--seed", "--for", "--rate", "--reads", "--shape", "--faults", "--tables", "--requests",
         "--wild", "--splits", "--throttles", "--backups", "--caches", "--strong", "--denials",
-        "--disassociations", "--targeted", "--situation", "--bug", "--check",
+        "--disassociations", "--targeted", "--situation", "--bug", "--check", "--vectors",
+        "--immediate",
     ]
 
     /// Returns the run that `atoll sim` makes from these arguments, or nil if they name a saved

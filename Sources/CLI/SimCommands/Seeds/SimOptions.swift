@@ -300,7 +300,7 @@ public struct SimOptions: Sendable {
         guard let text = command.optionValue("--seeds") else { return }
         let parts = text.split(separator: ".", omittingEmptySubsequences: true)
         guard parts.count == 2, text.contains(".."), let first = UInt64(parts[0]),
-            let last = UInt64(parts[1]), first <= last
+            let last = UInt64(parts[1]), first <= last, last - first < .max
         else {
             throw UsageError(
                 "--seeds \(text) is not a range of seeds",
