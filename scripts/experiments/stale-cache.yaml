@@ -4,7 +4,7 @@
 # writes bypass the cache.
 # Learn: clients read items older than their own acknowledged writes until the cache TTL expires,
 # although the table is current. The TTL is 4 s here and five minutes by default. `atoll demo
-# stale-cache` shows remedies.
+# stale-cache` shows a remedy.
 title: Clients fail over to a stale cache
 regions: [us-east-1, eu-west-1]
 dax: {nodes: 2, item-ttl: 4s}

@@ -44,7 +44,7 @@ steps:
         select: "$it.conflicts.loser.region={loser}.0.region"
         is: $loser
         waits: true
-        log: atoll conflicts → the write in {it} lost
+        log: conflict log → the write in {it} lost
     mark: {reading: visitors, in: $loser, text: lost}
     result: >-
       {loser} lost. To fix it, give each region its own counter item, and sum them when reading.

@@ -1,5 +1,5 @@
 // Executes a demo's actions through the control API, and checks their results.
-// ActionRunner.swift in Sources/CLI/Demos has the same rules, and its README describes them.
+// DemoActionRunner.swift in Sources/CLI/Demos has the same rules, and its README describes them.
 
 import { displayText, fill, fillText, subtract } from "atoll/demo-scope.js";
 import { isKnown } from "atoll/film.js";
@@ -50,7 +50,10 @@ export class ActionRunner {
 
   /** Undoes the demo's faults and other changes, newest first. */
   async revert() {
-    while (this.undoRequests.length) await this.#undo(this.undoRequests.pop());
+    while (this.undoRequests.length) {
+      await this.#undo(this.undoRequests.at(-1));
+      this.undoRequests.pop();
+    }
   }
 
   /** Accepts that the user has undone a change (404), and waits for one in progress (409). */
