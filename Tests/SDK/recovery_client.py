@@ -36,7 +36,7 @@ def call(region, operation, body):
         },
     )
     try:
-        with urllib.request.urlopen(request, timeout=1) as response:
+        with urllib.request.urlopen(request, timeout=3 if operation == "Scan" else 1) as response:
             return json.load(response)
     except OSError:
         return None

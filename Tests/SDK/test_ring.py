@@ -95,7 +95,7 @@ def test_a_region_without_a_majority_shows_the_partitions_that_serve(cluster_fac
     cluster = cluster_factory(text=f"regions: [{US}]\npartitions-per-table: 16\n")
     cluster.create_table("shop")
     cluster.atoll("node", "add", US)
-    partitions = cluster.json("ring")["tables"][0]["partitions"]
+    partitions = wait_until(lambda: cluster.json("ring")["tables"])[0]["partitions"]
     serving = sum(f"{US}-a2" in partition["nodes"] for partition in partitions)
     assert 0 < serving < 16
     for zone in "ab":
@@ -107,7 +107,22 @@ def test_a_region_without_a_majority_shows_the_partitions_that_serve(cluster_fac
             and f" {serving} of 16" in text
         )
     )
-    wait_until(lambda: sum(node["leads"] for node in cluster.json("ring")["nodes"]) == serving)
+    wait_until(lambda: sum(node["leads"] or 0 for node in cluster.json("ring")["nodes"]) == serving)
+
+
+def test_a_large_cluster_lists_partitions_with_and_without_a_catalog_leader(cluster_factory):
+    regions = f"[{{name: {US}, nodes: 3}}, {{name: {EU}, nodes: 10}}]"
+    cluster = cluster_factory(text=f"regions: {regions}\n")
+    cluster.create_table("shop")
+
+    def leaders():
+        [table] = wait_until(lambda: cluster.json("ring")["tables"])
+        return [bool(partition["leader"]) for partition in table["partitions"]]
+
+    wait_until(lambda: leaders() == [True] * 4)
+    for zone in "ab":
+        cluster.fault("kill", f"{US}-{zone}")
+    wait_until(lambda: leaders() == [False] * 4)
 
 
 def counts(cluster, name):

@@ -74,8 +74,10 @@ extension RingReport {
         let (route, body) = (
             NodeAPI.ring, NodeAPI.HashRingRequest { $0.groups = withGroups ? "all" : nil }
         )
+        // Planning a change needs a complete report, whereas progress is polled repeatedly.
+        let timeout: UInt64 = withGroups ? 5_000 : 1_000
         let results = await processes.cluster.http.sendAll(
-            nodes.map { route.makeRequest(body, port: $0.port, timeoutMilliseconds: 1_000) }
+            nodes.map { route.makeRequest(body, port: $0.port, timeoutMilliseconds: timeout) }
         )
         var responses: [Int: NodeAPI.HashRingStatus] = [:]
         for (node, result) in zip(nodes, results) {
