@@ -71,6 +71,8 @@ public final class RocksStore: ItemStore {
 
     /// `kPersistedTier` in RocksDB's options.h.
     private static let persistedTier: Int32 = 2
+    /// The limits below which a range is deleted key by key.
+    private static let smallRange = (keys: 256, bytes: 256 << 10)
 
     deinit {
         self.close()
@@ -162,17 +164,59 @@ public final class RocksStore: ItemStore {
     private func writePendingBatch(turn: UInt64) throws(StoreError) {
         let database = try self.requireDatabase()
         self.batch.clear()
-        for change in self.pending.changes {
+        for (position, change) in self.pending.changes.enumerated() {
             switch change {
             case .set(let space, let key, let value):
                 self.addToBatch(StoredKey(space, key), value, for: database)
-            case .deleteRange(let from, let to): self.batch.deleteRange(from, to)
+            case .deleteRange(let from, let to):
+                if let keys = self.keysOfSmallRange(from..<to, at: position, in: database) {
+                    for key in keys { self.batch.delete(key) }
+                } else {
+                    self.batch.deleteRange(from, to)
+                }
             }
         }
         try self.writeBatch(turn: turn)
         for case .deleteRange(let from, let to) in self.pending.changes {
             self.deletedBytes += database.diskBytes(from: from, to: to)
         }
+    }
+
+    /// Returns the keys that the pending change at `position` deletes, or nil if there are many.
+    ///
+    /// Every range tombstone slows reads until its memtable is flushed, and test suites delete
+    /// thousands of small tables. Those are therefore deleted key by key.
+    private func keysOfSmallRange(
+        _ range: Range<StoredKey>,
+        at position: Int,
+        in database: RocksDatabase
+    ) -> [StoredKey]? {
+        let (from, to) = (range.lowerBound, range.upperBound)
+        guard position < Self.smallRange.keys, let space = StoreKeyspace(rawValue: from.bytes[0]),
+            database.diskBytes(from: from, to: to) < Self.smallRange.bytes
+        else { return nil }
+        var (keys, bytes, isSmall) = ([StoredKey](), 0, true)
+        do throws(StoreError) {
+            try self.scan(
+                space,
+                from: Array(from.bytes.dropFirst()),
+                to: Array(to.bytes.dropFirst()),
+                reverse: false
+            ) { key, value in
+                keys.append(StoredKey(space, Array(key)))
+                bytes += value.count
+                isSmall = keys.count < Self.smallRange.keys && bytes < Self.smallRange.bytes
+                return isSmall
+            }
+        } catch {
+            // A range tombstone also deletes data that cannot be read.
+            return nil
+        }
+        for case .set(space, let key, _) in self.pending.changes[..<position]
+        where range.contains(StoredKey(space, key)) {
+            keys.append(StoredKey(space, key))
+        }
+        return isSmall ? keys : nil
     }
 
     /// Writes the cache's dirty rows, if any, to RocksDB.

@@ -12,6 +12,7 @@ struct StoreConformance<Subject: Store> {
         try self.scans()
         try self.keepsSpacesApart()
         try self.deletesRanges()
+        try self.deletesRangesOfAnySize()
         try self.ordersWithinABatch()
         try self.isolatesSnapshots()
         try self.survivesNestedScans()
@@ -23,6 +24,21 @@ struct StoreConformance<Subject: Store> {
             self.store.deleteRange(space, from: [], to: [UInt8](repeating: 0xFF, count: 40))
         }
         try self.commit()
+    }
+
+    /// RocksDB deletes small ranges key by key, and large ones with a range tombstone.
+    private func deletesRangesOfAnySize() throws {
+        for (committed, pending) in [(0, 1), (255, 1), (256, 1), (1_000, 0), (1, 255), (1, 256)] {
+            try self.empty()
+            self.store.put(.item, "a=1", "c=3")
+            for number in 0..<committed { self.store.put(.item, "b\(number)=old") }
+            try self.commit()
+            for number in 0..<pending { self.store.put(.item, "bb\(number)=new") }
+            self.store.deleteRange(.item, from: bytes("b"), to: bytes("c"))
+            self.store.put(.item, "b0=later")
+            try self.commit()
+            #expect(try self.store.texts(.item) == ["a=1", "b0=later", "c=3"])
+        }
     }
 
     private func seesOnlyCommitted() throws {
