@@ -602,8 +602,8 @@ let cli = folder(
             "ClusterCommands",
             [
                 "AWSProtocols", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
-                "DNSFailover", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "History",
-                "JSON", "Primitives", "Throttling", "Topology", "UserText",
+                "DNSFailover", "EventLoop", "ExperimentMetrics", "FaultModel", "HTTP", "HTTPClient",
+                "History", "JSON", "Primitives", "Throttling", "Topology", "UserText",
             ]
         ),
         module(
@@ -729,8 +729,8 @@ let cli = folder(
             "ExperimentsTests",
             [
                 "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "Dashboard",
-                "DataCommands", "Demos", "ExperimentMetrics", "Experiments", "History", "JSON",
-                "Primitives", "Replays", "SimCommands", "Simulation", "Topology",
+                "DataCommands", "Demos", "ExperimentMetrics", "Experiments", "FaultModel",
+                "History", "JSON", "Primitives", "Replays", "SimCommands", "Simulation", "Topology",
             ]
         ),
         tests("ExploreTests", ["Explore", "JSON", "RequestFaults"]),

@@ -41,6 +41,7 @@ extension TimelineSample {
             DaxCacheState($0, regions: regions)
         }
         self.route = json["route"].flatMap { GlobalEndpointState($0, regions: regions) }
+        self.configuredLag = json["configuredLag"]
         self.clocks = json["clocks"].map(ClockOffsets.init)
         self.strong = (json["strong"]?.array ?? []).map { StrongTableState($0, regions: regions) }
         self.strongUnshown = json["strongUnshown"]?.int ?? 0

@@ -66,6 +66,8 @@ public struct TimelineSample: Sendable {
     public var regions: [Region] = []
     public var nodes: [Node] = []
     public var links: [RegionLink] = []
+    /// For each link, the bounds of the configured part of its lag, or null; nil in a simulation.
+    public var configuredLag: JSONValue?
     public var triggers: [TriggerState] = []
     public var caches: [DaxCacheState] = []
     public var route: GlobalEndpointState?
@@ -100,6 +102,7 @@ public struct TimelineSample: Sendable {
             !self.links[$0].sharesTable && self.links[$0].state != .unused
         }
         if !unshared.isEmpty { json["unshared"] = .array(unshared.map { .integer($0) }) }
+        if let configured = self.configuredLag { json["configuredLag"] = configured }
         if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }
         if !self.caches.isEmpty { json["caches"] = .array(self.caches.map(\.json)) }
         if let route = self.route { json["route"] = route.json }

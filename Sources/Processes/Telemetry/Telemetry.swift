@@ -3,6 +3,7 @@ public import ClusterProcesses
 public import CommandKit
 public import ControlAPI
 public import Dashboard
+import FaultModel
 import Primitives
 import Topology
 
@@ -16,6 +17,7 @@ import Topology
     public let usage: UsageCollector
     public private(set) lazy var caches = self.makeCacheMonitor()
     private(set) lazy var trafficMonitor = self.makeTrafficMonitor()
+    var configuredLags: [RegionPair: ConfiguredLagHistory] = [:]
     /// Receives the cache events that are too frequent for the log.
     public var onCacheEvent: (TimelineEvent.Kind, String) -> Void = { _, _ in }
 

@@ -22,7 +22,10 @@ import Topology
 
     public init(_ faults: FaultController) {
         self.faults = faults
-        faults.observer = { [unowned self] in self.publishFault($0, of: $1) }
+        faults.observer = { [unowned self] in
+            self.telemetry.recordConfiguredLag()
+            self.publishFault($0, of: $1)
+        }
         self.telemetry.onCacheEvent = { [unowned self] in self.sampler.addEvent($0, $1) }
         self.cluster.log.observer = { [unowned self] event in
             let (time, text) = (
@@ -55,7 +58,8 @@ import Topology
             let status = await self.processes.routes.fetchRouting(withinMilliseconds: 1_000)
             return RoutingStatusSample(policy: policy, status: status)
         } localState: { [unowned self] recording, members in
-            TimelineSampleBuilder.SupervisorState(
+            self.telemetry.recordConfiguredLag()
+            return TimelineSampleBuilder.SupervisorState(
                 states: members.nodes.map { self.processes.nodes[$0].makeNodeState(report: nil) },
                 outages: members.regions.map { region in
                     let endpoint = self.processes.plan.endpointEffect(of: region)
@@ -66,7 +70,10 @@ import Topology
                 clocks: self.processes.hosts?.sampleClockOffsets(
                     for: recording,
                     nodes: self.processes.nodes
-                )
+                ),
+                configuredLag: {
+                    self.telemetry.configuredLag(from: $0, to: $1, seconds: 1, maxUs: $2).bounds
+                }
             )
         }
     }

@@ -25,6 +25,9 @@ struct TimelineSampleBuilder {
         var links: [TimelineSample.LinkState]
         /// The clock offsets, or nil on a single machine.
         var clocks: TimelineSample.ClockOffsets?
+        /// Returns the bounds, in nanoseconds, of the configured part of a link's latest lag.
+        var configuredLag:
+            ((_ from: String, _ to: String, _ lagUs: UInt64) -> ClosedRange<UInt64>?)?
     }
 
     private let regions: [String]
@@ -88,6 +91,7 @@ struct TimelineSampleBuilder {
             now: now
         )
         sample.clocks = localState.clocks
+        sample.configuredLag = self.encodeConfiguredLag(of: sample.links, in: localState)
         sample.setStrongTables(
             summary.strongTableStates.map { $0.timelineState(regions: self.regions) }
         )
@@ -138,6 +142,23 @@ struct TimelineSampleBuilder {
             }
         }
         return metrics
+    }
+
+    private func encodeConfiguredLag(
+        of links: [TimelineSample.RegionLink],
+        in state: SupervisorState
+    ) -> JSONValue? {
+        guard let find = state.configuredLag, links.contains(where: { $0.lag != nil }) else {
+            return nil
+        }
+        return .array(
+            zip(self.regionPairs, links).map { pair, link in
+                guard let lag = link.lag,
+                    let bounds = find(self.regions[pair.from], self.regions[pair.to], lag)
+                else { return .null }
+                return [.integer(bounds.lowerBound / 1_000), .integer(bounds.upperBound / 1_000)]
+            }
+        )
     }
 
     /// A number, or `≥12` where only a bound is known.

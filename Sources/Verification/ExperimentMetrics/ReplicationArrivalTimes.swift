@@ -86,6 +86,18 @@ struct ReplicationArrivalTimes: Sendable {
 
     subscript(route: ReplicationRoute) -> [ReplicationTrace] { self.traces[route] ?? [] }
 
+    mutating func replaceArrivals(_ arrival: (ReplicationRoute, ReplicationTrace) -> HistoryTime) {
+        for route in self.routes {
+            self.traces[route] = self[route].map {
+                ReplicationTrace(
+                    row: $0.row,
+                    acknowledged: $0.acknowledged,
+                    arrived: arrival(route, $0)
+                )
+            }
+        }
+    }
+
     /// Counts the acknowledged writes that were still being replicated at the end.
     ///
     /// A wiped region can no longer send its writes, and holds nothing to conflict with others.

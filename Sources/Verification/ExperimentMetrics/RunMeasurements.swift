@@ -27,7 +27,7 @@ public struct RunMeasurements: Sendable {
     /// The history before indexing, as the checkers need it.
     let rawHistory: (evidence: CheckerInput, names: HistoryStringTable)
     let requests: [UInt64: WriteRequest]
-    let arrivals: ReplicationArrivalTimes
+    var arrivals: ReplicationArrivalTimes
     let tableStepResults: TableOperationResults
     let cached: CacheStalenessAnalysis
     /// The global endpoint's events in time order, or nil without one.

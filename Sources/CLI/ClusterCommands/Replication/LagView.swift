@@ -1,6 +1,7 @@
 import ClusterReports
 public import CommandKit
 public import ControlAPI
+import FaultModel
 
 /// Renders the output of `atoll lag`.
 public struct LagView {
@@ -63,8 +64,33 @@ public struct LagView {
             note += self.style.dim("clocks: the clock offset between hosts, included in the lag\n")
             note += "\n" + hosts
         }
+        if hosts.isEmpty { note += self.renderOverhead(entries.filter { $0.window == wanted }) }
         return table.rendered(self.style) + note + silent + unlagged
             + UnreplicatedDataView.render(self.report.stranded, style: self.style)
+    }
+
+    /// Splits the lag of each link, for the table with the highest p99.
+    private func renderOverhead(_ entries: [SupervisorAPI.LagEntry]) -> String {
+        let split = entries.filter { $0.configuredUsMin != nil || $0.overheadUnknownReason != nil }
+        guard !split.isEmpty else { return "" }
+        let cell = { (low: UInt64?, high: UInt64?) -> TableCell in
+            guard let low, let high, low <= high else { return .number("unknown") }
+            return .number(ConfiguredLag.format((low * 1_000)...(high * 1_000)))
+        }
+        var table = ReportTable(headings: ["link", "configured", "p99 overhead"], shrinking: [])
+        let links = Dictionary(grouping: split) { "\($0.source) → \($0.destination)" }
+        for (link, tables) in links.sorted(by: { $0.key < $1.key }) {
+            guard let worst = tables.max(by: { $0.p99Us ?? 0 < $1.p99Us ?? 0 }) else { continue }
+            table.addRow([
+                .plain(link), cell(worst.configuredUsMin, worst.configuredUsMax),
+                cell(worst.overheadP99UsMin, worst.overheadP99UsMax),
+            ])
+        }
+        let reasons = Set(split.compactMap { $0.overheadUnknownReason }).sorted()
+        let notes =
+            ["overhead: the lag that Atoll adds on this machine"]
+            + reasons.map { "unknown because of \($0)" }
+        return "\n" + table.rendered(self.style) + notes.map { self.style.dim($0 + "\n") }.joined()
     }
 
     /// Even without global tables, a failed region may have data that exists nowhere else.

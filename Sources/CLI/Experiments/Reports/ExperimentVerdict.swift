@@ -28,9 +28,15 @@ struct ExperimentVerdict: Sendable {
     var inconclusiveReason: String?
     /// The reason that even a failure is inconclusive; nil if the run went as planned.
     private let invalidReason: String?
+    /// The split of the replication lag; nil for a simulated run.
+    let overhead: LagOverhead?
 
     init(_ plan: ExperimentPlan, _ events: RunEvents, _ measures: RunMeasurements) {
-        self.lines = plan.expectations.map { Self.evaluate($0, against: measures) }
+        let overhead = LagOverhead(measures, events: events)
+        self.overhead = overhead
+        self.lines = plan.expectations.map {
+            Self.evaluate($0, against: measures, overhead: overhead)
+        }
         let time = plan.time
         if time != .real,
             case .known(let span) = measures.measureMetric(MetricSelector(.tookEffect))
@@ -110,12 +116,18 @@ struct ExperimentVerdict: Sendable {
 
     // MARK: Lines
 
-    private static func evaluate(_ expectation: Expectation, against measures: RunMeasurements)
+    private static func evaluate(
+        _ expectation: Expectation,
+        against measures: RunMeasurements,
+        overhead: LagOverhead?
+    )
         -> EvaluatedExpectation
     {
         let subject = expectation.subject
         let reading = measures.measureMetric(subject)
-        let result = expectation.evaluate(reading)
+        let result =
+            overhead?.inconclusiveReason(for: expectation).map(ExpectationResult.inconclusive)
+            ?? expectation.evaluate(reading)
         var reason: String?
         switch (result, reading) {
         case (.inconclusive(let why), _): reason = why

@@ -54,7 +54,7 @@ struct ReportBuilder {
             hasConsistency: hasKind
         )
         let impact = RunImpactSummary(self)
-        let report: JSONValue = [
+        var report: JSONValue = [
             "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
             "title": .string(self.identity.title), "name": .string(self.identity.name),
             "host": .string(self.identity.host),
@@ -79,6 +79,7 @@ struct ReportBuilder {
             "runs": .null, "previousRun": self.previousRun,
             "originNs": .integer(self.origin), "faults": self.faults,
         ]
+        if let overhead = self.verdict.overhead { report["lagOverhead"] = overhead.json }
         return report.addingMembers(LostWriteCauseView.encodeCauses(self.measures.lossCauses()))
             .addingMembers(impact.json)
     }

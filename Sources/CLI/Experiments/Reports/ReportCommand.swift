@@ -90,7 +90,7 @@ struct ReportCommand {
         )
         let plan = try self.makeAdHocPlan(for: cluster.state, period: text)
         var events = Self.makeRunEvents(from: measures)
-        events.replication = ReplicationLagModel(reported: replication)
+        events.recordCluster(topology: plan.topology, replication: .init(reported: replication))
         let directory = try RunDirectory.createNext(plan.name)
         let identity = RunMetadata(
             atoll: self.version,

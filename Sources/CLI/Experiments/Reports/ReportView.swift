@@ -16,7 +16,7 @@ struct ReportView {
             self.expectations,
             self.failover, self.otherMetrics, self.faultTimes, impact.text, impact.losses,
             self.causes,
-            impact.replication, self.buildWarning,
+            impact.overhead, impact.replication, self.buildWarning,
         ]
         return parts.joined()
     }

@@ -80,6 +80,11 @@ struct RunImpactView {
         return self.indentedLine(summary) + (known.isEmpty ? "" : table.rendered(self.style))
     }
 
+    var overhead: String {
+        self.json["lagOverhead"]?["text"]?.string.map { self.indentedLine("lag overhead: \($0)") }
+            ?? ""
+    }
+
     var replication: String {
         guard let model = self.json["replication"], let text = model["text"]?.string else {
             return ""

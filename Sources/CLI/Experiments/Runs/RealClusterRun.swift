@@ -1,3 +1,4 @@
+import ClusterFiles
 import CommandKit
 import ControlAPI
 import EventLoop
@@ -90,7 +91,7 @@ struct RealClusterRun {
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
             do throws(ClusterError) {
                 var events = try await run.run()
-                events.replication = replication
+                events.recordCluster(topology: self.topology(of: cluster), replication: replication)
                 let traffic = await cluster.fetchTrafficUsage()
                 var outcome = try await self.computeVerdict(
                     events: events,
@@ -112,6 +113,12 @@ struct RealClusterRun {
         } catch {
             return .failure(error)
         }
+    }
+
+    @MainLoop private func topology(of cluster: TestClusterHandle) -> Topology? {
+        guard !cluster.isOwn else { return self.plan.topology }
+        let path = ClusterDirectory(path: cluster.state.directory).topologyFile
+        return try? Topology.load(nameOrPath: path, defaultName: cluster.state.name)
     }
 
     /// Rejects a running cluster whose settings contradict the plan, and returns its model.

@@ -3,6 +3,7 @@ import DNSFailover
 import ExperimentMetrics
 import JSON
 import Primitives
+import Topology
 
 /// The outcome of one step.
 struct StepResult: Sendable {
@@ -73,6 +74,17 @@ struct RunEvents: Sendable {
     var probeProblem: String?
     /// The model of a cluster that the run did not start.
     var replication: ReplicationLagModel?
+    /// Whether real processes ran, whose lag includes Atoll's overhead.
+    var isReal = false
+    /// The topology of the real cluster, with its actual replication delay; nil if it is unknown.
+    var topology: Topology?
+
+    /// Records a real cluster's settings; `replication` is nil if the run started the cluster.
+    mutating func recordCluster(topology: Topology?, replication: ReplicationLagModel?) {
+        (self.isReal, self.topology, self.replication) = (true, topology, replication)
+        guard let replication else { return }
+        self.topology = replication.delay.flatMap { topology?.withReplicationDelay($0) }
+    }
 }
 
 extension RouteChange {

@@ -48,6 +48,12 @@ extension SupervisorAPI {
         public var p99Us: UInt64?
         public var maxUs: UInt64?
         public var untilSentP50Us: UInt64?
+        /// The bounds of the configured delay, and of the p99 lag above it; absent if unknown.
+        @OmitIfNil public var configuredUsMin: UInt64?
+        @OmitIfNil public var configuredUsMax: UInt64?
+        @OmitIfNil public var overheadP99UsMin: UInt64?
+        @OmitIfNil public var overheadP99UsMax: UInt64?
+        @OmitIfNil public var overheadUnknownReason: String?
         /// Present only if nodes run on other hosts.
         @AbsentOrNullable public var clockOffsetNs: Int64??
         @AbsentOrNullable public var clockErrorNs: UInt64??

@@ -140,7 +140,8 @@ class Chart {
       row.classList.toggle("picked", way === this.#picked);
       this.#plot.lines[index].classList.toggle("faint", this.#picked !== null && way !== this.#picked);
     });
-    if (this.rows.note) put(this.rows.note, clocksNote(film, moment));
+    const ways = this.#picked === null ? this.ways : [this.#picked];
+    put(this.rows.note, film.hosts.length ? clocksNote(film, moment) : overheadNote(film, moment, ways));
     this.#tell(film, time, moment);
   }
 
@@ -162,7 +163,7 @@ class Chart {
       .map((title, index) => make("th", { scope: "col", class: index && "number" }, title));
     this.figures.replaceChildren(make("table", {}, caption, make("thead", {}, make("tr", {}, head)),
       make("tbody", {}, ways.map(({ row }) => row))));
-    const note = hasHosts && this.figures.appendChild(make("p", { class: "soft" }));
+    const note = this.figures.appendChild(make("p", { class: "soft" }));
     return { caption, ways, note };
   }
 
@@ -257,4 +258,15 @@ function clocksNote(film, moment) {
   if (!worst) return meaning;
   const more = others.length ? `, and by less on ${others.length} more` : "";
   return `${meaning} The wall clock, which decides conflicts but not lag, is off by ${offsetText(worst.offset)} on ${worst.host}${more}.`;
+}
+
+/** Splits the lag of the link with the most overhead. Simulations and older recordings have no split. */
+function overheadNote(film, moment, ways) {
+  const measured = ways.filter((way) => moment?.configuredLag && isKnown(moment.lag?.[way]));
+  if (!measured.length) return "";
+  const overhead = (way) => moment.configuredLag[way].map((delay) => Math.max(0, moment.lag[way] - delay)).reverse();
+  const [worst] = measured.filter((way) => moment.configuredLag[way]).sort((a, b) => overhead(b)[0] - overhead(a)[0]);
+  if (!isKnown(worst)) return "Atoll's overhead is unknown. For the reason, run atoll lag.";
+  const range = (bounds) => [...new Set(bounds.map(lagText))].join(" to ");
+  return `${film.wayName(worst)}: ${range(moment.configuredLag[worst])} configured, ${range(overhead(worst))} Atoll's overhead.`;
 }

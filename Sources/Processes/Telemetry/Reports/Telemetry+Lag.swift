@@ -20,6 +20,8 @@ extension Telemetry {
         report.incompleteUntil = self.lagSampleGapEndTimes(responses)
         let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
         var entries = report.makeEntries(now: now)
+        self.recordConfiguredLag()
+        for index in entries.indices { self.addOverhead(to: &entries[index].base) }
         for (index, entry) in entries.enumerated() where hosts != nil {
             let offset = hosts?.clockOffset(from: entry.source, to: entry.destination, nodes: nodes)
             entries[index].base.clockOffsetNs = .some(offset?.nanoseconds)

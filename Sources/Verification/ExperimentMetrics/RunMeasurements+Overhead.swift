@@ -1,0 +1,34 @@
+import Checkers
+public import History
+
+/// The data that separates Atoll's overhead from the configured replication lag.
+extension RunMeasurements {
+    /// For each route, the span from each write's acknowledgement to its arrival, or to `.max`.
+    ///
+    /// The spans are in acknowledgement order, and exclude strongly consistent (MRSC) tables.
+    public var replicationSpans: [(route: ReplicationRoute, spans: [ClosedRange<HistoryTime>])] {
+        self.arrivals.routes.map { route in
+            (
+                route,
+                self.arrivals[route].filter(self.isEventual).map { $0.acknowledged...$0.arrived }
+            )
+        }
+    }
+
+    /// Returns the run as if each of ``replicationSpans`` had ended at the time that `arrival`
+    /// gives.
+    public func replacingArrivals(
+        _ arrival: (ReplicationRoute, ClosedRange<HistoryTime>) -> HistoryTime
+    ) -> RunMeasurements {
+        var copy = self
+        copy.arrivals.replaceArrivals { route, trace in
+            self.isEventual(trace)
+                ? arrival(route, trace.acknowledged...trace.arrived) : trace.arrived
+        }
+        return copy
+    }
+
+    private func isEventual(_ trace: ReplicationTrace) -> Bool {
+        !self.history.isInMRSCTable(key: Int(self.history.operationAtRow(trace.row).key.number))
+    }
+}
