@@ -42,6 +42,13 @@ def measure(command: list[str], port: int, cycles: int) -> dict[str, float]:
         return {"startMs": start_ms, "pssMB": pss_bytes(pid) / 1e6, "cycleMs": cycle}
 
 
+def churn_ratio(command: list[str], port: int) -> float:
+    """Returns the median of the slowest 250 of 2,000 table cycles over that of the first 250."""
+    with peers.serving(command, port):
+        blocks = [statistics.median(cycle_ms(port, "churn") for _ in range(250)) for _ in range(8)]
+    return max(blocks) / blocks[0]
+
+
 def run(settings: SimpleNamespace) -> tuple[dict[str, dict[str, float]], Any, float]:
     start = time.monotonic()
     peers.install()
@@ -69,4 +76,6 @@ def run(settings: SimpleNamespace) -> tuple[dict[str, dict[str, float]], Any, fl
     for name in peers.NAMES:
         ratio = own["cycleMs"] / results[name]["cycleMs"]
         targets.below(f"atoll local: table cycle as a ratio to {name}", ratio, 1, digits=2)
+    churn = churn_ratio(commands["atoll"], port)
+    targets.at_most("atoll local: slowdown over 2,000 table cycles", churn, 1.5, digits=2)
     return results, targets, time.monotonic() - start
