@@ -63,7 +63,7 @@ def test_the_probe_sees_what_the_service_recorded(tmp_path, port, browser):  # n
 
 def test_a_command_stands_in_for_a_url_and_the_faults_wait_for_it(tmp_path):
     # It succeeds from its third call on, whatever happens to DynamoDB.
-    options = ["--probe", "test {n} -ge 3", "--probe-timeout", "30s"]
+    options = ["--probe", "test {n} -ge 3", "--probe-timeout", "5s"]
     status, report = experiment(tmp_path, "no_failover", *options, fault=f"{OUTAGE} --for 3s")
     assert (status, figure(report, "rto"), report["probe"]["failures"]) == (0, 0, [])
     assert "Check that the probe depends on them" in report["notes"][0]
@@ -80,7 +80,7 @@ def test_a_command_stands_in_for_a_url_and_the_faults_wait_for_it(tmp_path):
 def test_no_fault_is_injected_unless_the_probe_succeeds(tmp_path, port, target, cause):
     options = ["--probe", target.replace("PORT", str(port)), "--probe-wait", "500ms"]
     if "within" not in cause:
-        options += ["--probe-timeout", "30s"]
+        options += ["--probe-timeout", "5s"]
     status, report = experiment(tmp_path, "fast_failover", *options)
     assert (status, report["faults"]) == (2, [])
     assert report["reason"].startswith("the probe never succeeded") and cause in report["reason"]

@@ -33,9 +33,11 @@ import Testing
             let keyword = String(decoding: keyword, as: UTF8.self)
             let isTypeOrFunction = ["func", "struct", "class", "enum", "protocol"].contains(keyword)
             guard isTypeOrFunction || ["var", "let", "case"].contains(keyword) else { continue }
-            for part in name.flatMap({ $0 < 97 ? [32, $0 | 32] : [$0] }).split(separator: 32) {
-                let singular = part.last == UInt8(ascii: "s") ? part.dropLast() : []
-                for word in [part, singular].map({ String(decoding: $0, as: UTF8.self) }) {
+            let spaced = name.flatMap { (byte: UInt8) -> [UInt8] in
+                byte < UInt8(ascii: "a") ? [UInt8(ascii: " "), byte] : [byte]
+            }
+            for part in String(decoding: spaced, as: UTF8.self).lowercased().split(separator: " ") {
+                for word in [String(part), part.hasSuffix("s") ? String(part.dropLast()) : ""] {
                     let released = isTypeOrFunction ? self.releasedWords[word] : nil
                     if let term = self.retiredWords[word] ?? released { found.append(term) }
                 }

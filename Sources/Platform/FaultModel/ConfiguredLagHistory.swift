@@ -4,7 +4,7 @@ public import Primitives
 ///
 /// After a period of unknown lag, the lag stays unknown until replication has caught up.
 public struct ConfiguredLagHistory: Sendable {
-    /// Each value applies until the next one starts. The first also applies to all earlier times.
+    /// Each value applies until the next one starts; the first also applies to all earlier times.
     private var periods: [(from: Nanoseconds, lag: ConfiguredLag)] = []
     /// The start of the current catch-up.
     private var healedAt: Nanoseconds?

@@ -8,7 +8,9 @@ import Primitives
 import Testing
 import Topology
 
-/// A run with writes from us-east-1 to eu-west-1 over a link of 50 ms. Times are in milliseconds.
+/// A run with writes from us-east-1 to eu-west-1 over a link of 50 ms.
+///
+/// Times are in milliseconds.
 private struct OverheadRun {
     var link = ""
     var settings = ""

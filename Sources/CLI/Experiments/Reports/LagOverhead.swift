@@ -17,8 +17,7 @@ public struct LagOverhead: Sendable {
     private let measures: RunMeasurements
     private var histories: [ReplicationRoute: ConfiguredLagHistory] = [:]
 
-    /// `faults` holds the run's faults by ID. Any other fault makes the split unknown while it
-    /// lasts.
+    /// Takes the run's faults by ID; any other fault makes the split unknown while it lasts.
     public init(_ measures: RunMeasurements, topology: Topology?, faults: [String: Fault]) {
         self.measures = measures
         guard let topology else { return }
