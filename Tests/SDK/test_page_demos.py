@@ -1,5 +1,6 @@
 """The presenter layout, with the demos that need more than two plain regions of one node."""
 
+import contextlib
 import re
 
 import pytest
@@ -31,11 +32,17 @@ UNREADABLE = """() => [...document.querySelectorAll("#demos :not(svg *)")].filte
 }).map((element) => element.innerText)"""
 
 
+@contextlib.contextmanager
 def open_page(browser, url):  # noqa: F811
     page = Page(browser, url)
     page.tab.set_viewport_size({"width": 1024, "height": 768})
     page.tab.set_default_timeout(TIMEOUT_MS)
-    return page
+    try:
+        yield page
+    finally:
+        # Closing a context can hang and has no timeout, so the browser's exit closes this one.
+        if not page.tab.is_closed():
+            page.tab.goto("about:blank")
 
 
 def present(page, title):
@@ -63,9 +70,8 @@ def cluster():
 @pytest.fixture(scope="module")
 def page(cluster, browser):  # noqa: F811
     # Earlier versions linked to the view by this name.
-    page = open_page(browser, address(cluster) + "#stories?present")
-    yield page
-    page.context.close()
+    with open_page(browser, address(cluster) + "#stories?present") as page:
+        yield page
 
 
 @pytest.mark.parametrize("title", DEMOS)
@@ -109,8 +115,7 @@ def test_keys_choose_a_demo_and_switch_the_layout(page):
 @pytest.mark.parametrize("title", RING_DEMOS)
 def test_a_ring_demo_leaves_the_cluster_as_it_was(cluster_factory, browser, title):  # noqa: F811
     cluster = cluster_factory("one-region")
-    page = open_page(browser, address(cluster) + "#demos?present")
-    with page.context:
+    with open_page(browser, address(cluster) + "#demos?present") as page:
         results = present(page, title)
     assert re.search(RING_DEMOS[title], results), results
     assert leftovers(cluster) == [] and not cluster.json("load", "status")["isRunning"]
@@ -119,8 +124,7 @@ def test_a_ring_demo_leaves_the_cluster_as_it_was(cluster_factory, browser, titl
 
 def test_ending_early_removes_the_added_node(cluster_factory, browser):  # noqa: F811
     cluster = cluster_factory("one-region")
-    page = open_page(browser, address(cluster) + "#demos")
-    with page.context:
+    with open_page(browser, address(cluster) + "#demos") as page:
         for name in ("Start: A node joins", "Locate the key", "Add a node"):
             page.button(name).click()
         page.shows("atoll node add", seconds=90)
