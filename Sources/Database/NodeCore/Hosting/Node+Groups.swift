@@ -174,7 +174,11 @@ extension Node {
                     wasRead: wasRead
                 )
             case .apply(let entries, let group): self.applyCatalogEntries(entries, of: group)
-            case .leaderReady(let group): self.beginLeading(group)
+            case .leaderReady(let group):
+                group.beginLeading(&self.context.turn)
+                self.context.features.recordFeatures(of: group)
+                let ready = PartitionProgressReporter.partitionReadyReport(of: group, self.context)
+                if let ready { self.sendToCatalogLeader(ready) }
             case .becameFollower: self.snapshots.cancelSnapshots(of: group.id, &self.context)
             case .snapshotNeeded(let peer):
                 self.snapshots.beginSnapshot(group, to: peer, &self.rebalancer, &self.context)
@@ -206,13 +210,6 @@ extension Node {
     }
 
     /// Activates a new leader that has applied all entries of earlier terms.
-    private mutating func beginLeading(_ group: PartitionReplica) {
-        group.beginLeading(&self.context.turn)
-        self.context.features.recordFeatures(of: group)
-        if let ready = PartitionProgressReporter.partitionReadyReport(of: group, self.context) {
-            self.sendToCatalogLeader(ready)
-        }
-    }
 
     /// Collects old tombstones that are no longer needed to reject delayed writes.
     ///
