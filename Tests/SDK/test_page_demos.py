@@ -5,7 +5,7 @@ import re
 
 import pytest
 from conftest import Cluster, regions_text, wait_until
-from playwright.sync_api import expect
+from playwright.sync_api import Error, expect
 from surface.tour import request
 from test_page import EU, US, Page, address, browser  # noqa: F401
 from test_page_steps import TIMEOUT_MS, appears, leftovers
@@ -41,7 +41,8 @@ def open_page(browser, url):  # noqa: F811
         yield page
     finally:
         # Closing a context can hang and has no timeout, so the browser's exit closes this one.
-        if not page.tab.is_closed():
+        # One test closes its tab, which Playwright notices only in the next call.
+        with contextlib.suppress(Error):
             page.tab.goto("about:blank")
 
 
@@ -92,6 +93,7 @@ def test_cleanup_deletes_only_the_tables_of_demos(cluster):
 
 
 def test_keys_choose_a_demo_and_switch_the_layout(page):
+    expect(page.button("Start: A lost update")).to_be_enabled()
     page.tab.keyboard.press("Escape")
     expect(page.tab).to_have_url(re.compile("#demos$"))
     expect(page.tab.locator("#map")).to_be_visible()
