@@ -29,6 +29,17 @@ public struct DynamoDBError: Error, Equatable, Sendable {
 
     public var hasResponse: Bool { self.status != nil }
 
+    /// Whether the response is a server error, throttling or a conflict, so a retry may succeed.
+    public var isTransient: Bool {
+        self.status ?? 0 >= 500 || Self.transientNames.contains(self.name)
+    }
+
+    private static let transientNames = [
+        "ProvisionedThroughputExceededException", "ThrottlingException", "RequestLimitExceeded",
+        "TransactionConflictException", "ReplicatedWriteConflictException",
+        "ContinuousBackupsUnavailableException",
+    ]
+
     /// Returns the message that a command prints for the failed request.
     public func summary(of operation: String, in region: String) -> String {
         self.hasResponse

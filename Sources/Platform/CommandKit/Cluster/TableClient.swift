@@ -92,18 +92,16 @@ public import JSON
             .mapError { Self.commandError($0, of: operation, in: region) }.get().json
     }
 
-    /// Calls an idempotent operation, and retries throttling and server errors for up to a minute.
+    /// Calls an idempotent operation, and retries transient errors for up to a minute.
     public func callWithRetries(_ operation: String, _ body: JSONValue, in region: String)
         async throws(ClusterError) -> JSONValue
     {
         let deadline = self.loop.now + Self.timeout
-        let throttles = ["ProvisionedThroughputExceededException", "ThrottlingException"]
         while true {
             switch try await self.send(operation, body, in: region) {
             case .success(let response): return response.json
             case .failure(let error):
-                let isTransient = throttles.contains(error.name) || error.status ?? 0 >= 500
-                guard isTransient, self.loop.now < deadline else {
+                guard error.isTransient, self.loop.now < deadline else {
                     throw Self.commandError(error, of: operation, in: region)
                 }
                 await self.loop.sleep(milliseconds: 200)

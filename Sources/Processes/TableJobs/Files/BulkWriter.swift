@@ -22,10 +22,6 @@ struct BulkWriter {
     }
 
     static let batchItemsMax = 25
-    private static let retryableErrors = [
-        "ProvisionedThroughputExceededException", "ThrottlingException", "RequestLimitExceeded",
-        "TransactionConflictException", "ReplicatedWriteConflictException",
-    ]
     private static let rejectionErrors = [
         "ValidationException", "SerializationException", "ItemCollectionSizeLimitExceededException",
     ]
@@ -145,7 +141,7 @@ struct BulkWriter {
             return left.isEmpty ? [] : [writes.filter { left.contains($0.key) }]
         }
         let (name, message) = (error.name, error.message)
-        if response.status >= 500 || Self.retryableErrors.contains(name) { return [writes] }
+        if response.error?.isTransient == true { return [writes] }
         if name == "ConditionalCheckFailedException" {
             let old = Self.parseItem(json["Item"])
             self.usage.addItem(old)

@@ -304,20 +304,14 @@ public import TemporaryClusters
         return responses
     }
 
-    /// The errors that are treated as transient.
-    private static let retryableErrors = [
-        "ThrottlingException", "ProvisionedThroughputExceededException", "RequestLimitExceeded",
-        "TransactionConflictException", "ContinuousBackupsUnavailableException",
-    ]
-
     /// Returns a response's JSON; nil if the request should be retried.
     private func finalResult(of operation: String, _ response: DynamoDBResponse?)
         throws(ClusterError)
         -> JSONValue?
     {
-        guard let response, response.status < 500, response.json != .null else { return nil }
+        guard let response, response.json != .null else { return nil }
         guard let error = response.error else { return response.json }
-        if Self.retryableErrors.contains(error.name) { return nil }
+        if error.isTransient { return nil }
         if error.name == "ConditionalCheckFailedException" { return JSONValue.null }
         let cause = "\(error.name): \(error.message)"
         throw ClusterError("\(self.region) rejected \(operation): \(cause)", hint: "")
