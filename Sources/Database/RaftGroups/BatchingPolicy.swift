@@ -8,6 +8,9 @@ import Primitives
 struct BatchingPolicy {
     private static let window: Nanoseconds = .milliseconds(250)
     /// The number of concurrent writes that makes a window busy.
+    ///
+    /// A batch from another region counts when it is applied, and once more if it overlapped
+    /// another entry when it was proposed.
     private static let busyWrites = 16
 
     private var windowEnd = Instant.zero

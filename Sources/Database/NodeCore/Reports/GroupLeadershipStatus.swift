@@ -48,7 +48,8 @@ extension NodeReporter {
     public func raftGroupName(of group: PartitionID) -> String {
         guard group != .catalog else { return "the catalog" }
         guard let home = self.context.catalog.tableID(of: group) else { return "\(group.number)" }
-        let aside = self.context.catalog.lineage.isPendingChildPartition(group) ? "heir" : "retired"
+        let aside =
+            self.context.catalog.lineage.isPendingChildPartition(group) ? "child" : "retired"
         let position =
             self.context.catalog.partitions(of: home).firstIndex { $0.id == group }.map {
                 "\($0 + 1)"
