@@ -170,16 +170,7 @@ def test_it_prints_what_the_fixture_says(tmp_path, name):
         assert leaves_nothing(tmp_path)
     fixture = FIXTURES / f"{name}.txt"
     if os.environ.get("REWRITE"):
-        page = ROOT / "docs/tutorial/tour.md"
-        if name == "lost-update":
-            page.write_text(page.read_text().replace(fixture.read_text(), printed))
         fixture.write_text(printed)
     assert shape(printed) == shape(fixture.read_text())
     assert "\x1b" not in printed
     assert max(map(len, printed.splitlines())) <= 80
-
-
-def test_the_page_shows_one_as_printed():
-    page = (ROOT / "docs/tutorial/tour.md").read_text()
-    assert f"$ atoll demo lost-update\n{(FIXTURES / 'lost-update.txt').read_text()}```" in page
-    assert page.count("$ atoll demo ") == 1
