@@ -83,11 +83,19 @@ def test_sections_wait_for_the_upgrade_and_are_kept(cluster_factory, earlier):  
     fault = cluster.fault("kill", EU)
     wait_until(lambda: not cluster.reports()[f"{US}-a"]["program"]["agreed"])
     assert f"Node {EU}-a runs an Atoll" in error_of(changes(cluster, stream)[-1])[1]
+    cluster.heal(cluster.fault("kill", US))
+    assert f"Node {EU}-a runs an Atoll" in error_of(changes(cluster, stream)[-1])[1]
     cluster.heal(fault)
     cluster.cross(US, EU)
 
     upgrade(cluster, BINARY)
-    for change in changes(cluster, stream):
+    # In a single-version cluster, a region that is down blocks nothing.
+    fault = cluster.fault("kill", EU)
+    cluster.heal(cluster.fault("kill", US))
+    changes(cluster, stream)[-1]()
+    cluster.heal(fault)
+    cluster.cross(US, EU)
+    for change in changes(cluster, stream)[:-1]:
         change()
         wait_until(lambda: is_settled(cluster), what="the change")
     check_settings(cluster, stream)

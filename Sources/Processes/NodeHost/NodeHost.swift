@@ -259,6 +259,7 @@ public final class NodeHost {
             negotiator: FormatNegotiator(self.disk.formats) { [unowned self] format in
                 (try? self.disk.raiseFormatVersion(to: format)) != nil
             },
+            formatStore: self.options.membershipFile.map(PeerFormatStore.init(besideFile:)),
             ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
             links: self.inboundLinks,

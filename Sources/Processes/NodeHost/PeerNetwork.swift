@@ -40,6 +40,7 @@ public final class PeerNetwork {
     private let clusterKey: UInt64
     private let tls: TLSContext?
     @exclusivity(unchecked) public private(set) var negotiator: FormatNegotiator
+    private let formatStore: PeerFormatStore?
     /// How many streams of identified senders were rejected, and the latest reason.
     private(set) var rejections: (count: Int, last: String?) = (0, nil)
     private var ports: [UInt16]
@@ -69,14 +70,11 @@ public final class PeerNetwork {
         var hasDropped = false
         /// The bytes received so far of the peer's handshake reply, which lists its formats.
         var handshakeReply: [UInt8] = [] {
-            didSet {
-                self.formats = FrameFormat.decodeHelloResponse(self.handshakeReply)
-                self.lastFormat = self.formats?.newest ?? self.lastFormat
-            }
+            didSet { self.formats = FrameFormat.decodeHelloResponse(self.handshakeReply) }
         }
         /// The peer's formats, or nil until its reply is complete.
         private(set) var formats: FormatVersions?
-        /// The newest format that the peer read at its last handshake, in either direction.
+        /// The newest format that the peer read at its last handshake, or else its stored one.
         var lastFormat: UInt16?
     }
 
@@ -84,7 +82,8 @@ public final class PeerNetwork {
     ///
     /// `clusterKey` must be equal at both ends of a stream, so that different clusters on one
     /// machine reject each other. `tls` encrypts the streams and admits only peers that have its
-    /// key. `negotiator` decides which formats peers must support.
+    /// key. `negotiator` decides which formats peers must support. `formatStore` keeps the formats
+    /// of older peers across restarts.
     ///
     /// `ports`, `names` and the inbound `links` are indexed by node ID; a removed node has port 0.
     ///
@@ -97,6 +96,7 @@ public final class PeerNetwork {
         clusterKey: UInt64,
         tls: TLSContext? = nil,
         negotiator: FormatNegotiator = FormatNegotiator(),
+        formatStore: PeerFormatStore? = nil,
         ports: [UInt16],
         names: [String],
         links: [LinkSettings],
@@ -120,6 +120,9 @@ public final class PeerNetwork {
         self.clusterKey = clusterKey
         self.tls = tls
         self.negotiator = negotiator
+        self.formatStore = formatStore
+        formatStore?.removeRecord(of: names[Int(selfID.index)], below: negotiator.own.newest)
+        self.loadStoredFormats()
     }
 
     private var hello: [UInt8] {
@@ -159,9 +162,32 @@ public final class PeerNetwork {
             )
         }
         (self.ports, self.names) = (ports, names)
+        self.loadStoredFormats()
         for index in ports.indices where index != Int(self.selfID.index) {
             if ports[index] == 0 { self.outgoing[index].connection?.abort() }
             self.dial(NodeID(UInt16(index)))
+        }
+    }
+
+    private func loadStoredFormats() {
+        for slot in self.ports.indices
+        where self.ports[slot] != 0 && self.outgoing[slot].lastFormat == nil {
+            self.outgoing[slot].lastFormat = self.formatStore?.format(of: self.names[slot])
+        }
+    }
+
+    /// Records the formats of a peer's handshake; they are nil while it is incomplete.
+    private func recordFormats(_ formats: FormatVersions?, of node: NodeID) {
+        guard let format = formats?.newest else { return }
+        let name = self.names[Int(node.index)]
+        self.outgoing[Int(node.index)].lastFormat = format
+        if format >= self.negotiator.own.newest {
+            self.formatStore?.removeRecord(of: name, below: format)
+        } else if self.formatStore?.save(format, of: name) == false {
+            self.report(
+                "cannot record that \(name) runs an older Atoll; "
+                    + "check the cluster directory's permissions and free space"
+            )
         }
     }
 
@@ -178,7 +204,7 @@ public final class PeerNetwork {
         }
     }
 
-    /// The newest format that a node read when it was last connected; nil if it never was.
+    /// The newest format that a node read when it was last connected; nil if that is unknown.
     func lastKnownFormat(of node: NodeID) -> UInt16? { self.outgoing[Int(node.index)].lastFormat }
 
     /// Whether beginning to write `format` would lock out a node, even a disconnected one.
@@ -262,6 +288,7 @@ public final class PeerNetwork {
             let isStreamOpen = stream.read(bytes) {
                 let lacking = FrameFormat.responseSize - self.outgoing[slot].handshakeReply.count
                 self.outgoing[slot].handshakeReply += $0.prefix(lacking)
+                if lacking > 0 { self.recordFormats(self.outgoing[slot].formats, of: node) }
             }
             if !isStreamOpen { connection.abort() }
         }
@@ -333,7 +360,7 @@ public final class PeerNetwork {
             return self.rejectStream(stream, reason: "its sender uses this node's name")
         }
         guard self.negotiateFormats(with: stream) else { return }
-        self.outgoing[Int(sender.index)].lastFormat = stream.formats?.newest
+        self.recordFormats(stream.formats, of: sender)
         for other in self.incoming where other !== stream && other.sender == sender {
             self.closeStream(other)
         }

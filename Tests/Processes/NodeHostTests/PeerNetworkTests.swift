@@ -1,4 +1,5 @@
 import EventLoop
+import Foundation
 import NodeCore
 import NodeHost
 import Placement
@@ -24,7 +25,9 @@ private final class World {
 
     static let key: UInt64 = 0xC1
 
-    init(latency: Nanoseconds = 0, formats: FormatVersions = .own) throws {
+    init(latency: Nanoseconds = 0, formats: FormatVersions = .own, store: PeerFormatStore? = nil)
+        throws
+    {
         let loop = try EventLoop()
         let seen = Seen()
         self.loop = loop
@@ -54,6 +57,7 @@ private final class World {
                 seen.events.append("holds \(format)")
                 return format < 13
             },
+            formatStore: store,
             ports: [0] + self.listeners.map(\.port),
             names: members.map(\.name),
             links: members.map { _ in LinkSettings(latency: latency) },
@@ -278,6 +282,36 @@ private final class World {
         let node = try #require(outdated().first)
         _ = world.stream(world.hello(node, FormatVersions(oldest: 10, written: 10, newest: 12)))
         #expect(world.wait { outdated().isEmpty })
+    }
+
+    @Test("a node that starts while its peers are down knows which of them are older")
+    func storedFormats() throws {
+        let folder = NSTemporaryDirectory() + "/atoll-formats-\(UUID())"
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let store = PeerFormatStore(besideFile: folder + "/charter")
+        let current = FormatVersions(oldest: 10, written: 10, newest: 12)
+        var worlds = [try World(formats: current, store: store)]
+        func outdatedAtStart() throws -> [UInt16] {
+            let world = try World(formats: current, store: store)
+            worlds.append(world)
+            return [0, 1, 2].filter { world.network.wouldLockOut(NodeID($0), byWriting: 12) }
+        }
+        let first = worlds[0]
+        #expect(try outdatedAtStart() == [])
+        _ = first.stream(first.hello(1, FormatVersions(oldest: 10, written: 10, newest: 11)))
+        #expect(first.wait { first.events.count == 1 })
+        #expect(try outdatedAtStart() == [1])
+        _ = first.stream(first.hello(1, current))
+        #expect(first.wait { first.events.count == 2 })
+        #expect(try outdatedAtStart() == [])
+
+        // An upgraded node deletes its own record, and ignores a corrupt one.
+        let records = folder + "/older-nodes/"
+        try "11\n".write(toFile: records + "node-0", atomically: false, encoding: .utf8)
+        try "?".write(toFile: records + "node-2", atomically: false, encoding: .utf8)
+        #expect(try outdatedAtStart() == [])
+        #expect(!FileManager.default.fileExists(atPath: records + "node-0"))
     }
 
     @Test("a kind of message is withheld from a node until it has said that it knows it")
