@@ -131,6 +131,23 @@ import Testing
         #expect(discarded?.changes.map(\.sequence) == [2])
     }
 
+    @Test("a trimmed shard's batch is discarded only after a call without progress")
+    func progressKeepsBatch() {
+        var settings = TriggerSettings()
+        settings.reportsFailures = true
+        var lane = self.calling(settings, changes: 2)
+        let response = TriggerInvocationResult.done(failures: [2], state: nil)
+        _ = lane.handleResponse(response, settings, now: self.at(2))
+        guard lane.removeFailedBatch() == nil else {
+            Issue.record("a batch that made progress was discarded")
+            return
+        }
+        lane.markInvoked(2, now: self.at(60))
+        _ = lane.handleResponse(response, settings, now: self.at(60))
+        let discarded = lane.removeFailedBatch()
+        #expect(discarded?.changes.map(\.sequence) == [2])
+    }
+
     @Test("names count only for functions that are to give them") func unexpectedFailures() {
         let settings = TriggerSettings()
         var lane = self.calling(settings, changes: 4)

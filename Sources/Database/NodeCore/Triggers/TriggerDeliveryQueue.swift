@@ -167,7 +167,7 @@ public struct TriggerDeliveryQueue: Sendable {
     }
 
     /// Removes and returns the next batch if it has failed; it must not be in flight.
-    mutating func removeFailedBatch() -> Batch? {
+    public mutating func removeFailedBatch() -> Batch? {
         precondition(self.call == nil, "a batch in flight is not discarded")
         guard let first = self.batches.first, first.failures > 0, !first.madeProgress else {
             return nil
