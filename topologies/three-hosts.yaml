@@ -1,4 +1,4 @@
-# Three regions on three machines. An agent runs each node; see docs/how-to/hosts.md.
+# Three regions on three machines. An agent runs each node; see "atoll agent --help".
 name: three-hosts
 regions: [us-east-1, eu-west-1, ap-northeast-1]
 hosts:

@@ -544,7 +544,7 @@ def test_a_namesake_that_was_never_linked_is_not_different(healthy):
     report = healthy.converged(name)
     found = [([r["region"] for r in t["regions"]], t["separateFrom"]) for t in report["tables"]]
     assert sorted(found) == [([EU], [US, AP]), ([US, AP], [EU])]
-    assert "a table of its own" in healthy.atoll("diff", name).stdout
+    assert "a separate table" in healthy.atoll("diff", name).stdout
 
 
 def test_what_a_dead_region_had_alone_is_told(healthy):

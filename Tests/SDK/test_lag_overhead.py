@@ -27,7 +27,7 @@ def test_only_a_limit_that_the_link_meets_is_inconclusive(tmp_path):
     _, report = run(tmp_path, EXPERIMENT)
     lines = report["expectations"]
     assert [line["result"] for line in lines] == ["undecided", "broken", "held"]
-    assert "Atoll's overhead decides this" in lines[0]["reason"]
+    assert "depends on Atoll's overhead" in lines[0]["reason"]
     assert lines[0]["failure"] is None
     route = next(r for r in report["lagOverhead"]["routes"] if r["from"] == "us-east-1")
     assert (route["configuredMin"], route["configuredMax"]) == (0.2, 0.2)

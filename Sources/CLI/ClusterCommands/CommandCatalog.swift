@@ -23,7 +23,7 @@ public enum CommandCatalog {
             throw ClusterError(error.message, hint: error.hint)
         }
         guard case .run(let command) = parsed else {
-            throw ClusterError("the words name no fault", hint: "atoll fault --help lists them.")
+            throw ClusterError("expected a fault", hint: "List the faults: atoll fault --help")
         }
         var request = try FaultCommand.makeRequest(from: command)
         request.usesFormerName = command.alias == "fault pause"
@@ -90,7 +90,7 @@ public enum CommandCatalog {
         --binary FILE: the newer or older Atoll binary to run (required)
         --only TARGET: a region, a zone (us-east-1/a) or a node (default: all)
         \(clusterAndJSON)
-        $ atoll cluster upgrade --binary .build/release/atoll # after a build
+        $ atoll cluster upgrade --binary new/atoll # upgrade every node
         $ atoll cluster upgrade --binary new/atoll --only us-east-1-a # try it on one node first
         $ atoll cluster upgrade --binary old/atoll # roll back
         = the nodes run the binary and have caught up

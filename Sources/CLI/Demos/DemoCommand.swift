@@ -69,7 +69,7 @@ public enum DemoCommand {
             + table.rendered(style)
             + "\nStart with: atoll demo \(Demo.all[0].name)\n"
             + style.dim(
-                "Each takes about a minute. Press a key for each step, or use --auto.\n"
+                "Each takes 30 to 60 seconds. Press a key for each step, or use --auto.\n"
             )
     }
 }

@@ -21,7 +21,7 @@ struct SystemdManifest {
         guard source.topology.hasHosts else {
             throw ClusterError(
                 "\(source.topology.path) names no hosts",
-                hint: "Assign regions to machines under 'hosts'; see topologies/three-hosts.yaml."
+                hint: "Give each region a host, such as hosts: {us-east-1: east.example.com}"
             )
         }
         self.source = source

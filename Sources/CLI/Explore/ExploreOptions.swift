@@ -75,7 +75,7 @@ struct ExploreOptions: Sendable {
             Int($0) ?? 0
         }
         guard numbers.count == 2, numbers[0] >= 1, numbers[0] <= numbers[1] else {
-            throw UsageError("--shard \(shard) is not a part", hint: "The first of four is 1/4.")
+            throw UsageError("--shard \(shard) is not valid", hint: "The first of four is 1/4.")
         }
         self.shard = (numbers[0] - 1, numbers[1])
     }
@@ -109,7 +109,7 @@ struct ExploreOptions: Sendable {
         for name in parsed.optionValues("--fail-on").flatMap({ $0.split(separator: ",") }) {
             guard let kind = FindingCategory(rawValue: String(name)) else {
                 throw UsageError(
-                    "--fail-on \(TextEscaper.escapeForTerminal(name)) is not a class",
+                    "--fail-on \(TextEscaper.escapeForTerminal(name)) is not a class of notes",
                     hint: "The classes are \(FindingCategory.names.joined(separator: ", "))."
                 )
             }

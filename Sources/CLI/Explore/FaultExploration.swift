@@ -229,7 +229,7 @@ import UserText
         } else if let name = self.options.adapter?.rawValue {
             let reason =
                 self.jobs[0].adapter?.notices.first
-                ?? "it found no runner that it knows (see --list-tests)"
+                ?? "it found no supported test runner (see --list-tests)"
             self.report.recordSkipped(
                 1,
                 unit: "command",

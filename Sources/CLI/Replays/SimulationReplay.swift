@@ -64,6 +64,8 @@ struct SimulationReplay {
             "FAIL: \(failure.source.rawValue): "
                 + (failure.text.split { $0 == "\n" || $0 == ";" }.first ?? "")
         }
-        return (timeline.serialized(), failure ?? (outcome.isGood ? "PASS" : "INCONCLUSIVE"))
+        // An experiment is replayed without checks, so only its report has a verdict.
+        let success = self.report == nil ? "PASS" : "the timeline is ready"
+        return (timeline.serialized(), failure ?? (outcome.isGood ? success : "INCONCLUSIVE"))
     }
 }

@@ -22,7 +22,7 @@ public struct BinaryStore {
     @MainLoop public func addBinary(_ file: String, on loop: EventLoop) async throws(ClusterError)
         -> AtollBinary
     {
-        let example = "Pass an Atoll binary, such as .build/release/atoll."
+        let example = "Pass the path of an Atoll binary, such as new/atoll."
         guard (1...Self.bytesMax).contains(Files.size(file)) else {
             let what =
                 Files.exists(file) ? "\(file) is not an executable" : "there is no file \(file)"

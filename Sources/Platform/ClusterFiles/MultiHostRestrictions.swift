@@ -22,7 +22,7 @@ public enum MultiHostRestrictions {
                 )
                 : ClusterError(
                     "\(topology.path) lists no hosts to attach to",
-                    hint: "Add 'hosts:' to it; see topologies/three-hosts.yaml for an example."
+                    hint: "Give each region a host, such as hosts: {us-east-1: east.example.com}"
                 )
         }
         guard topology.hasHosts else { return }

@@ -110,7 +110,7 @@ struct FolderBucket: Bucket {
         guard Files.isDirectory(self.folder) else {
             throw .noSuchBucket(
                 advice:
-                    "Here a bucket is a folder: mkdir -p \(TextEscaper.quoteForShell(self.folder))"
+                    "Create it as a folder: mkdir -p \(TextEscaper.quoteForShell(self.folder))"
             )
         }
         let parts = key.utf8.split(separator: UInt8(ascii: "/"))

@@ -126,7 +126,6 @@ extension TopologyReader {
             hasHosts: !hosts.isEmpty
         )
         let defaultRegion = self.readDefaultRegion(fields["default-region"])
-        guard self.errors.isEmpty else { return nil }
         var topology = Topology(
             name: name,
             path: self.path,

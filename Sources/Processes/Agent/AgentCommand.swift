@@ -10,7 +10,7 @@ public enum AgentCommand {
         """
         agent: run one node on this host, for a remote "atoll up --attach"
         TOPOLOGY: a file with 'hosts', the same on every host; \
-        \(ClusterPreSharedKey.variable) is the key
+        all hosts also need the same \(ClusterPreSharedKey.variable)
         --node NAME: the node to run
         --host NAME: select the node by its host instead
         --data FOLDER: data directory (required); FOLDER/ready exists while the node is ready

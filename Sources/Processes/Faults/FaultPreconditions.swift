@@ -156,7 +156,7 @@ import UserText
             "there is no \(areGlobal ? "global " : "")table "
                 + "\(TextEscaper.escapeForTerminal(unknown)) in \(scope)",
             hint: SpellingSuggestion.nearest(to: unknown, among: known.sorted())
-                .map { "Did you mean \($0)?" } ?? "\"atoll status\" lists all tables."
+                .map { "Did you mean \($0)?" } ?? "List the tables: atoll tables"
         )
     }
 

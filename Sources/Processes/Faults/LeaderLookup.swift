@@ -61,7 +61,7 @@ import UserText
         throw FaultError(
             "there is no table \(TextEscaper.escapeForTerminal(self.leader.table))"
                 + (self.leader.region.map { " in \($0)" } ?? ""),
-            hint: "\"atoll status\" lists all tables."
+            hint: "List the tables: atoll tables"
         )
     }
 

@@ -119,8 +119,7 @@ public struct UpCommand {
             throw ClusterError(
                 "this topology cannot be started"
                     + error.diagnostics.map { "\n  \($0.description)" }.joined(),
-                hint: "Check a file: atoll topology check FILE; named topologies are in "
-                    + TopologyFiles.standard.folders.joined(separator: " and ") + "/."
+                hint: "Check a file: atoll topology check FILE"
             )
         }
     }

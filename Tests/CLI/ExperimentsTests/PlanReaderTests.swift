@@ -144,4 +144,10 @@ import Topology
         #expect(faults.contains { $0.contains(hint) }, "\(faults)")
         #expect(faults.allSatisfy { $0.hasPrefix("f:") })
     }
+
+    @Test("an unknown metric lists each metric under its current name only")
+    func unknownMetric() {
+        let text = self.faults("regions: [us-east-1, eu-west-1]\nexpect: [foo = 0]").joined()
+        #expect(text.contains("partial visibility") && !text.contains("fracture window"))
+    }
 }

@@ -43,9 +43,13 @@ struct TopologyFaultTests {
             clocks:
               eu-west-2: {offset: +1s}
             ports: {gateway: 80}
+            security: {audit: maybe}
+            ttl-sweep: soon
+            immediate: perhaps
+            replication: fast
             """
         ).map { $0.prefix { $0 != ":" } }
-        #expect(lines == ["2", "3", "5", "6", "8", "9"])
+        #expect(lines == ["2", "3", "5", "6", "8", "9", "10", "11", "12", "13"])
     }
 
     @Test("the number of faults is bounded")

@@ -1,1 +1,1 @@
-"""Tests against a DynamoDB of several regions that can be broken; docs/how-to/testing.md tells how."""
+"""A pytest plugin for tests against local DynamoDB global tables, with fault injection."""

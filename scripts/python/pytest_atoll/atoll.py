@@ -13,7 +13,7 @@ from .program import AtollError
 from .tables import Tables, kind_of, takes_long
 
 # Lines of `atoll diff` about tables that are as they should be.
-ALIKE = re.compile(r" (equal|one region only|a table of its own, .*)$")
+ALIKE = re.compile(r" (equal|one region only|a separate table, .*)$")
 # Maps the results in a JSON report to the verdicts that Atoll prints.
 VERDICTS = {"held": "PASS", "broken": "FAIL", "undecided": "INCONCLUSIVE"}
 # Whose call fails is shown his own line, not these.

@@ -23,9 +23,9 @@ def find():
              or in_package())
     if not found:
         raise AtollError(
-            "Atoll was not found. Add your clone to PATH:\n"
-            "  export PATH=\"$PATH:/path/to/atoll/scripts\"\n"
-            "or set the path of the program: export ATOLL_BINARY=/path/to/atoll/scripts/atoll")
+            "Atoll was not found. Install its wheel, or add the folder of its binary to PATH:\n"
+            "  export PATH=\"$PATH:/path/to/bin\"\n"
+            "or set the path of the program: export ATOLL_BINARY=/path/to/bin/atoll")
     return found
 
 

@@ -27,7 +27,7 @@ struct UpgradeCommand {
         guard let file = command.optionValue("--binary") else {
             throw ClusterError(
                 "\"atoll cluster upgrade\" needs --binary FILE",
-                hint: "For example: atoll cluster upgrade --binary .build/release/atoll"
+                hint: "For example: atoll cluster upgrade --binary new/atoll"
             )
         }
         let client = try ControlClient(for: command)
@@ -52,7 +52,9 @@ struct UpgradeCommand {
                 UpgradeRequest { ($0.build, $0.only) = (program.build, only) }
             ).steps ?? []
         let count = DisplayFormat.pluralize(steps.joined().count, "node")
-        self.printText(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
+        self.printText(
+            steps.isEmpty ? "the selected nodes already run " : "restarting \(count) with "
+        )
         self.printText(program.text + "\n")
         let names = steps.map { $0.joined(separator: ", ") }
         let lines = names.enumerated().map { "  \($0.offset + 1)/\(steps.count) \($0.element)" }
@@ -117,7 +119,7 @@ struct UpgradeCommand {
             + style.green("✓")
             + (isNoticed
                 ? style.yellow(
-                    " other nodes could not take over everything: requests may have failed"
+                    " not all of its work moved to other nodes first: requests may have failed"
                 ) : "")
     }
 

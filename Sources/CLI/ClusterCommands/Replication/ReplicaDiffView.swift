@@ -70,7 +70,7 @@ public struct ReplicaDiffView {
         case .equal:
             let others = table.separateFrom
             guard !others.isEmpty else { return .good("one region only") }
-            return .good("a table of its own, not linked with \(others.joined(separator: ", "))")
+            return .good("a separate table, not linked with \(others.joined(separator: ", "))")
         default: return .warning(regions.count > 1 ? "equal where compared" : "not compared")
         }
     }

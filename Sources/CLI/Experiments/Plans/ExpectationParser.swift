@@ -94,8 +94,7 @@ struct ExpectationParser {
                 return metric
             }
         }
-        let renamed = ExperimentMetric.allCases.filter { $0.displayName != $0.rawValue }
-        let names = ExperimentMetric.allCases.map(\.displayName) + renamed.map(\.rawValue)
+        let names = ExperimentMetric.allCases.map(\.displayName)
         throw .unknownName(kind: "metric", words.first ?? "", among: names, heading: "metrics are")
     }
 

@@ -104,7 +104,8 @@ public struct ReplicationLagBreakdown: Sendable {
         }.measureMetric(subject)
         guard expectation.evaluate(reading) != result else { return nil }
         return
-            "Atoll's overhead decides this (\(RunMetricFormat.format(reading, unit: subject.unit)) "
+            "the result depends on Atoll's overhead "
+            + "(\(RunMetricFormat.format(reading, unit: subject.unit)) "
             + "without it); lower the load, free some CPU, or simulate with --seeds"
     }
 

@@ -361,7 +361,7 @@ import UserText
             if self.program?.end != nil || self.cluster.isGone { return }
             if self.loop.now > reportedAt + timeout {
                 reportedAt = self.loop.now
-                self.progress.log("waiting for the program's first request on an item")
+                self.progress.log("waiting for the program to read or write an item")
             }
             await self.loop.sleep(milliseconds: 20)
         }

@@ -73,7 +73,9 @@ extension SimulatedFaultTranslator {
         -> Simulation.Fault
     {
         guard request.ids.isEmpty else {
-            throw .notSimulated("a simulation has other IDs; write deliver --next or deliver --all")
+            throw .notSimulated(
+                "change IDs differ in a simulation; write deliver --next or deliver --all"
+            )
         }
         guard !isAwaited else {
             throw .notSimulated(

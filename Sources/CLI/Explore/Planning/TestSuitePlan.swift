@@ -275,12 +275,12 @@ struct TestSuitePlan {
             )
         } else if !self.firstRuns.isEmpty {
             throw ClusterError(
-                "only fixtures send requests on items",
+                "only fixtures read or write items",
                 hint: "Add --include-test-code."
             )
         }
         throw ClusterError(
-            "the command sent no request on items to the cluster",
+            "the command sent no request that reads or writes items to the cluster",
             hint: "Its tables must exist. "
                 + "Its client must use AWS_ENDPOINT_URL_DYNAMODB, or a local port that you "
                 + "pass with --port."

@@ -102,7 +102,7 @@ public struct ArgumentParser: Sendable {
         let list = known.joined(separator: ", ")
         let showing = self.commands.first { $0.name == argv[0] + "s" }
         let more =
-            (showing.map { "\"atoll \($0.name)\" shows the existing ones. " } ?? "")
+            (showing.map { "\"atoll \($0.name)\" shows the \($0.name). " } ?? "")
             + "\"atoll \(argv[0]) --help\" lists the subcommands."
         guard argv.count > 1 else {
             throw UsageError(

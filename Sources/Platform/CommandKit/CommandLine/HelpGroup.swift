@@ -31,7 +31,7 @@ struct HelpGroup {
                 ("run", "inject faults while your program runs; measure RPO and RTO"),
                 ("exec", "run a command against a temporary cluster"),
                 ("explore", "find bugs by rerunning your tests with one fault at a time"),
-                ("demo", "play a 30-second demo of multi-region behavior"),
+                ("demo", "play a short demo of multi-region behavior"),
             ],
             others: ["report", "replay", "cost", "sim", "history"]
         ),

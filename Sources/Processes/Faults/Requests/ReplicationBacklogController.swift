@@ -65,7 +65,7 @@ import UserText
         guard !reports.isEmpty else { return }
         let tables = reports.flatMap(\.tables)
         if let table, tables.isEmpty {
-            let hint = "\"atoll status\" lists all tables."
+            let hint = "List the tables: atoll tables"
             throw APIError(
                 404,
                 "there is no table \(TextEscaper.escapeForTerminal(table))",

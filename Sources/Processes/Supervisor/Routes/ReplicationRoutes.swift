@@ -44,6 +44,6 @@ extension Supervisor {
             )
         )
         guard let table = request.table, report.tables.isEmpty else { return report }
-        throw APIError(404, "there is no table \(table)", hint: "atoll status lists them.")
+        throw APIError(404, "there is no table \(table)", hint: "List the tables: atoll tables")
     }
 }

@@ -189,6 +189,6 @@ import JSON
 
     public static func tableNotFoundError(_ table: String, in region: String?) -> APIError {
         let text = "there is no table \(table)" + (region.map { " in \($0)" } ?? "")
-        return APIError(404, text, hint: "List the tables: atoll status")
+        return APIError(404, text, hint: "List the tables: atoll tables")
     }
 }

@@ -36,7 +36,7 @@ public struct CapacityReport {
             throw APIError(
                 404,
                 "there is no table \(table)\(location)",
-                hint: "List the tables: atoll status"
+                hint: "List the tables: atoll tables"
             )
         }
         let report = CapacityReport(summary: summary, scale: scale)
