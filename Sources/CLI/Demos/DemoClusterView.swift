@@ -31,12 +31,10 @@ import TemporaryClusters
             regions.append(.init(region, place: place, rows: rows))
         }
         var picture = RegionDiagram(left: regions[0], right: regions.dropFirst().first)
-        picture.addFaults(
-            (try? await self.cluster.callControlAPI(SupervisorAPI.faults).faults) ?? []
-        )
+        picture.addFaults(try? await self.cluster.callControlAPI(SupervisorAPI.faults).faults)
         if picture.link.fault != nil {
             picture.addReplicationBacklog(
-                (try? await self.cluster.callControlAPI(SupervisorAPI.lag).lag) ?? []
+                try? await self.cluster.callControlAPI(SupervisorAPI.lag).lag
             )
         }
         return picture.renderLines(self.style)

@@ -42,10 +42,11 @@ public struct RegionDiagram: Sendable {
     }
 
     struct Link: Sendable {
-        /// The fault is `cut` or `paused`, and nil on a healthy link.
+        /// The fault is `cut`, `paused` or `unknown`, and nil on a healthy link.
         var fault: String?
-        var queuedRightward: UInt64 = 0
-        var queuedLeftward: UInt64 = 0
+        /// A backlog is nil if it is unknown.
+        var queuedRightward: UInt64? = 0
+        var queuedLeftward: UInt64? = 0
     }
 
     private static let panelWidth = 32
@@ -63,7 +64,15 @@ public struct RegionDiagram: Sendable {
     }
 
     /// Adds the active faults, whose titles have the form `clock eu-west-1 +2s`.
-    public mutating func addFaults(_ faults: [FaultStatus]) {
+    ///
+    /// Nil marks the faults of the regions and of the link as unknown.
+    public mutating func addFaults(_ faults: [FaultStatus]?) {
+        guard let faults else {
+            self.link.fault = "unknown"
+            self.left.fault = "faults unknown"
+            self.right?.fault = "faults unknown"
+            return
+        }
         for fault in faults where !fault.healing && fault.active != false {
             let words = fault.title.split(separator: " ").map(String.init)
             switch fault.kind {
@@ -79,11 +88,15 @@ public struct RegionDiagram: Sendable {
         }
     }
 
-    /// Adds the number of unreplicated changes in each direction.
-    public mutating func addReplicationBacklog(_ lag: [SupervisorAPI.LagEntry]) {
-        func backlog(from source: Region?, to destination: Region?) -> UInt64 {
-            lag.first { $0.source == source?.name && $0.destination == destination?.name }?
-                .backlogChanges ?? 0
+    /// Adds the number of unreplicated changes in each direction; nil marks both as unknown.
+    public mutating func addReplicationBacklog(_ lag: [SupervisorAPI.LagEntry]?) {
+        func backlog(from source: Region?, to destination: Region?) -> UInt64? {
+            guard let lag else { return nil }
+            let entry = lag.first {
+                $0.source == source?.name && $0.destination == destination?.name
+            }
+            guard let entry else { return 0 }
+            return entry.backlogChanges
         }
         self.link.queuedRightward = backlog(from: self.left, to: self.right)
         self.link.queuedLeftward = backlog(from: self.right, to: self.left)
@@ -108,10 +121,10 @@ public struct RegionDiagram: Sendable {
         case 0:
             return link.fault.map { style.red(Self.centered(" \($0) ", filler: "─")) }
                 ?? style.dim(Self.centered("", filler: "─"))
-        case -1 where link.queuedRightward > 0:
-            return Self.centered("\(link.queuedRightward) queued ▶")
-        case 1 where link.queuedLeftward > 0:
-            return Self.centered("◀ \(link.queuedLeftward) queued")
+        case -1 where link.queuedRightward != 0:
+            return Self.centered("\(link.queuedRightward?.description ?? "?") queued ▶")
+        case 1 where link.queuedLeftward != 0:
+            return Self.centered("◀ \(link.queuedLeftward?.description ?? "?") queued")
         default: return Self.centered("")
         }
     }

@@ -45,6 +45,25 @@ import Testing
         #expect(picture.renderLines(.plain).joined(separator: "\n") == lines)
     }
 
+    @Test("unknown faults and backlogs do not look like none") func unknown() {
+        var picture = Self.regions
+        picture.addFaults(nil)
+        picture.addReplicationBacklog(nil)
+        let lines = """
+            ╭─ us-east-1 · Virginia ───────╮            ╭─ eu-west-1 · Ireland ────────╮
+            │ counter    10                │ ? queued ▶ │ counter     7                │
+            │ came here  10                ├─ unknown ──┤ came here   7  lost          │
+            ╰───────────── faults unknown ─╯ ◀ ? queued ╰───────────── faults unknown ─╯
+            """
+        #expect(picture.renderLines(.plain).joined(separator: "\n") == lines)
+
+        var unmeasured = Self.lag[0]
+        unmeasured.extra.backlogChanges = nil
+        picture.addReplicationBacklog([unmeasured])
+        let text = picture.renderLines(.plain).joined()
+        #expect(text.contains("? queued ▶") && !text.contains("◀"))
+    }
+
     private static let faults = [
         ("partition us-east-1 ⇄ eu-west-1", false),
         ("slow us-east-1-a → us-east-1-b latency 1s", false),
