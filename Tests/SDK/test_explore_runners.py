@@ -64,6 +64,15 @@ def test_b():
 """
 
 
+def test_a_library_that_is_installed_beside_the_program_has_no_call_sites(project):
+    (project.folder / "orm.py").write_text(test_explore.SHOP)
+    (project.folder / "orm-1.dist-info").mkdir()
+    (project.folder / "orm-1.dist-info" / "RECORD").write_text("orm.py,,\n")
+    (project.folder / "shop.py").write_text("import orm\ndef restock(t, n): orm.restock(t, n)\n")
+    [finding] = project.explore(*LOST_RESPONSE, "--", *PYTEST, status=1)["findings"]
+    assert (finding["file"], finding["line"]) == ("shop.py", 2)
+
+
 def test_a_file_is_the_unit_for_tests_that_depend_on_each_other(project):
     write_tests(project, DEPENDENT)
     report = project.explore(*LOST_RESPONSE, "--unit", "file", "--", *PYTEST, status=1)

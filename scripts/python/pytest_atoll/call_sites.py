@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 import os
@@ -119,9 +120,24 @@ class CallSites:
             return None
         if STANDARD_LIBRARY in path.parents:
             return None
+        if any(str(path.relative_to(folder)) in installed_files(folder) for folder in path.parents):
+            return None
         folders = path.relative_to(self.root).parts if self.root in path.parents else ()
         is_test = path.name == "conftest.py" or TEST_FOLDERS & set(folders)
         return TEST_HELPER if is_test else PROGRAM
+
+
+@functools.lru_cache(maxsize=1024)
+def installed_files(folder: pathlib.Path) -> set[str]:
+    """Returns the relative paths of the libraries' files that `pip install --target` put there."""
+    files: set[str] = set()
+    with contextlib.suppress(OSError):
+        for record in folder.glob("*.dist-info/RECORD"):
+            # A package that did not come from an index can be the user's own.
+            if record.is_file() and not record.with_name("direct_url.json").exists():
+                lines = record.read_text(encoding="utf-8", errors="replace").splitlines()
+                files.update(line.partition(",")[0] for line in lines)
+    return files
 
 
 def running_frames() -> Iterator[FrameType]:
