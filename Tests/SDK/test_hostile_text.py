@@ -1,6 +1,7 @@
 """Names and values that contain terminal or CI commands are shown as text by every command."""
 
 import contextlib
+import csv
 import json
 import re
 import shlex
@@ -92,6 +93,9 @@ def test_names_in_the_cluster_stay_text(cluster):
     wait_until(lambda: cluster.json("conflicts")["conflicts"], what="the conflict")
     conflict = cluster.json("conflicts")["conflicts"][0]
     assert conflict["key"] == typed({key: HOSTILE})
+    chosen = ["--cluster", cluster.cluster_directory.name]
+    hint = shown(cluster, "conflicts", *chosen).split("details: ")[1].splitlines()[0]
+    assert shlex.split(hint) == ["atoll", "conflicts", conflict["id"], *chosen]
 
     cluster.grant(
         "reader", allow("GetItem", arn(table), {"StringEquals": {"aws:PrincipalTag/team": HOSTILE}})
@@ -159,6 +163,28 @@ def test_names_in_files_stay_text(cluster):
     rows = cluster.file([{HOSTILE: "a"}, {HOSTILE: "b"}], "order")
     hint = shown(cluster, "table", "import", rows).split("to query it: ")[1].splitlines()[0]
     assert shlex.split(hint) == ["atoll", "sql", 'SELECT * FROM "order"']
+
+
+def test_exports_and_mappings_keep_every_character(cluster):
+    text = HOSTILE + "'\u0301\"\u0301,\\ #: {[\u2028\ufffe"
+    row = {"pk": text, text: text, "<<": " x "}
+    cluster.new_table("exported")
+    cluster.client(US).put_item(TableName="exported", Item=typed(row))
+    cluster.atoll("table", "export", "exported", "rows.csv")
+    with open(cluster.directory / "rows.csv", newline="", encoding="utf-8") as file:
+        assert list(csv.DictReader(file, strict=True)) == [row]
+    cluster.atoll("table", "import", "rows.csv", "--name", "copied", "--write-mapping", "rows.yaml")
+    cluster.atoll("table", "import", "rows.csv", "--mapping", "rows.yaml")
+    printed = cluster.atoll("table", "export", "copied", "-", "--format", "json").stdout
+    assert json.loads(printed) == row
+
+
+def test_sql_prints_nested_strings_as_literals(cluster):
+    literal = "{'it''s': ['a'', ''b', <<'o''clock'>>]}"
+    cluster.new_table("literals")
+    cluster.client(US).put_item(TableName="literals", Item=typed({"pk": "a"}))
+    statement = f"UPDATE literals SET v = {literal} WHERE pk = 'a' RETURNING ALL NEW *"
+    assert literal in cluster.atoll("sql", statement).stdout
 
 
 def test_a_title_stays_one_annotation(cluster):

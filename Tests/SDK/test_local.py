@@ -287,7 +287,7 @@ def test_stored_data_survives_a_kill_a_new_port_and_compaction(start, tmp_path):
     assert "looks like a database of DynamoDB Local" in first.output()
     first.fill()
     status, output = start(offset=1).failure()
-    assert status == 1 and "already running" in output
+    assert status == 1 and "already running" in output and "-port OTHER_PORT" in output
     first.process.kill()
     first.process.wait()
     second = start("-dbPath", ".", offset=1)

@@ -45,14 +45,14 @@ struct QueryXMLWriter {
     }
 
     private mutating func appendEscaped(_ text: String) {
-        for byte in text.utf8 {
-            switch byte {
-            case UInt8(ascii: "&"): self.bytes += "&amp;".utf8
-            case UInt8(ascii: "<"): self.bytes += "&lt;".utf8
-            case UInt8(ascii: ">"): self.bytes += "&gt;".utf8
-            case 0x0D: self.bytes += "&#xD;".utf8
-            case 0x09, 0x0A, 0x20...: self.bytes.append(byte)
-            // XML 1.0 cannot represent the other control characters.
+        for scalar in text.unicodeScalars {
+            switch scalar {
+            case "&": self.bytes += "&amp;".utf8
+            case "<": self.bytes += "&lt;".utf8
+            case ">": self.bytes += "&gt;".utf8
+            case "\r": self.bytes += "&#xD;".utf8
+            case "\t", "\n", " "..."\u{FFFD}", "\u{10000}"...: self.bytes += scalar.utf8
+            // XML 1.0 cannot represent the other control characters, U+FFFE or U+FFFF.
             default: self.bytes += "\u{FFFD}".utf8
             }
         }

@@ -175,7 +175,13 @@ public struct SupervisorCommands {
         json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))
         json["notes"] = .array(causes.notes.map(JSONValue.string))
         let view = ConflictView(style: self.console.style)
-        let text = view.renderList(reply.value, limit: number, table: table, causes: causes)
+        let text = view.renderList(
+            reply.value,
+            limit: number,
+            table: table,
+            causes: causes,
+            clusterOption: self.command.clusterOption
+        )
         self.console.print(json, for: self.command, or: text)
         return ExitCode.success
     }

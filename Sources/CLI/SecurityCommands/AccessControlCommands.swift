@@ -40,7 +40,7 @@ public enum AccessControlCommands {
         \(context)
         \(cluster)
         --json: print JSON for an AWS profile's credential_process
-        $ atoll key env alice # for eval
+        $ atoll key env alice # for eval in sh, bash or zsh
         $ atoll key env reader --for 15m --json # a session
 
         key remove: remove a user, a role and its sessions, or the root key

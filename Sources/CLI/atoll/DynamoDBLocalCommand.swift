@@ -84,7 +84,7 @@ struct DynamoDBLocalCommand {
         try self.chooseDataDirectory()
         let directory = ClusterDirectory(cluster: self.options.cluster)
         let lock = try DirectoryLock.acquire(directory) {
-            "atoll local -port \(self.options.port) -dbPath OTHER_FOLDER"
+            "atoll local -port OTHER_PORT -dbPath OTHER_FOLDER"
         }
         try self.waitForOrphanedNodes(in: directory)
         if self.options.compacts { try self.compactDatabases(of: directory) }

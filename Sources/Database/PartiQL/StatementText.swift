@@ -99,10 +99,7 @@ public enum StatementText {
             bytes.first.map { !(0x30...0x39).contains($0) } == true
             && bytes.allSatisfy(Lexer.isIdentifierByte)
             && PartiQLKeywords.tokenKind(of: bytes[...]) == nil
-        return isWord
-            ? name
-            : "\""
-                + name.split(separator: "\"", omittingEmptySubsequences: false)
-                .joined(separator: "\"\"") + "\""
+        if isWord { return name }
+        return "\"" + name.unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }.joined() + "\""
     }
 }

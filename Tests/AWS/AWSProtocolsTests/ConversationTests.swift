@@ -43,6 +43,13 @@ import Testing
         )
     }
 
+    @Test func xmlReplacesCharactersThatItCannotHold() {
+        let output: JSONValue = ["Text": "é😀\r\n\u{1B}\u{FFFE}\u{FFFF}"]
+        let body = self.query("Action=Get").makeReply(output, requestID: "1").body
+        let expected = "<Text>é😀&#xD;\n\u{FFFD}\u{FFFD}\u{FFFD}</Text>"
+        #expect(String(decoding: body, as: UTF8.self).contains(expected))
+    }
+
     /// Typed SDKs refuse an integer where the model has a double, and a time without its tag.
     @Test func cborKeepsIntegersDoublesAndTimesApart() {
         let body = self.cbor("").makeReply(

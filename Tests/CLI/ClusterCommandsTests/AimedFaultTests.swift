@@ -72,4 +72,10 @@ import Topology
         }
         #expect(end < schedule.lengthMs)
     }
+
+    @Test("the topology's path stays one YAML scalar in a schedule") func schedulePath() {
+        let schedule = NemesisSchedule(seed: 1, length: .seconds(1), nodes: [("r-a", "r")])
+        let file = schedule.renderExperimentFile(topology: "/a'\u{301}\n/t.yaml")
+        #expect(file.split(separator: "\n")[1] == "topology: \"/a'\u{301}\\U0000000a/t.yaml\"")
+    }
 }

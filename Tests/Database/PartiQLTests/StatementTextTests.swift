@@ -37,6 +37,7 @@ import Testing
         arguments: [
             ("title", "title"), ("my-table", "\"my-table\""), ("select", "\"select\""),
             ("1st", "\"1st\""), ("a\"b", "\"a\"\"b\""), ("", "\"\""),
+            ("a\"\u{301}", "\"a\"\"\u{301}\""),
         ]
     )
     func quoted(name: String, expected: String) {

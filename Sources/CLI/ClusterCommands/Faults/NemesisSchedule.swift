@@ -1,4 +1,5 @@
 public import Primitives
+import UserText
 
 /// A random sequence of faults, which depends only on its seed, its length and the cluster's nodes.
 ///
@@ -66,9 +67,9 @@ public struct NemesisSchedule: Equatable, Sendable {
 
     /// The schedule as a file for `atoll run`, with a light load in every region.
     public func renderExperimentFile(topology: String) -> String {
-        let quoted = topology.map { $0 == "'" ? "''" : String($0) }.joined()
+        let quoted = TextEscaper.quoteForYAML(topology)
         let lines =
-            ["title: Random faults, seed \(self.seed)", "topology: '\(quoted)'", "load:"]
+            ["title: Random faults, seed \(self.seed)", "topology: \(quoted)", "load:"]
             + self.regions.map { "  \($0): 20/s" } + ["steps:"]
             + self.steps.map { "  - {at: \($0.atMs)ms, fault: \($0.line)}" }
             + ["expect:", "  - lost = 0"]

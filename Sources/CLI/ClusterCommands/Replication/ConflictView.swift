@@ -14,7 +14,8 @@ public struct ConflictView {
         _ report: SupervisorAPI.WriteConflictList,
         limit: Int,
         table name: String?,
-        causes: ConflictCauseAnalysis
+        causes: ConflictCauseAnalysis,
+        clusterOption: String
     ) -> String {
         let conflicts = report.conflicts.prefix(limit)
         let name = name.map { TextEscaper.escapeForTerminal($0, max: 255) }
@@ -50,10 +51,11 @@ public struct ConflictView {
         var text = table.rendered(self.style)
         if total > conflicts.count {
             text += "\(conflicts.count) of \(total); more: atoll conflicts --limit \(total)"
-            text += (name.map { " --table \(TextEscaper.quoteForShell($0))" } ?? "") + "\n"
+            text += name.map { " --table \(TextEscaper.quoteForShell($0))" } ?? ""
+            text += clusterOption + "\n"
         }
         if let id = conflicts.first?.id {
-            text += self.style.dim("details: atoll conflicts \(id)\n")
+            text += self.style.dim("details: atoll conflicts \(id)\(clusterOption)\n")
         }
         text += "\n" + self.style.bold("By cause") + "\n"
         text += LostWriteCauseView.render(

@@ -39,7 +39,10 @@ struct TabCompleter {
     private func matchingNames(_ names: [String], prefix word: String) -> [String] {
         let isQuoted = word.first == "\""
         return names.filter { $0.hasPrefix(isQuoted ? String(word.dropFirst()) : word) }
-            .map { isQuoted ? "\"\($0)\"" : StatementText.quoteIdentifier($0) }
+            .map { name in
+                let identifier = StatementText.quoteIdentifier(name)
+                return isQuoted && identifier == name ? "\"\(name)\"" : identifier
+            }
     }
 
     private static func findTableName(in words: [String]) -> String? {

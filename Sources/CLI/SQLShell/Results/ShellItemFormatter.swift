@@ -9,7 +9,7 @@ enum ShellItemFormatter {
         let text = member.value.string ?? ""
         switch member.name {
         // An empty text is not a missing one, and '1' is not 1.
-        case "S": return isInner || self.needsQuotes(text) ? "'\(text)'" : text
+        case "S": return isInner || self.needsQuotes(text) ? self.quoted(text) : text
         case "N": return text
         case "BOOL": return member.value.bool == true ? "true" : "false"
         case "NULL": return "null"
@@ -19,20 +19,26 @@ enum ShellItemFormatter {
             return "[" + elements.joined(separator: ", ") + "]"
         case "M":
             let entries = (member.value.members ?? []).map {
-                "'\($0.name)': \(self.formatValue($0.value, isInner: true))"
+                "\(self.quoted($0.name)): \(self.formatValue($0.value, isInner: true))"
             }
             return "{" + entries.joined(separator: ", ") + "}"
         default:
             let members = (member.value.array ?? []).compactMap(\.string)
             let shown = members.map { text in
                 switch member.name {
-                case "SS": "'\(text)'"
+                case "SS": self.quoted(text)
                 case "BS": self.formatBinary(text)
                 default: text
                 }
             }
             return "<<" + shown.joined(separator: ", ") + ">>"
         }
+    }
+
+    /// Returns a PartiQL string literal, in which an apostrophe is doubled.
+    private static func quoted(_ text: String) -> String {
+        let parts = text.utf8.split(separator: UInt8(ascii: "'"), omittingEmptySubsequences: false)
+        return "'" + parts.map { String(decoding: $0, as: UTF8.self) }.joined(separator: "''") + "'"
     }
 
     private static func needsQuotes(_ text: String) -> Bool {
