@@ -625,8 +625,8 @@ let cli = folder(
         module(
             "TableTemplates",
             [
-                "CommandKit", "DynamoAPI", "EventLoop", "HTTP", "HTTPClient", "JSON", "Primitives",
-                "Topology", "UserText", "YAML",
+                "CommandKit", "DynamoAPI", "EventLoop", "HTTP", "HTTPClient", "ImportExportFormats",
+                "JSON", "Primitives", "Topology", "UserText", "YAML",
             ]
         ),
         module(

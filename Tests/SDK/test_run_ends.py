@@ -106,6 +106,18 @@ steps: [{at: 0s, run: atoll fault partition us-east-1 eu-west-1 && touch cut}]
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+def test_an_unreadable_part_of_a_table_file_stops_the_run(tmp_path):
+    place = prepared(tmp_path, HEAD + "program: touch ran\nsteps: [{at: 0s, run: date}]\n")
+    (place / "shop.json").write_text(json.dumps({"tables": [{**TABLE, "data": [{"no": "key"}]}]}))
+    done = atoll(place, "run", "x.yaml")
+    assert done.returncode != 0 and "skip-unreadable: true" in done.stdout + done.stderr
+    assert not (place / "ran").exists()
+    with (place / "x.yaml").open("a") as file:
+        file.write("skip-unreadable: true\nsetup: touch ran; false\n")
+    atoll(place, "run", "x.yaml")
+    assert (place / "ran").exists()
+
+
 def test_programs_end_with_a_run_that_is_killed(tmp_path):
     place = prepared(tmp_path, HEAD + """
 setup: (trap '' TERM; exec sleep 600) & echo $! > server.pid

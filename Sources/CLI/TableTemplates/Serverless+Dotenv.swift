@@ -39,10 +39,7 @@ extension TableFileReader {
         let isOn = root["useDotenv"].map { $0.text != "false" } ?? (isOld != true)
         var names = isOn ? existing([".env.\(stage)", ".env"]) : []
         if isOld == true { names = Array(names.prefix(1)) }
-        let plugins = (root["plugins"]?["modules"] ?? root["plugins"])?.elements ?? []
-        guard plugins.contains(where: { $0.text == "serverless-dotenv-plugin" }) else {
-            return names
-        }
+        guard service.plugins.contains("serverless-dotenv-plugin") else { return names }
         let given = getenv("NODE_ENV").map { String(cString: $0) }
         let own = ".env." + (given ?? self.functions.overrides["stage"] ?? "development")
         let path = root["custom"]?["dotenv"]?["path"]?.text

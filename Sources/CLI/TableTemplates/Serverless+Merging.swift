@@ -10,11 +10,11 @@ extension TableFileReader {
                 guard let part = self.expandDefinition(node, "a part of resources") else {
                     continue
                 }
-                guard part.elements.isEmpty else {
+                guard part.elements.isEmpty, part.text?.isEmpty != false else {
                     self.reportUnreadable(
                         at: node,
                         "a part of resources",
-                        reason: "it is a list, but must be a mapping"
+                        reason: "it must be a mapping"
                     )
                     continue
                 }
@@ -54,7 +54,7 @@ extension TableFileReader {
         guard ["Resources", "extensions"].contains(section.key) else { return section }
         var (section, entries) = (section, [YAMLEntry]())
         let expanded = self.expandDefinition(section.value, section.key)
-        if expanded?.elements.isEmpty == false {
+        if expanded?.elements.isEmpty == false || expanded?.text?.isEmpty == false {
             self.reportUnreadable(at: section.value, section.key, reason: "it must be a mapping")
         }
         for var entry in expanded?.entries ?? [] {

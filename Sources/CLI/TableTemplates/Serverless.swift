@@ -14,9 +14,24 @@ struct ServerlessConfig {
     var dotenv: [String: (value: String, file: String)] = [:]
     /// The `.env` files that supplied a value.
     var usedDotenvFiles: Set<String> = []
+
+    var plugins: [String] {
+        (self.root["plugins"]?["modules"] ?? self.root["plugins"])?.elements.compactMap(\.text)
+            ?? []
+    }
 }
 
 extension TableFileReader {
+    /// Expands a part of `custom`, which is required if a plugin reads tables or items from it.
+    mutating func expandPluginSettings(_ node: YAMLNode?, _ name: String) -> YAMLNode? {
+        let readers: Set = [
+            "serverless-dynamodb", "serverless-dynamodb-local",
+            "serverless-plugin-additional-stacks",
+        ]
+        return readers.isDisjoint(with: self.functions.service?.plugins ?? [])
+            ? self.expandServerlessSection(node, name) : self.expandDefinition(node, name)
+    }
+
     /// Reads the CloudFormation under `resources`, which may be a list of parts.
     mutating func readServerless(_ root: YAMLNode) {
         let service = ServerlessConfig(
@@ -35,7 +50,7 @@ extension TableFileReader {
         let name = "${self:provider.stackName, '${self:service}-${sls:stage}'}"
         stack.name =
             self.expandServerlessSection(root.makeScalar(name), "the stack name")?.text ?? "stack"
-        let custom = self.expandServerlessSection(root["custom"], "custom")
+        let custom = self.expandPluginSettings(root["custom"], "custom")
         // The plugin serverless-plugin-additional-stacks keeps more templates under `custom`.
         let more = self.expandDefinition(custom?["additionalStacks"], "additionalStacks")
         for node in [root["resources"]] + (more?.entries ?? []).map({ Optional($0.value) }) {
@@ -256,7 +271,8 @@ extension TemplateEvaluator {
         return moved
     }
 
-    private mutating func withSourcePosition(_ value: YAMLNode, of node: YAMLNode)
+    /// Moves an included value to the position of the node that includes it.
+    mutating func withSourcePosition(_ value: YAMLNode, of node: YAMLNode)
         throws(EvaluationError) -> YAMLNode
     {
         try self.consumeExpansionBudget(32 + (value.text?.utf8.count ?? 0), at: node)

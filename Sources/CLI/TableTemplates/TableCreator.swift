@@ -33,21 +33,27 @@ import UserText
         self.client = TableClient(cluster, on: loop)
     }
 
-    /// Creates every table in a file.
+    /// Creates every table in an experiment's files.
     ///
-    /// - Returns: One line for each table and for each note about the file.
-    public func createTables(from path: String, transform: (TableCreationPlan) -> TableCreationPlan)
-        async throws(ClusterError) -> [String]
-    {
-        let regions = self.cluster.regions.map(\.name)
-        var settings = TableDefinitionFile.Settings(regions: regions)
-        // An experiment has no option to skip a part, so it reports that part in a note.
-        settings.skipsUnreadable = true
-        let file = try TableDefinitionFile.read(path, settings)
-        try await self.createTables(file.tables.map(transform))
-        let lines = TableCreationReport.formatNotes(file.notes + self.notes, tables: file.tables)
-        self.notes = []
-        return file.tables.map { "table \($0.name)" } + lines
+    /// - Returns: One line for each table and for each note about a file.
+    public func createTables(
+        from paths: [String],
+        skipsUnreadable: Bool,
+        transform: (TableCreationPlan) -> TableCreationPlan
+    ) async throws(ClusterError) -> [String] {
+        var settings = TableDefinitionFile.Settings(regions: self.cluster.regions.map(\.name))
+        settings.skipsUnreadable = skipsUnreadable
+        settings.paths = Set(paths.map { Files.resolvingSymlinks(Files.absolutePath($0)) })
+        var lines: [String] = []
+        // The files are read separately, because several may define the same table.
+        for path in paths {
+            let file = try TableDefinitionFile.read(path, settings)
+            try await self.createTables(file.tables.map(transform))
+            lines += file.tables.map { "table \($0.name)" }
+            lines += TableCreationReport.formatNotes(file.notes + self.notes, tables: file.tables)
+            self.notes = []
+        }
+        return lines
     }
 
     /// Creates all tables, or none if one conflicts with an existing table.

@@ -61,7 +61,9 @@ public struct TableDefinitionFile: Sendable {
             }
         }
         var settings = settings
-        settings.paths = Set(stacks.map { Files.resolvingSymlinks(Files.absolutePath($0.path)) })
+        settings.paths.formUnion(
+            stacks.map { Files.resolvingSymlinks(Files.absolutePath($0.path)) }
+        )
         var (result, empty) = (TableDefinitionFile(), [InputError]())
         var (owners, names) = ([String: String](), Set<String>())
         for stack in stacks {

@@ -63,6 +63,9 @@ extension TableFileReader {
                 "this file has only table names; use the output of \"aws dynamodb describe-table "
                 + "--table-name NAME\" for each table, concatenated"
         }
+        if response.text == nil, response.entries.isEmpty, response.elements.isEmpty {
+            return "this describes no table: it is empty"
+        }
         let typo = response.entries.prefix(100).first {
             SpellingSuggestion.nearest(to: $0.key, among: ["Resources"]) != nil
         }

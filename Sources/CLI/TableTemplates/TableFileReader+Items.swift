@@ -1,5 +1,6 @@
 import CommandKit
 import DynamoAPI
+import ImportExportFormats
 import JSON
 import UserText
 import YAML
@@ -39,15 +40,17 @@ extension TableFileReader {
         self.tables[index].items.append(item)
     }
 
-    /// Converts plain JSON to an attribute value, as the JavaScript document client does.
-    private static func marshal(_ value: JSONValue) -> JSONValue {
-        if let members = value.members {
-            return ["M": .object(members.map { JSONValue.Member($0.name, self.marshal($0.value)) })]
+    /// Returns the file as JSON for its items, or reports why it is not JSON.
+    ///
+    /// The tree of a template does not distinguish a number from a string.
+    mutating func requireJSON(_ parsed: Result<JSONValue, InputError>, at node: YAMLNode)
+        -> JSONValue?
+    {
+        do { return try parsed.get() } catch {
+            let reason = "they must be strict JSON: \(error.description)"
+            self.reportUnreadable(at: node, "the items", reason: reason)
+            return nil
         }
-        if let elements = value.array { return ["L": .array(elements.map(self.marshal))] }
-        if let number = value.numberText { return ["N": .string(number)] }
-        if value == .null { return ["NULL": true] }
-        return value.bool == nil ? ["S": value] : ["BOOL": value]
     }
 
     /// Adds one item or a list of items, in DynamoDB JSON if `isTyped` and otherwise in plain JSON.
@@ -65,15 +68,14 @@ extension TableFileReader {
                 self.reportUnreadable(at: node, label, reason: reason)
                 continue
             }
-            let typed = isTyped ? item : Self.marshal(item)["M"] ?? item
+            let typed = isTyped ? item : item.withTypeDescriptors["M"] ?? item
             self.addItem(typed, toTable: index, label: label, at: node)
         }
     }
 
     /// Reads the `tables` of jest-dynamodb and jest-dynalite; the latter has items under `data`.
     mutating func readJestTables(_ list: [YAMLNode], in file: TextFile) {
-        // The tree does not distinguish a number from a string, so the items come from the text.
-        let typed = (try? file.parseJSON())?.arrayMember("tables") ?? []
+        let parsed = Result { () throws(InputError) in try file.parseJSON() }
         for (offset, node) in list.enumerated() where !self.isFull {
             let index = self.tables.count
             let table = node.makeMapping(entries: node.entries.filter { $0.key != "data" })
@@ -82,17 +84,15 @@ extension TableFileReader {
                 continue
             }
             let source = "the data of \(self.tables[index].name)"
-            if let items = typed.dropFirst(offset).first?["data"] {
-                self.addItems(items, isTyped: false, toTable: index, source: source, at: data)
-            } else {
-                self.reportUnreadable(at: data, source, reason: "write the file as strict JSON")
-            }
+            let typed = self.requireJSON(parsed, at: data)?.arrayMember("tables")
+            guard let items = typed?.dropFirst(offset).first?["data"] else { continue }
+            self.addItems(items, isTyped: false, toTable: index, source: source, at: data)
         }
     }
 
     /// Reads the seed files of the plugins serverless-dynamodb and serverless-dynamodb-local.
     mutating func readServerlessSeeds(custom: YAMLNode?) {
-        let plugin = self.expandServerlessSection(
+        let plugin = self.expandPluginSettings(
             custom?["serverless-dynamodb"] ?? custom?["dynamodb"],
             "the DynamoDB plugin's settings"
         )
@@ -105,7 +105,8 @@ extension TableFileReader {
                 continue
             }
             let sources = self.expandDefinition(category.value, label)?["sources"]
-            for source in self.expandDefinition(sources, label)?.elements ?? [] where !self.isFull {
+            guard let list = self.expandDefinition(sources, label) else { continue }
+            for source in list.entries.isEmpty ? list.elements : [list] where !self.isFull {
                 self.readSeed(source, label: label)
             }
         }

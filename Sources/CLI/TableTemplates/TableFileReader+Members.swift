@@ -77,7 +77,9 @@ extension TableFileReader {
             self.regionPositions[text] = node.position
             return .string(text)
         case .limit where text == "-1": return nil
-        case .number, .limit: if let number = Int(text) { return .integer(number) }
+        case .number, .limit:
+            let digits = text.dropLast(text.hasSuffix(".0") ? 2 : 0)
+            if let number = Int(digits) { return .integer(number) }
         case .decimal: if let number = Double(text), number.isFinite { return .number("\(number)") }
         case .flag:
             // CloudFormation reads YAML 1.1, in which these words are booleans too.
@@ -120,6 +122,8 @@ extension TableFileReader {
                     continue
                 }
                 members.append(JSONValue.Member(entry.key, value))
+            } else if entry.key.hasPrefix("Fn::"), self.optionalValueErrors == nil {
+                self.reportMacro(entry, in: name)
             } else if !Self.derived.contains(entry.key), !entry.value.isNull {
                 if !self.reportTypo(entry, in: name, among: forms.keys.sorted()) {
                     self.recordIgnoredMember(entry.key)

@@ -45,6 +45,10 @@ extension TableFileReader {
         defer { (self.ignoredMembers, self.isValid) = ([], true) }
         let name = table["TableName"]?.string ?? "?"
         let regions = self.resolveRegions(of: table, name, at: node)
+        if name.contains("\u{A0}") {
+            let cause = "has a no-break space (U+00A0); use ordinary spaces in the file"
+            self.reportError(at: node, "the table name \(Self.quoted(name)) \(cause)")
+        }
         guard self.isValid else { return }
         var builder = TableCreationPlanBuilder(table, name: name, regions: regions)
         var description = builder.build()

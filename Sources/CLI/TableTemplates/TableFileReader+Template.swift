@@ -1,6 +1,4 @@
-import CommandKit
 import JSON
-import Topology
 import UserText
 import YAML
 
@@ -8,7 +6,7 @@ import YAML
 extension TableFileReader {
     private static let globalTable = "AWS::DynamoDB::GlobalTable"
     private static let simpleTable = "AWS::Serverless::SimpleTable"
-    private static let tableTypes = ["AWS::DynamoDB::Table", globalTable, simpleTable]
+    static let tableTypes = ["AWS::DynamoDB::Table", globalTable, simpleTable]
 
     static func isTable(_ resource: YAMLNode) -> Bool {
         self.tableTypes.contains(resource["Type"]?.text ?? "")
@@ -43,7 +41,9 @@ extension TableFileReader {
     }
 
     mutating func readTemplate(_ template: YAMLNode, _ stack: CloudFormationStack) {
+        let template = self.expandIncludes(in: template, of: self.path)
         let resources = self.registerTemplate(template, stack)
+        self.reportTransforms(of: template)
         for entry in template.entries where Self.isTable(entry.value) {
             self.reportUnreadable(at: entry.keyNode, entry.key, reason: "move it under Resources")
         }
@@ -82,66 +82,6 @@ extension TableFileReader {
         }
     }
 
-    private static func containsTable(_ node: YAMLNode) -> Bool {
-        self.isTable(node) || node.elements.contains(where: self.containsTable)
-            || node.entries.contains { self.containsTable($0.value) }
-    }
-
-    /// Whether a nested stack's template is a local file with tables that the command lacks.
-    private func isMissingTemplate(_ name: String) -> Bool {
-        let folder = Files.parentDirectory(of: Files.absolutePath(self.path))
-        let path = Files.resolvingSymlinks(name.hasPrefix("/") ? name : folder + "/" + name)
-        // An experiment reads its files one at a time, so the template may still follow.
-        guard self.settings.hasOptions, !self.settings.paths.contains(path),
-            let file = try? TextFile(path, limit: FileSizeLimit("a template", mebibytes: 1)),
-            let root = try? TemplateDocument.parse(file)
-        else { return false }
-        return Self.containsTable(root)
-    }
-
-    /// Reports a resource that may define or configure tables but is not read.
-    private mutating func reportSkippedResource(_ resource: YAMLEntry) {
-        let (id, type) = (resource.key, resource.value["Type"]?.text ?? "")
-        let properties = resource.value["Properties"]
-        if id.hasPrefix("Fn::"), Self.containsTable(resource.value) {
-            let reason = "loops and macros are not evaluated; write out each table"
-            self.reportUnreadable(at: resource.keyNode, id, reason: reason)
-        } else if id.hasPrefix("Fn::") {
-            self.addNote("line \(resource.line): skipped the resources of \(id)")
-        } else if ["AWS::CloudFormation::Stack", "AWS::Serverless::Application"].contains(type) {
-            // The CDK adds this stack for the Lambda functions that create replicas.
-            guard !id.contains("dynamodbReplicaProvider") else { return }
-            let file =
-                resource.value["Metadata"]?["aws:asset:path"] ?? properties?["TemplateURL"]
-                ?? properties?["Location"]
-            if let name = file?.text, self.isMissingTemplate(name) {
-                guard self.isConditionMet(resource) else { return }
-                let reason = "it has tables, so pass its template too: \(name)"
-                return self.reportUnreadable(
-                    at: resource.keyNode,
-                    "the nested stack \(id)",
-                    reason: reason
-                )
-            }
-            self.addNote(
-                "skipped the nested stack \(id); for its tables, pass its template"
-                    + (file?.text.map { ": \($0)" } ?? "")
-            )
-            self.emptyReason =
-                "this template has no tables; pass the templates of its nested stacks"
-        } else if type == "AWS::ApplicationAutoScaling::ScalableTarget" {
-            guard properties?["ServiceNamespace"]?.text == "dynamodb" else { return }
-            self.addNote("skipped the auto scaling in \(type) resources")
-        } else if properties?["KeySchema"] != nil || properties?["PrimaryKey"] != nil,
-            let meant = SpellingSuggestion.nearest(to: type, among: Self.tableTypes)
-        {
-            self.reportError(
-                at: resource.value,
-                "unknown type \(Self.quoted(type)); did you mean '\(meant)'?"
-            )
-        }
-    }
-
     /// Whether a resource has no condition, or its condition is true.
     mutating func isConditionMet(_ resource: YAMLEntry) -> Bool {
         guard let condition = resource.value.nonEmptyMember("Condition") else { return true }
@@ -172,6 +112,8 @@ extension TableFileReader {
                     at: entry.keyNode,
                     "\(entry.key) of \(id) belongs under Properties"
                 )
+            } else if ["Fn::Transform", "Count"].contains(entry.key) {
+                self.reportMacro(entry, in: id)
             } else {
                 _ = self.reportTypo(entry, in: id, among: attributes)
             }

@@ -25,6 +25,14 @@ extension TableFileReader {
             } else if type.hasPrefix("awscc_dynamodb_") {
                 let reason = "the awscc provider is not supported; use aws_dynamodb_table"
                 self.reportUnreadable(at: values, resource.address, reason: reason)
+            } else if ["aws_cloudformation_stack", "aws_cloudformation_stack_set"].contains(type) {
+                var reason: String? = "its template may have tables; pass that template as a file"
+                if let body = values.nonEmptyMember("template_body") {
+                    reason = Self.findTables(inBody: body)
+                }
+                if let reason {
+                    self.reportUnreadable(at: values, resource.address, reason: reason)
+                }
             } else if type.hasPrefix("aws_dynamodb_")
                 || values["service_namespace"]?.text == "dynamodb"
             {

@@ -1,16 +1,31 @@
+import ImportExportFormats
+import JSON
+import UserText
 import YAML
 
-/// Reads the tables of a NoSQL Workbench model.
+/// Reads the tables and items of a NoSQL Workbench model.
 extension TableFileReader {
-    mutating func readWorkbench(_ model: YAMLNode) {
-        for node in model.elements where !self.isFull {
-            let name = node["TableName"]?.text ?? "the table"
-            let facets = node["TableFacets"]?.elements ?? []
-            if ([node] + facets).contains(where: { $0["TableData"]?.elements.isEmpty == false }) {
-                self.addNote("the model's sample items are not loaded; see: atoll table import")
-            }
+    mutating func readWorkbench(_ model: YAMLNode, in file: TextFile) {
+        let parsed = Result { () throws(InputError) in try file.parseJSON() }
+        for (offset, node) in model.elements.enumerated() where !self.isFull {
+            let (name, index) = (node["TableName"]?.text ?? "the table", self.tables.count)
             let table = self.convertProperties(Self.convertWorkbenchTable(node), of: name)
             self.addTable(table, at: node)
+            let owners = [node] + (node["TableFacets"]?.elements ?? [])
+            let nodes = owners.flatMap { $0["TableData"]?.elements ?? [] }
+            guard index < self.tables.count, let first = nodes.first,
+                let json = self.requireJSON(parsed, at: first),
+                let own = json.arrayMember("DataModel").dropFirst(offset).first
+            else { continue }
+            let parts: [JSONValue] = [own] + own.arrayMember("TableFacets")
+            let items = parts.flatMap { $0.arrayMember("TableData") }
+            // The table and its facets may list the same item.
+            var seen = Set<[UInt8]>()
+            for (item, source) in zip(items, nodes)
+            where !self.isFull && seen.insert(item.serialized()).inserted {
+                let label = "item \(seen.count) of \(name)"
+                self.addItem(item.normalizedWorkbenchItem, toTable: index, label: label, at: source)
+            }
         }
     }
 

@@ -38,6 +38,10 @@ struct TableFileReader {
     var itemBytes = 0
     /// The size of the seed files so far.
     var seedBytes = 0
+    /// The number of nested templates and included files that were opened.
+    var openedFileCount = 0
+    /// The URL of the nested stack that each other file stands for, by path.
+    var nestedStackURLs: [String: String] = [:]
     /// Whether `--skip-unreadable` would turn one of the errors into a note.
     private var hasUnreadable = false
 
@@ -63,7 +67,7 @@ struct TableFileReader {
         } else if root["terraform_version"] != nil || root["planned_values"] != nil {
             self.readTerraform(root)
         } else if let model = root["DataModel"] {
-            self.readWorkbench(model)
+            self.readWorkbench(model, in: file)
         } else if let list = root["tables"]?.elements, list.contains(where: { $0.text == nil }) {
             self.readJestTables(list, in: file)
         } else {
@@ -146,9 +150,11 @@ struct TableFileReader {
         guard !self.errors.isEmpty else { return nil }
         let sorted = self.errors.sorted { $0.position?.line ?? .max < $1.position?.line ?? .max }
         guard !self.missingRegions.isEmpty else {
-            let canSkip = self.hasUnreadable && self.settings.hasOptions
-            let hint = "To create the tables without those parts, add --skip-unreadable."
-            return TableDefinitionFile.makeError(sorted, hint: canSkip ? hint : "")
+            let option =
+                self.settings.hasOptions
+                ? "--skip-unreadable" : "\"skip-unreadable: true\" to the experiment"
+            let hint = "To create the tables without those parts, add \(option)."
+            return TableDefinitionFile.makeError(sorted, hint: self.hasUnreadable ? hint : "")
         }
         let all =
             self.settings.regions + self.missingRegions.map { TextEscaper.escapeForTerminal($0) }

@@ -31,8 +31,16 @@ enum TemplateDocument {
             return try YAMLParser.parseDocument(in: file.bytes, rules: rules)
                 ?? YAMLNode(line: 1, content: .mapping([]))
         } catch {
-            let first = file.bytes.first { $0 > 0x20 && !"{[".utf8.contains($0) }
-            if let jsonError, first == nil || first == UInt8(ascii: "\"") { throw jsonError }
+            let start = file.bytes.drop { $0 <= 0x20 }
+            if start.starts(with: "```".utf8) {
+                let message = "the file begins with a Markdown fence; remove the lines with ```"
+                throw file.makeError(at: start.startIndex, message)
+            }
+            let body = start.drop { $0 <= 0x20 || "{[".utf8.contains($0) }
+            if body.starts(with: "//".utf8) || body.starts(with: "/*".utf8) {
+                throw file.makeError(at: body.startIndex, "JSON has no comments; remove them")
+            }
+            if let jsonError, body.isEmpty || body.first == UInt8(ascii: "\"") { throw jsonError }
             let position = error.line.map { TextPosition(line: $0, column: error.column) }
             throw InputError(file.name, at: position, error.message, hint: "")
         }

@@ -144,6 +144,35 @@ import Testing
         #expect(Imported.failure(first + row, as: "sql").contains("only some rows"))
     }
 
+    @Test(
+        "stray text is named, and hides no rows",
+        arguments: [
+            ("INSERT\u{A0}INTO t (a) VALUES (1);", "no-break space"),
+            ("INSERT INTO t (a) VALUES (1),\u{A0}(2);", "no-break space"),
+            ("INSERT INTO t (a) VALUES (‘a’);", "typographic quote"),
+            ("\u{1B}[32mINSERT INTO t (a) VALUES (1);\u{1B}[0m", "color code"),
+            ("```sql\nINSERT INTO t (a) VALUES (1);\n```", "Markdown fence"),
+            ("INSERT INTO t (a) VALUES (1); Done", "begins with 'Done'"),
+            ("INSERT INTO t (a) VALUES (1),,(2);", "cannot read all rows"),
+        ]
+    )
+    func strayText(dump: String, cause: String) {
+        #expect(Imported.failure(dump, as: "sql").contains(cause))
+    }
+
+    @Test(
+        "rows in another file count as rejected",
+        arguments: [
+            "COPY t FROM 'a.csv';", #"\copy public."t"(a) from a.csv"#,
+            "LOAD DATA INFILE 'a.csv' INTO TABLE t;",
+        ]
+    )
+    func rowsElsewhere(statement: String) throws {
+        let head = "SET x = 1; CREATE TABLE t (a text PRIMARY KEY);"
+        let dump = try Imported("\(head) INSERT INTO t VALUES ('‘a’');\n\(statement)", as: "sql")
+        #expect(dump.items == [["a": "‘a’"]] && dump.rejections.count == 1)
+    }
+
     @Test("what newer programs write") func newer() throws {
         let sqlite = #"CREATE TABLE t(a PRIMARY KEY); INSERT INTO t VALUES(unistr('a\u000ab\\'));"#
         #expect(try Imported(sqlite, as: "sql").items == [["a": "a\nb\\"]])

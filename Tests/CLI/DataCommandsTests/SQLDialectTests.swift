@@ -140,10 +140,10 @@ import UserText
             INSERT INTO t (n) VALUES (7), (8);
             COPY t FROM '/tmp/more.csv';
             """
-        let found = try self.read(dump.utf8)
+        let found = try Imported(dump, as: "sql")
         #expect(found.items == [["id": 1, "s": "new", "n": 7], ["id": 2, "s": "new", "n": 8]])
-        #expect(found.logEvents.contains("line 3: t.at is omitted"))
-        #expect(found.logEvents.contains("line 4: COPY with a file is ignored"))
+        #expect(found.warnings.joined().contains("line 3: t.at is omitted"))
+        #expect(found.warnings.contains("line 4: COPY with a file is ignored"))
     }
 
     @Test func aLaterDefaultIsReported() throws {

@@ -29,6 +29,7 @@ import UserText
                 Properties: {TableName: !Ref T, Region: eu-west-1}}
               Child: {Type: 'AWS::CloudFormation::Stack', Properties: {TemplateURL: child.yaml}}
             """
+        try folder.write("Resources: {Q: {Type: 'AWS::SQS::Queue'}}", as: "child.yaml")
         let app = try folder.write(
             template("TableName: birds", head: more),
             as: "App.template.json"
@@ -38,7 +39,6 @@ import UserText
         #expect(all.tables.map(\.regions) == [["eu-west-1", "ap-south-1"], ["eu-west-1"]])
         let files = try folder.read(paths: [manifest, app])
         #expect(files.tables == [all.tables[0]])
-        #expect(files.notes.first?.hasSuffix("pass its template: child.yaml") == true)
         #expect(files.notes.last == "no tables in \(manifest)")
     }
 
@@ -210,6 +210,56 @@ import UserText
         #expect(try folder.read(paths: [parent, child]).tables.count == 2)
     }
 
+    @Test(
+        "a part that only AWS expands is an error if it may define tables or items",
+        arguments: [
+            ("C: {Type: 'AWS::Serverless::Application', Properties: {Location: 's3://b/c'}}", true),
+            ("C: {Type: 'AWS::CloudFormation::Stack', Condition: Never}", false),
+            ("Fn::Transform: {Name: 'AWS::Include', Parameters: {Location: 's3://b/c'}}", true),
+            ("Q: {Type: 'AWS::SQS::Queue', Properties: {'Fn::Transform': {Name: M}}}", false),
+            ("Fn::ForEach::All: [X, [a], {Q: {Type: 'AWS::SQS::Queue'}}]", false),
+            ("M: {Type: 'My::Own::Store::MODULE'}", true),
+            ("S: {Type: 'Custom::AWS', Properties: {Create: DynamoDB putItem}}", true),
+            ("A: {Type: 'Custom::Store', Properties: {keySchema: []}}", true),
+        ]
+    )
+    func remoteParts(resource: String, isError: Bool) throws {
+        let head = "  \(resource)\nConditions: {Never: !Equals [a, b]}"
+        let result = try TemplateFolder().fault(in: template("TableName: one", head: head))
+        #expect(result.contains(isError ? "cannot read" : #"read: ["one"]"#))
+    }
+
+    @Test("local files stand in for includes and remote stacks")
+    func localParts() throws {
+        let folder = try TemplateFolder()
+        try folder.write("Two: {Type: 'AWS::Serverless::SimpleTable'}", as: "part.yml")
+        let child = try folder.write(template("TableName: three"), as: "c.yml")
+        let head = """
+              Fn::Transform: {Name: 'AWS::Include', Parameters: {Location: part.yml}}
+              C: {Type: 'AWS::CloudFormation::Stack', Properties: {TemplateURL: !Sub '${U}/c.yml'}}
+            """
+        let parent = try folder.write(template("TableName: one", head: head), as: "p.yml")
+        let names = try folder.read(paths: [parent, child]).tables.map(\.name)
+        #expect(names == ["one", "Two", "three"])
+    }
+
+    @Test(
+        "errors name the cause",
+        arguments: [
+            ("```json\n{}\n```", "Markdown fence"), ("// a\n{\n\"tables\": []}", "no comments"),
+            (template("TableName: 'a\u{A0}b'"), "no-break space"),
+            (template("'Fn::Transform': {Name: M}"), "cannot read Fn::Transform in T"),
+            ("service: a\nresources: ['$file(t.yml)']", "must be a mapping"),
+            (
+                "{service: a, provider: {}, plugins: [serverless-dynamodb], custom: '${file(c)}'}",
+                "cannot read custom"
+            ),
+        ]
+    )
+    func causes(text: String, cause: String) throws {
+        #expect(try TemplateFolder().fault(in: text).contains(cause))
+    }
+
     @Test("Jest's table list is read as JSON, with its items")
     func jest() throws {
         let folder = try TemplateFolder()
@@ -232,7 +282,10 @@ import UserText
             #"{"AttributeName": "n", "AttributeType": "N"}"#
         )
         let text = """
-            {"ModelName": "zoo", "DataModel": [{"TableName": "birds", "TableData": [{}],
+            {"ModelName": "zoo", "DataModel": [{"TableName": "birds",
+              "TableData": [{"id": {"S": "a"}}],
+              "TableFacets": [{"TableData": [{"id": {"S": "a"}},
+                {"id": {"S": "b"}, "m": {"M": {"x": 1}}}]}],
               "KeyAttributes": {"PartitionKey": \(id)},
               "GlobalSecondaryIndexes": [{"IndexName": "by-n",
                 "Projection": {"ProjectionType": "ALL"},
@@ -246,7 +299,8 @@ import UserText
         #expect(
             request.arrayMember("GlobalSecondaryIndexes").first?.arrayMember("KeySchema").count == 2
         )
-        #expect(file.notes.first?.contains("sample items") == true)
+        let second: JSONValue = ["id": ["S": "b"], "m": ["M": ["x": ["N": "1"]]]]
+        #expect(file.tables[0].items == [["id": ["S": "a"]], second])
     }
 
     @Test("an FIS template inside CloudFormation gets the API's names")

@@ -92,6 +92,8 @@ public struct ExperimentPlan: Sendable {
     var topologyText: [UInt8]
     /// Files that describe tables.
     var tables: [String] = []
+    /// Whether an unreadable part of ``tables`` is a note instead of an error.
+    var skipsUnreadable = false
     /// The consistency mode of the load's table and of ``tables``; nil defaults to eventual.
     var consistency: TableConsistencyMode.OptionValue?
     /// The region that only votes when tables are strong.

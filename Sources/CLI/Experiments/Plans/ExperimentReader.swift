@@ -7,10 +7,15 @@ import YAML
 
 /// Converts a YAML tree to an ``ExperimentPlan``, collecting all errors.
 public struct ExperimentReader: YAMLConfigReader {
+    private enum Flag: String, CaseIterable {
+        case on = "true"
+        case off = "false"
+    }
+
     static let keys = [
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
-        "alarms", "dax", "time", "global-endpoint", "replication", "probe",
+        "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
     ]
 
     public let path: String
@@ -102,6 +107,8 @@ public struct ExperimentReader: YAMLConfigReader {
             allowed: "a list of files"
         )
         .map(\.text)
+        plan.skipsUnreadable =
+            self.readEnum(fields["skip-unreadable"], of: "skip-unreadable", as: Flag.self) == .on
         plan.setup = self.readString(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.readTraffic(fields, topology: topology)
         plan.probe = self.readProbe(fields["probe"])

@@ -1,5 +1,6 @@
 import CommandKit
 import DataModel
+import ImportExportFormats
 import JSON
 import UserText
 
@@ -241,19 +242,5 @@ struct JSONLayout {
             defer { self.keptBytes += self.scanner.bytesRead - start }
             return try self.scanner.parseValue()
         }
-    }
-}
-
-extension JSONValue {
-    /// Whether this is an attribute value in DynamoDB JSON, such as `{"S": "text"}`.
-    var isTypedValue: Bool {
-        guard let members = self.members, members.count == 1 else { return false }
-        return AttributeType(code: Array(members[0].name.utf8)) != nil
-    }
-
-    /// Whether this is an object whose members all name their types.
-    var isTypedItem: Bool {
-        guard let members = self.members, !members.isEmpty else { return false }
-        return members.allSatisfy(\.value.isTypedValue)
     }
 }

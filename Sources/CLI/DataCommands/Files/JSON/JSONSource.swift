@@ -1,6 +1,7 @@
 import CommandKit
 import DataModel
 import DynamoAPI
+import ImportExportFormats
 import JSON
 import UserText
 
@@ -87,7 +88,7 @@ final class JSONSource: ImportSource {
         guard !model.arrayMember("GlobalSecondaryIndexes").isEmpty else { return }
         self.notes.append(
             "an import does not create the model's indexes; to have them, run \"atoll table "
-                + "create\" on the model first, and import with --into"
+                + "create\" on the model instead"
         )
     }
 
@@ -194,10 +195,7 @@ final class JSONSource: ImportSource {
 
     private func makeCells(from item: JSONValue) throws(RowRejection) -> SourceRow.Cells {
         guard self.format == .json else {
-            var item = item
-            if !self.layout.models.isEmpty, let members = item.members {
-                item = .object(members.map { .init($0.name, $0.value.normalizedWorkbenchValue) })
-            }
+            let item = self.layout.models.isEmpty ? item : item.normalizedWorkbenchItem
             do throws(ServiceError) {
                 return Self.makeCells(from: try ItemJSON.parseItem(item.serialized()))
             } catch { throw RowRejection("not an item in DynamoDB JSON", found: error.message) }

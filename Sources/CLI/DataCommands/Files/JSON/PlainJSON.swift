@@ -45,32 +45,3 @@ extension AttributeValue {
         }
     }
 }
-
-extension JSONValue {
-    /// This attribute value of a NoSQL Workbench model, as DynamoDB JSON.
-    ///
-    /// A model has either DynamoDB JSON or plain JSON inside `M` and `L`. The content is plain
-    /// unless each of its values names a type.
-    var normalizedWorkbenchValue: JSONValue {
-        guard self.isTypedValue else { return self }
-        if let map = self["M"], let members = map.members {
-            guard map.isTypedItem else { return map.withTypeDescriptors }
-            return ["M": .object(members.map { .init($0.name, $0.value.normalizedWorkbenchValue) })]
-        }
-        guard let list = self["L"], let elements = list.array else { return self }
-        guard elements.allSatisfy(\.isTypedValue) else { return list.withTypeDescriptors }
-        return ["L": .array(elements.map(\.normalizedWorkbenchValue))]
-    }
-
-    private var withTypeDescriptors: JSONValue {
-        switch self {
-        case .null: ["NULL": .bool(true)]
-        case .bool: ["BOOL": self]
-        case .string: ["S": self]
-        case .number(let text): ["N": .string(text)]
-        case .array(let elements): ["L": .array(elements.map(\.withTypeDescriptors))]
-        case .object(let members):
-            ["M": .object(members.map { .init($0.name, $0.value.withTypeDescriptors) })]
-        }
-    }
-}

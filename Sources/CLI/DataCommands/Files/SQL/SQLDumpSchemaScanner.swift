@@ -30,6 +30,8 @@ struct SQLDumpSchemaScanner {
                 guard stopsAtInvalidText, self.declaredEncoding != nil else {
                     throw self.lexer.invalidName
                 }
+            } else if let error = self.lexer.strayCharacterError {
+                throw error
             } else if statement.hidesInsert {
                 throw self.makeError(
                     "an INSERT begins inside this statement",
@@ -180,6 +182,11 @@ struct SQLDumpSchemaScanner {
                 )
             }
         }
+        guard insert.hasUnreadRows else { return }
+        throw self.makeError(
+            "cannot read all rows of this INSERT",
+            hint: "Separate its rows with single commas, and end it with a semicolon."
+        )
     }
 
     private mutating func checkUTF8(_ text: [UInt8], line: Int) {
@@ -251,6 +258,19 @@ extension SQLLexer.Statement {
             "INSERT",
             "INTO"
         ) != nil
+    }
+
+    /// Returns the table that this statement fills from a file or a query, if there is one.
+    func indirectlyFilledTable(format: FileFormat) -> String? {
+        var cursor = SQLTokenCursor(rest: self.tokens[...], format: format).outermost
+        if cursor.consume("COPY") {
+            return cursor.tokensAfter("FROM") == nil ? nil : cursor.readTableName()
+        }
+        guard ["LOAD", "MERGE", "UPSERT", "WITH"].contains(self.tokens.first?.keyword),
+            cursor.skipPast("INTO")
+        else { return nil }
+        cursor.consume("TABLE")
+        return cursor.readTableName()
     }
 
     /// The kind of a statement that changes rows or columns in a way that parsing cannot follow.

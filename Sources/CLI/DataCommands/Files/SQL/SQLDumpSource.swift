@@ -79,7 +79,10 @@ final class SQLDumpSource: ImportSource {
             let cursor = SQLTokenCursor(rest: statement.tokens[...], format: self.format)
             guard var insert = SQLInsert(cursor),
                 let table = self.schema.index(ofTable: insert.table)
-            else { continue }
+            else {
+                if let row = self.makeRejection(of: statement), try !take(row) { return }
+                continue
+            }
             let relation = self.relationOfTable[table]
             let (given, omitted) = self.schema.columns(of: insert, in: table)
             let (columns, defaults) = (
@@ -128,6 +131,18 @@ final class SQLDumpSource: ImportSource {
                 guard continues else { return }
             }
         }
+    }
+
+    /// Returns a rejected row that stands for the rows of a statement that is not executed.
+    private func makeRejection(of statement: SQLLexer.Statement) -> SourceRow? {
+        guard let name = statement.indirectlyFilledTable(format: self.format),
+            let table = self.schema.index(ofTable: name), let kind = statement.unsupportedChange
+        else { return nil }
+        return SourceRow(
+            relation: self.relationOfTable[table],
+            line: statement.line,
+            cells: .failure(RowRejection("\(kind) is not supported; import its rows separately"))
+        )
     }
 
     private static func parseCopyLine(_ line: [UInt8]) -> [SQLToken] {

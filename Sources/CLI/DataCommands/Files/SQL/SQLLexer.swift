@@ -31,6 +31,8 @@ struct SQLLexer {
         var hasNonASCII = false
         /// Whether a name is neither UTF-8 nor in the lexer's code page.
         var hasInvalidName = false
+        /// The first character outside quotes that was probably pasted by accident.
+        var stray: SQLStrayCharacter?
 
         func starts(with keywords: String...) -> Bool {
             self.tokens.lazy.map(\.keyword).starts(with: keywords)
@@ -164,7 +166,11 @@ struct SQLLexer {
             } else if isFirst, token == .sign("\\") {
                 // A command of psql.
                 self.dialects.narrowCandidates(to: .postgres)
-                _ = try self.stream.restOfLine()
+                let command = try self.stream.restOfLine() ?? []
+                if self.format == .postgres, let tokens = Self.parseCopyCommand(command) {
+                    self.statement.tokens = tokens
+                    return self.statement
+                }
             } else if isFirst, token.keyword == "DELIMITER" {
                 self.dialects.narrowCandidates(to: .mysql)
                 try self.skipCustomDelimiterBlock()
@@ -172,8 +178,47 @@ struct SQLLexer {
                 self.statement.tokens.append(token)
             }
         }
-        guard self.statement.tokens.isEmpty else { throw self.truncationError }
-        return nil
+        switch self.statement.tokens.first {
+        case nil: return nil
+        case .name(let text) where text.hasPrefix("`"):
+            throw self.makeError("found a Markdown fence", hint: "Remove the lines with ```.")
+        case .word(let word) where depth <= 0:
+            let start = TextEscaper.escapeForTerminal(word, max: 30)
+            throw self.strayCharacterError
+                ?? self.makeError(
+                    "no semicolon ends the last statement, which begins with '\(start)'",
+                    hint: "Unless the file is truncated, add the semicolon or remove the text."
+                )
+        default: throw self.truncationError
+        }
+    }
+
+    /// Converts psql's `\copy TABLE … from …` to the tokens of `COPY TABLE FROM`.
+    private static func parseCopyCommand(_ line: [UInt8]) -> [SQLToken]? {
+        let words = String(utf8: line.prefix(65_536)).split { $0.isWhitespace || $0 == ")" }
+        guard words.count > 2, words[0].lowercased() == "copy", words[1].first != "(",
+            words.contains(where: { $0.lowercased() == "from" })
+        else { return nil }
+        let names = words[1].prefix { $0 != "(" }.split(separator: ".").map { name -> [SQLToken] in
+            [name.first == "\"" ? .name(String(name.dropFirst().dropLast())) : .word(String(name))]
+        }
+        return [.word("COPY")] + Array(names.joined(separator: [.sign(".")])) + [.word("FROM")]
+    }
+
+    /// The error for a stray character in the last statement, if it has one.
+    ///
+    /// `CREATE` is exempt: SQLite accepts such characters in names, and dumps them unquoted.
+    var strayCharacterError: ClusterError? {
+        guard let stray = self.statement.stray, !self.statement.starts(with: "CREATE") else {
+            return nil
+        }
+        let message = "found \(stray.name) outside a string"
+        return self.stream.makeError(message, line: stray.line, hint: stray.hint)
+    }
+
+    private mutating func recordStrayCharacter(in bytes: [UInt8]) {
+        guard self.statement.stray == nil, self.codePage == nil else { return }
+        self.statement.stray = SQLStrayCharacter(in: bytes, line: self.stream.line)
     }
 
     /// Returns an error at the start of the last statement.
@@ -183,12 +228,13 @@ struct SQLLexer {
     }
 
     var truncationError: ClusterError {
-        self.makeError(
-            "the file ends within this statement",
-            hint:
-                "The file is truncated, or it is not \(self.format.title); set its format with "
-                + "--format."
-        )
+        self.strayCharacterError
+            ?? self.makeError(
+                "the file ends within this statement",
+                hint:
+                    "The file is truncated, or a quote or a parenthesis is never closed. If it is "
+                    + "not \(self.format.title), set --format."
+            )
     }
 
     /// Takes the next byte; in a string, the file's own line ending counts as LF.
@@ -240,6 +286,9 @@ struct SQLLexer {
     private mutating func readToken(startingWith first: UInt8) throws(ClusterError) -> SQLToken? {
         let isMySQL = self.format == .mysql
         switch Unicode.Scalar(first) {
+        case "\u{1B}" where try self.consume("["):
+            self.recordStrayCharacter(in: [first])
+            return .sign(Unicode.Scalar(first))
         case "\0"..." ": return nil
         case "-" where try self.consume("-"), "#" where isMySQL:
             let comment = try self.readBytes(from: []) { byte, _ in byte != 0x0A }
@@ -273,6 +322,7 @@ struct SQLLexer {
                 Self.isWordByte(byte) || byte == UInt8(ascii: ".")
                     || before | 0x20 == UInt8(ascii: "e") && "+-".utf8.contains(byte)
             }
+            if self.statement.hasNonASCII { self.recordStrayCharacter(in: bytes) }
             if isMySQL, bytes.starts(with: "0b".utf8) { return .bits(Array(bytes.dropFirst(2))) }
             let hex = bytes.starts(with: "0x".utf8) ? SQLEscapes.decodeHex(bytes.dropFirst(2)) : nil
             return hex.map { .bytes($0) } ?? .number(bytes)
@@ -296,6 +346,7 @@ struct SQLLexer {
         // Concatenated files have byte order marks between their statements.
         if bytes.starts(with: "\u{FEFF}".utf8) { bytes.removeFirst(3) }
         if bytes.isEmpty { return nil }
+        if self.statement.hasNonASCII { self.recordStrayCharacter(in: bytes) }
         guard bytes.count == 1, "exbn".utf8.contains(first | 0x20), try self.consume("'") else {
             return .word(self.decodeIdentifier(bytes))
         }

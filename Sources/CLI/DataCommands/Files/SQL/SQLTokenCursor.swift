@@ -164,6 +164,12 @@ struct SQLInsert {
         return values
     }
 
+    /// Whether stray text has ended the `VALUES` list early, once ``nextRow()`` returns nil.
+    var hasUnreadRows: Bool {
+        self.isSupported && self.cursor.rest.contains(.sign("("))
+            && !["ON", "AS", "RETURNING"].contains(self.cursor.rest.first?.keyword)
+    }
+
     /// Whether a clause such as `ON CONFLICT` follows the rows, once all are taken.
     var hasClause: Bool { !self.cursor.rest.isEmpty }
 }

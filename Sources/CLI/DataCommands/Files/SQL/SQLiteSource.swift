@@ -46,6 +46,7 @@ final class SQLiteSource: ImportSource {
         var script = SQLScriptAnalyzer()
         while let statement = try lexer.nextStatement() {
             guard !statement.hasInvalidName else { throw lexer.invalidName }
+            if let error = lexer.strayCharacterError { throw error }
             script.analyze(statement)
             let words = statement.tokens.prefix(2).map(\.keyword)
             switch (words[0], words.last) {
