@@ -208,15 +208,12 @@ import UserText
                 try await self.runSetupCommand(WorkloadStreamTriggers.addTriggerCommand(in: region))
             }
         }
-        for file in self.plan.tables {
-            let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
-            for line in try await maker.createTables(
-                from: path,
-                transform: self.plan.applyingConsistency
-            ) {
-                self.progress.log(line)
-            }
-        }
+        let lines = try await maker.createTables(
+            from: self.plan.tables.map { $0.hasPrefix("/") ? $0 : self.plan.directory + "/" + $0 },
+            skipsUnreadable: self.plan.skipsUnreadable,
+            transform: self.plan.applyingConsistency
+        )
+        for line in lines { self.progress.log(line) }
         guard let setup = self.plan.setup else { return }
         self.progress.log("setup: \(setup)")
         try await self.runSetupCommand(setup)
