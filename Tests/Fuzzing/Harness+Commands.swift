@@ -46,17 +46,25 @@ extension Harness {
                 _ = try file.parseJSON()
             }
         },
-        // `FORMAT content`; any other word leaves the format to be found out.
+        // `FORMAT content`; any other word leaves the format to be detected.
         Harness("dump", "CLI/DataCommands") { input in
             let (name, content) = word(of: input)
-            try Self.withFile(content) { path in
-                let file = try ImportInput(path)
-                let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).openSource(
-                    file
-                )
-                let mapping = try ImportMappingProposer(source).proposeMapping(table: "Things")
-                _ = try? ImportMapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
-                try Self.convert(source, by: mapping)
+            try Self.importFile(content) { try FileFormat(rawValue: name) ?? FileFormat(of: $0) }
+        },
+        // Most mutations turn a dump into CSV, so each parser also has a harness of its own.
+        Harness("file-csv", "CLI/DataCommands/Files/CSV") { input in
+            try Self.importFile(input) { _ in .csv }
+        },
+        Harness("file-json", "CLI/DataCommands") { input in
+            try Self.importFile(input) {
+                try FileFormat(of: $0) == .dynamoDBJSON ? .dynamoDBJSON : .json
+            }
+        },
+        // `DIALECT content`
+        Harness("file-sql", "CLI/DataCommands") { input in
+            let (name, content) = word(of: input)
+            try Self.importFile(content) { _ in
+                ["postgres": .postgres, "mysql": .mysql][name] ?? .sql
             }
         },
         Harness("mapping", "CLI/DataCommands") { input in
@@ -123,6 +131,19 @@ extension Harness {
         INSERT INTO users VALUES (1, 'Ann', '\\x01'), (-2, '', NULL);
         INSERT INTO orders VALUES (7, 1, '{"a": [1.5]}'), (8, NULL, 'no');
         """
+
+    /// Converts a file's rows to items with the mapping that `table import` would propose.
+    private static func importFile(_ content: [UInt8], format: (ImportInput) throws -> FileFormat)
+        throws
+    {
+        try Self.withFile(content) { path in
+            let file = try ImportInput(path)
+            let source = try format(file).openSource(file)
+            let mapping = try ImportMappingProposer(source).proposeMapping(table: "Things")
+            _ = try? ImportMapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
+            try Self.convert(source, by: mapping)
+        }
+    }
 
     private static func convert(_ source: any ImportSource, by mapping: ImportMapping) throws {
         let converter = RowConverter(mapping, for: source)
