@@ -161,6 +161,11 @@ extension TableFileReader {
     {
         let properties = stack["Properties"]
         if let body = properties?["TemplateBody"] { return Self.findTables(inBody: body) }
+        // The tables of a published application are its own, and users have no template to pass.
+        if properties?["Location"]?["ApplicationId"] != nil {
+            self.addNote("skipped the applications from the Serverless Application Repository")
+            return nil
+        }
         let location =
             stack["Metadata"]?["aws:asset:path"] ?? properties?["TemplateURL"]
             ?? properties?["Location"]
@@ -175,7 +180,7 @@ extension TableFileReader {
         }
         let reason = "its template may have tables, but is not a readable local file"
         // A URL that is built from parameters usually ends in a literal file name.
-        let parts = location?["Fn::Sub"]?.elements.first ?? location?["ApplicationId"] ?? location
+        let parts = location?["Fn::Sub"]?.elements.first ?? location
         let url = parts?.scalars.joined() ?? ""
         guard let name = parts?.scalars.last?.split(whereSeparator: { "/}".contains($0) }).last
         else { return reason }

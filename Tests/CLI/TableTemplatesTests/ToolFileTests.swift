@@ -215,6 +215,10 @@ import UserText
         arguments: [
             ("C: {Type: 'AWS::Serverless::Application', Properties: {Location: 's3://b/c'}}", true),
             ("C: {Type: 'AWS::CloudFormation::Stack', Condition: Never}", false),
+            (
+                "C: {Type: 'AWS::Serverless::Application', "
+                    + "Properties: {Location: {ApplicationId: a}}}", false
+            ),
             ("Fn::Transform: {Name: 'AWS::Include', Parameters: {Location: 's3://b/c'}}", true),
             ("Q: {Type: 'AWS::SQS::Queue', Properties: {'Fn::Transform': {Name: M}}}", false),
             ("Fn::ForEach::All: [X, [a], {Q: {Type: 'AWS::SQS::Queue'}}]", false),
