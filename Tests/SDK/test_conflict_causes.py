@@ -155,7 +155,8 @@ def test_conflicts_are_grouped_by_cause(cluster):
     assert (stock["updateExpression"], stock["items"]) == ("ADD qty :n", 2)
     assert cluster.json("conflicts", stock["example"])["key"]["pk"]["S"].startswith("stock#")
     assert conflicts(cluster)["total"] == report["total"] + 7
-    assert "no write to other " in cluster.atoll("conflicts", "--table", "other").stdout
+    missing = cluster.atoll("conflicts", "--table", "other")
+    assert "no write to other " in missing.stdout and "there is no table other" in missing.stderr
 
 
 def test_every_kind_of_request_is_explained(cluster):

@@ -170,6 +170,7 @@ public struct SupervisorCommands {
             limit: max(number, ConflictCauseAnalysis.groupedMax),
             table: table
         )
+        if let table, reply.value.total == 0 { self.warnIfMissing(table: table) }
         let causes = ConflictCauseAnalysis(reply.value)
         var json = reply.json.addingMembers(LostWriteCauseView.encodeCauses(causes.causes))
         json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))

@@ -17,6 +17,18 @@ extension SupervisorCommands {
         }
     }
 
+    /// Warns if no region has a table, because an empty report on it would look like good news.
+    func warnIfMissing(table: String) {
+        guard let list = try? self.callSupervisor(SupervisorAPI.tables).value,
+            list.unknown.isEmpty,
+            !list.tables.contains(where: { $0.name == table })
+        else { return }
+        self.console.printError(
+            "warning: there is no table \(TextEscaper.escapeForTerminal(table, max: 255))",
+            hint: "List the tables: atoll tables\(self.command.clusterOption)"
+        )
+    }
+
     private static func renderTableSummary(_ table: TableSummary, style: TextStyle) -> String {
         var facts = ReportTable(indent: 2)
         func addDetailRow(_ label: String, _ parts: [String?]) {
