@@ -27,7 +27,7 @@ def shape(text):
     text = MEASURED.sub("#", " ".join(text.split()))
     text = re.sub(r"\bus-east-1-[abc]\b", "NODE", text)
     # The backlog is sampled, and can trail the step that changed it.
-    text = re.sub(r"\d+ queued ▶|◀ \d+ queued", " ", text)
+    text = re.sub(r"[\d?]+ queued ▶|◀ [\d?]+ queued", " ", text)
     # A picture's single read of an MRSC table can meet an election; the steps' reads retry.
     text = re.sub(r"(?<=[│┤] MRSC )[^│├]+", "# ", text)
     if "writes/s" in text:
