@@ -15,7 +15,9 @@ enum ScalabilityCommand {
         var began = processorSeconds()
         let study = ScalabilityBenchmark(size)
         if !options.isJSON {
-            console.print(self.formatRow(["step", "took", "counted", "for", "messages", "bytes"]))
+            console.print(
+                self.formatRow(["step", "took", "counted", "purpose", "messages", "bytes"])
+            )
         }
         do throws(ScalabilityBenchmark.Failure) {
             try study.run { cost in
@@ -43,8 +45,9 @@ enum ScalabilityCommand {
             console.print(whole)
         } else {
             console.print(
-                "\n\(self.formatCount(streams.open)) streams, \(self.formatCount(streams.used)) of "
-                    + "them used; the table's record has \(self.formatCount(record)) bytes; "
+                "\n\(self.formatCount(streams.open)) connections, "
+                    + "\(self.formatCount(streams.used)) of them used; "
+                    + "the table's record has \(self.formatCount(record)) bytes; "
                     + (heap.map { "memory per node: \(self.formatCount($0 / 1_000)) kB\n" }
                         ?? "memory per node is unknown\n")
             )
@@ -65,13 +68,15 @@ enum ScalabilityCommand {
 
     private static func formatCostRows(_ cost: ScalabilityBenchmark.StepCost) -> String {
         let times = [cost.took, cost.counted].map { self.formatCount(Int($0 / 1_000_000)) + " ms" }
-        var head = [cost.step.rawValue] + times
+        // JSON keeps the released names `found` and `greetings`.
+        var head = [cost.step == .found ? "start" : cost.step.rawValue] + times
         var rows = ""
         for purpose in MessageCountsByPurpose.Purpose.allCases where cost.sent[purpose].messages > 0
         {
             let sum = cost.sent[purpose]
+            let name = purpose == .greetings ? "heartbeats" : "\(purpose)"
             rows += self.formatRow(
-                head + ["\(purpose)", self.formatCount(sum.messages), self.formatCount(sum.bytes)]
+                head + [name, self.formatCount(sum.messages), self.formatCount(sum.bytes)]
             )
             head = ["", "", ""]
         }
