@@ -1,5 +1,6 @@
 import ControlAPI
 import DataCommands
+import DataModel
 import Experiments
 import FaultModel
 import Foundation
@@ -140,21 +141,42 @@ extension Harness {
             let file = try ImportInput(path)
             let source = try format(file).openSource(file)
             let mapping = try ImportMappingProposer(source).proposeMapping(table: "Things")
-            _ = try? ImportMapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
-            try Self.convert(source, by: mapping)
+            let items = try Self.convert(source, by: mapping)
+            guard !items.isEmpty, source.relations.allSatisfy(Self.isMappable) else { return }
+            hold("the mapping's file gives the same items as the mapping") {
+                let read = try ImportMapping(yaml: bytes(mapping.yaml), path: "m", for: source)
+                return try Self.convert(source, by: read) == items
+            }
         }
     }
 
-    private static func convert(_ source: any ImportSource, by mapping: ImportMapping) throws {
+    /// Whether a database would accept this table, and a template can name its key columns.
+    private static func isMappable(_ table: ImportSourceTable) -> Bool {
+        let (names, keys) = (
+            table.columns.map(\.name), table.key + table.references.flatMap(\.columns)
+        )
+        return !(names + [table.name]).contains("") && Set(table.key).count == table.key.count
+            && keys.allSatisfy {
+                names.contains($0) && !$0.utf8.contains(where: "{}".utf8.contains)
+            }
+    }
+
+    @discardableResult
+    private static func convert(_ source: any ImportSource, by mapping: ImportMapping) throws
+        -> [Item]
+    {
+        var items: [Item] = []
         let converter = RowConverter(mapping, for: source)
         try source.forEachRow { row in
             if converter.hasRule(for: row.relation),
                 let made = try? converter.makeItem(from: row, number: 1)
             {
                 self.holdIsSound(made.item)
+                items.append(made.item)
             }
             return true
         }
+        return items
     }
 
     /// The file has no name but this path, so nothing is left of it after a crash.

@@ -160,6 +160,25 @@ import Testing
         #expect(Imported.failure(dump, as: "sql").contains(cause))
     }
 
+    @Test("a row that gives one attribute two values is rejected")
+    func repeatedColumn() throws {
+        let imported = try Imported(
+            "INSERT INTO t (id, a, a) VALUES (1, 2, 3), (2, 4, 4);",
+            as: "sql"
+        )
+        #expect(imported.items == [["id": 2, "a": 4]])
+        #expect(imported.rejections.first?.contains("a: two columns") == true)
+    }
+
+    @Test("a written mapping keeps the names of key columns", arguments: ["n:5", "\u{301}n"])
+    func keyColumnNames(name: String) throws {
+        let dump = """
+            CREATE TABLE t ("\(name)" int PRIMARY KEY); CREATE TABLE u (id int);
+            INSERT INTO t VALUES (7);
+            """
+        #expect(try Imported(dump, as: "sql").items.first?[Array("PK".utf8)] == "t#7")
+    }
+
     @Test(
         "rows in another file count as rejected",
         arguments: [

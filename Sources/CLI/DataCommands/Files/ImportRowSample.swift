@@ -89,7 +89,7 @@ struct ImportRowSample {
         var complete = Array(
             self.names.filter { name in
                 let values = self.values[name] ?? []
-                return values.count == self.rows
+                return !name.isEmpty && values.count == self.rows
                     && values.allSatisfy { self.isKeyValue($0, of: name) }
             }.prefix(Self.candidatesMax)
         )

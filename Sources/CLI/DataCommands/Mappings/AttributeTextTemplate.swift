@@ -23,8 +23,9 @@ struct AttributeTextTemplate: Equatable, Sendable {
     var text: String {
         self.parts.map { part in
             switch part {
-            case .text(let text): text.map { $0 == "{" ? "{{" : String($0) }.joined()
-            case .column(let name, let width): width > 0 ? "{\(name):\(width)}" : "{\(name)}"
+            case .text(let text): text.unicodeScalars.map { $0 == "{" ? "{{" : String($0) }.joined()
+            case .column(let name, let width):
+                width > 0 || name.unicodeScalars.contains(":") ? "{\(name):\(width)}" : "{\(name)}"
             }
         }.joined()
     }
@@ -66,7 +67,7 @@ struct AttributeTextTemplate: Equatable, Sendable {
 extension AttributeTextTemplate {
     /// Parses a template; nil if a brace is not closed.
     init?(_ text: String) {
-        var (parts, rest) = ([Part](), text[...])
+        var (parts, rest) = ([Part](), text[...].unicodeScalars)
         while let open = rest.firstIndex(of: "{") {
             parts.append(.text(String(rest[..<open])))
             rest = rest[open...].dropFirst()
@@ -76,7 +77,9 @@ extension AttributeTextTemplate {
             }
             guard let close = rest.firstIndex(of: "}") else { return nil }
             let name = rest[..<close]
-            if let colon = name.lastIndex(of: ":"), let width = Int(name[colon...].dropFirst()) {
+            if let colon = name.lastIndex(of: ":"),
+                let width = Int(String(name[colon...].dropFirst()))
+            {
                 parts.append(.column(String(name[..<colon]), width: min(width, Self.widthMax)))
             } else {
                 parts.append(.column(String(name), width: 0))

@@ -85,7 +85,14 @@ public struct RowConverter {
             }
         }
         // Inserting unsorted names would take quadratic time.
-        var map = AttributeMap(entries.sorted { ByteComparison.isLess($0.name, $1.name) })
+        entries.sort { ByteComparison.isLess($0.name, $1.name) }
+        for (first, second) in zip(entries, entries.dropFirst())
+        where first.name == second.name && first.value != second.value {
+            throw RowRejection(
+                "\(String(utf8: first.name.prefix(60))): two columns have different values"
+            )
+        }
+        var map = AttributeMap(entries)
         for added in rule.added {
             guard let text = added.template.expand(with: cells, rowNumber: number) else {
                 guard self.schema.isKeyAttribute(added.name), map[added.name] == nil else {
