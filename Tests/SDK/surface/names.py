@@ -62,6 +62,9 @@ FILES = [
 ]
 ARGUMENT_PLACES = ["topology show", "run", "sim --faults", "sim --bug", "sim --situation", "agree"]
 ARGUMENT_PLACES += ["explore --effect", "explore --scope", "explore --consistency"]
+# Released names of metrics, which errors no longer list, each with a valid limit.
+METRIC_ALIASES = {"fracture window": "1s", "global again": "1s"}
+METRIC_ALIASES |= {"old reads": "1", "refused writes": "1", "spoilt": "1"}
 PUBLIC_CLASSES = {"Atoll", "AtollError", "Cluster", "Fault"}
 
 
@@ -115,6 +118,14 @@ def alternatives(done):
     return [name for name in names if not name.startswith("or ")]
 
 
+def accepts_expectation(expectation, folder):
+    """Whether only the invalid expectation after it is reported, which also prevents a run."""
+    text = f"{REGIONS}\nexpect:\n- {expectation}\n- {UNKNOWN} = 0\n"
+    pathlib.Path(folder, "probe.yaml").write_text(text)
+    errors = atoll("run", "probe.yaml", cwd=folder).stderr
+    return set(re.findall(r"probe\.yaml:(\d+)", errors)) == {"4"}
+
+
 def keys():
     """Keys and enumerated values of files, and names that commands take as arguments."""
     found = set()
@@ -126,6 +137,9 @@ def keys():
                 pathlib.Path(folder, "probe.yaml").write_text(text)
                 names = alternatives(atoll(*command.split(), "probe.yaml", cwd=folder))
                 found.update(entry("key", kind, place, name) for name in names)
+        for name, limit in METRIC_ALIASES.items():
+            if accepts_expectation(f"{name} < {limit}", folder):
+                found.add(entry("key", "experiment", "expect: [? = 0]", name))
         for command in ARGUMENT_PLACES:
             names = alternatives(atoll(*command.split(), UNKNOWN, cwd=folder))
             found.update(entry("name", command, name) for name in names)
