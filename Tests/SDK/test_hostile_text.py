@@ -187,6 +187,15 @@ def test_sql_prints_nested_strings_as_literals(cluster):
     assert literal in cluster.atoll("sql", statement).stdout
 
 
+def test_sql_keeps_accents_and_vowel_signs(cluster):
+    names = ["हिन्दी", "สวัสดี", "cafe\u0301"]
+    cluster.new_table("letters")
+    item = typed(dict.fromkeys(["pk", *names], "a"))
+    cluster.client(US).put_item(TableName="letters", Item=item)
+    statement = "DELETE FROM letters WHERE pk = 'a' RETURNING ALL OLD *"
+    assert set(names) <= set(cluster.atoll("sql", statement).stdout.split())
+
+
 def test_a_title_stays_one_annotation(cluster):
     experiment = cluster.directory / "titled.yaml"
     experiment.write_text(

@@ -70,10 +70,19 @@ enum ShellItemFormatter {
             default: line.append(character)
             }
         }
-        if isForScreen { return TerminalText.sanitizedLine(line) }
+        if isForScreen { return line.map(self.sanitizedForScreen).joined() }
         // Without columns to align, remove only control characters.
         line.unicodeScalars.removeAll(where: self.isControlCharacter)
         return line
+    }
+
+    /// The most scalars shown for one letter, which bounds a stack of combining marks.
+    private static let letterScalarsMax = 16
+
+    /// Keeps a letter's accents and vowel signs, even though they can misalign a column.
+    private static func sanitizedForScreen(_ character: Character) -> String {
+        guard character.isLetter else { return TerminalText.sanitizedLine(String(character)) }
+        return String(character.unicodeScalars.prefix(self.letterScalarsMax))
     }
 
     /// Returns the text with its control characters replaced.
