@@ -61,7 +61,7 @@ extension Topology {
     /// Returns the default cluster name: the file's name without its extension.
     static func defaultName(path: String) -> String {
         var name = path.split(separator: "/").last.map(String.init) ?? ""
-        for ending in [".yaml", ".yml"] where name.hasSuffix(ending) {
+        for ending in [".yaml", ".yml"] where name.lowercased().hasSuffix(ending) {
             name.removeLast(ending.count)
         }
         return name

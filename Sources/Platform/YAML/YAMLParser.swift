@@ -17,7 +17,7 @@ public struct YAMLParser: ~Copyable {
     /// The greatest depth reached inside the current value.
     private var deepest = 0
     private var anchors: [String: Anchor] = [:]
-    /// The line of the latest scalar.
+    /// The line of the latest scalar, counted from 1.
     private var scalarLine = 0
 
     /// An anchored value, and what each of its aliases adds to the counters.
@@ -346,7 +346,7 @@ public struct YAMLParser: ~Copyable {
         // libyaml notices a broken key only at the next token; the context is where the key began.
         let isScanning = self.parser.pointee.error == YAML_SCANNER_ERROR
         let hasContext = isScanning && self.parser.pointee.context != nil
-        let start = hasContext ? Int(self.parser.pointee.context_mark.line) : self.scalarLine
+        let start = hasContext ? Int(self.parser.pointee.context_mark.line) : self.scalarLine - 1
         var rest = self.bytes[...]
         for index in 0...Int(mark.line) {
             let line = rest.prefix { $0 != UInt8(ascii: "\n") }

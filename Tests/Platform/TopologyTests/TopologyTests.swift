@@ -271,5 +271,6 @@ struct TopologyTests {
         let text = "regions: [mars]"
         #expect(try read(text, path: "/a/b/mine.yaml").name == "mine")
         #expect(try read(text, path: "other.yml").name == "other")
+        #expect(try read(text, path: "other.YAML").name == "other")
     }
 }

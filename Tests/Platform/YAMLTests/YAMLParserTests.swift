@@ -49,6 +49,8 @@ struct YAMLParserTests {
             ("a:\n  b: 1\n\tc: 2\n", 3, 1, "invalid YAML: a tab"),
             ("a:\n\u{A0}\u{A0}b: 1\n", 2, 1, "invalid YAML: a no-break space"),
             ("a: 1\nb:\u{A0}2\nc: 3\n", 2, 3, "invalid YAML: a no-break space"),
+            ("a:\n  b:\u{A0}1\n\n  c: 2\n", 2, 5, "invalid YAML: a no-break space"),
+            ("# a\nb:\u{A0}1\nc: 2\n", 2, 3, "invalid YAML: a no-break space"),
             ("a:\n  -\u{A0}b\n", 2, 4, "invalid YAML: a no-break space"),
         ]
     )
