@@ -330,13 +330,15 @@ def test_a_replay_agrees_with_its_report(tmp_path, options):
         """,
         *options,
     )
-    subprocess.run(
+    replayed = subprocess.run(
         [BINARY, "replay", "--output", "film.json"],
         cwd=tmp_path,
         env=environment(tmp_path),
         check=True,
         capture_output=True,
     )
+    # Only the report has a verdict, since a replay does not check the expectations.
+    assert b"PASS" not in replayed.stdout + replayed.stderr
     film = json.loads((tmp_path / "film.json").read_text())
     (step,), (band,) = report["steps"], film["faults"]
     events = [event["at"] for event in film["events"] if event.get("fault") == band["id"]]

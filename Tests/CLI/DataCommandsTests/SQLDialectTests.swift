@@ -144,6 +144,7 @@ import UserText
         #expect(found.items == [["id": 1, "s": "new", "n": 7], ["id": 2, "s": "new", "n": 8]])
         #expect(found.warnings.joined().contains("line 3: t.at is omitted"))
         #expect(found.warnings.contains("line 4: COPY with a file is ignored"))
+        #expect(found.rejections.count == 1)
     }
 
     @Test func aLaterDefaultIsReported() throws {
