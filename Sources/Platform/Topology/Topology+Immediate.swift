@@ -30,9 +30,4 @@ extension TopologyReader {
         topology.servesAnyRegion = self.readBoolean(fields, key: "any-region")
         topology = topology.withoutControlPlaneDelay(if: self.readBoolean(fields, key: "immediate"))
     }
-
-    private mutating func readBoolean(_ fields: YAMLFields, key: String) -> Bool {
-        self.parseScalar(fields[key], of: key, allowed: "true or false") { Bool($0.lowercased()) }
-            ?? false
-    }
 }

@@ -161,6 +161,12 @@ extension YAMLConfigReader {
         }
     }
 
+    /// Reads `true` or `false` in any case; a missing key is false.
+    public mutating func readBoolean(_ fields: YAMLFields, key: String) -> Bool {
+        self.parseScalar(fields[key], of: key, allowed: "true or false") { Bool($0.lowercased()) }
+            ?? false
+    }
+
     /// One of the words of an enumeration.
     public mutating func readEnum<Choice: RawRepresentable & CaseIterable>(
         _ node: YAMLNode?,

@@ -7,11 +7,6 @@ import YAML
 
 /// Converts a YAML tree to an ``ExperimentPlan``, collecting all errors.
 public struct ExperimentReader: YAMLConfigReader {
-    private enum Flag: String, CaseIterable {
-        case on = "true"
-        case off = "false"
-    }
-
     static let keys = [
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
@@ -107,8 +102,7 @@ public struct ExperimentReader: YAMLConfigReader {
             allowed: "a list of files"
         )
         .map(\.text)
-        plan.skipsUnreadable =
-            self.readEnum(fields["skip-unreadable"], of: "skip-unreadable", as: Flag.self) == .on
+        plan.skipsUnreadable = self.readBoolean(fields, key: "skip-unreadable")
         plan.setup = self.readString(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.readTraffic(fields, topology: topology)
         plan.probe = self.readProbe(fields["probe"])

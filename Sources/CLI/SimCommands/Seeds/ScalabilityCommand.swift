@@ -68,7 +68,7 @@ enum ScalabilityCommand {
 
     private static func formatCostRows(_ cost: ScalabilityBenchmark.StepCost) -> String {
         let times = [cost.took, cost.counted].map { self.formatCount(Int($0 / 1_000_000)) + " ms" }
-        // JSON keeps the released names `found` and `greetings`.
+        // The text uses the manual's terms, while JSON keeps the released names.
         var head = [cost.step == .found ? "start" : cost.step.rawValue] + times
         var rows = ""
         for purpose in MessageCountsByPurpose.Purpose.allCases where cost.sent[purpose].messages > 0

@@ -141,7 +141,7 @@ struct BulkWriter {
             return left.isEmpty ? [] : [writes.filter { left.contains($0.key) }]
         }
         let (name, message) = (error.name, error.message)
-        if response.error?.isTransient == true { return [writes] }
+        if error.isTransient { return [writes] }
         if name == "ConditionalCheckFailedException" {
             let old = Self.parseItem(json["Item"])
             self.usage.addItem(old)
