@@ -5,6 +5,7 @@
 Each archive holds a working directory and expected.json: what the released binary itself returned.
 """
 
+import functools
 import pathlib
 import sys
 
@@ -17,11 +18,13 @@ from released_archives import FIXTURES, files_with_local_paths
 MAKERS = {
     "5563df2": [released_clusters.make_5563df2],
     "be2ffc7d": [released_clusters.make_be2ffc7d],
-    "1d7b5777": [
-        released_format_17.make_1d7b5777,
-        released_local.make_1d7b5777,
-        released_explore.make_1d7b5777,
-    ],
+    **{
+        release: [
+            functools.partial(module.make_fixture, release)
+            for module in (released_format_17, released_local, released_explore)
+        ]
+        for release in released_format_17.RELEASES
+    },
 }
 
 if __name__ == "__main__":

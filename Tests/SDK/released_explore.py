@@ -72,6 +72,33 @@ visit='{"TableName": "visits", "Key": {"pk": {"S": "page#1"}}, "UpdateExpression
   "ExpressionAttributeValues": {":one": {"N": "1"}}}'
 call UpdateItem "$visit" || call UpdateItem "$visit"
 """
+BANK = """\
+def deposit(table):
+    item = table.get_item(Key={"pk": "ada"}, ConsistentRead=True)["Item"]
+    table.put_item(Item={"pk": "ada", "balance": item["balance"] + 5})
+
+
+def transfer(table):
+    for owner, amount in (("bob", -3), ("eve", 3)):
+        table.update_item(Key={"pk": owner}, UpdateExpression="ADD balance :n",
+                          ExpressionAttributeValues={":n": amount})
+"""
+BANK_TESTS = """\
+import bank
+from test_shop import table
+
+
+def test_deposit():
+    table.put_item(Item={"pk": "ada", "balance": 10})
+    bank.deposit(table)
+
+
+def test_transfer():
+    for owner in ("bob", "eve"):
+        table.put_item(Item={"pk": owner, "balance": 10})
+    bank.transfer(table)
+"""
+RACES = "--effect race,crash -- python3 -m pytest test_bank.py"
 EXPLORATIONS = {
     "pytest": "--effect lost-response,stale-index,failover -- python3 -m pytest test_shop.py",
     "command": "--effect lost-response -- sh visits.sh",
@@ -84,17 +111,21 @@ def explore(project, *words, status):
     return json.loads(done.stdout)
 
 
-def make_1d7b5777(binary):
-    with tempfile.TemporaryDirectory() as name, create("1d7b5777-explore") as archive:
+def make_fixture(release, binary):
+    with tempfile.TemporaryDirectory() as name, create(f"{release}-explore") as archive:
         folder = pathlib.Path(name)
         # The plugin reports the call sites, so it must be the released one too.
-        plugin = subprocess.check_output(["git", "archive", "1d7b5777", "scripts/python"], cwd=ROOT)
+        plugin = subprocess.check_output(["git", "archive", release, "scripts/python"], cwd=ROOT)
         subprocess.run(["tar", "x"], input=plugin, cwd=folder, check=True)
         project = Project(folder, binary, folder / "scripts" / "python")
         sources = {"shop.py": SHOP, "test_shop.py": TESTS, "visits.sh": VISITS}
+        lines = dict(EXPLORATIONS)
+        if release != "1d7b5777":
+            sources |= {"bank.py": BANK, "test_bank.py": BANK_TESTS}
+            lines["races"] = RACES
         project.write(sources)
         explorations = {}
-        for kind, line in EXPLORATIONS.items():
+        for kind, line in lines.items():
             report = explore(project, "--emit-test", "--accept", *line.split(), status=0)
             explorations[kind] = {"arguments": line.split(), "findings": report["accepted"]}
         written = [*folder.glob("test_atoll_*"), *folder.glob(".atoll/findings/*.json")]

@@ -7,6 +7,7 @@ from released_archives import pack, pack_expected
 from released_clusters import Writer, attributes, index, key_schema, make, run_released
 from released_contents import EU, OHIO, US, call, contents
 
+RELEASES = ("1d7b5777", "b521cd32")
 ACCOUNT = "000000000000"
 # These members of a table's description are measured in the background, or reset every day.
 UNSTABLE = {"ItemCount", "TableSizeBytes", "IndexSizeBytes", "NumberOfDecreasesToday", "timestamp"}
@@ -185,7 +186,7 @@ def disassociate(cluster, table):
     cluster.client(EU).update_table(TableName=table, ReplicaUpdates=[{"Disassociate": action}])
 
 
-def fill_1d7b5777(archive, cluster):
+def fill_cluster(archive, cluster):
     create_vectors(cluster)
     add_policy_and_mappings(cluster)
     us = cluster.create_table("alone")
@@ -230,6 +231,6 @@ def fill_1d7b5777(archive, cluster):
     pack(archive, cluster.directory, "saved.snapshot")
 
 
-def make_1d7b5777(binary):
+def make_fixture(release, binary):
     text = regions_text(US, EU, OHIO, partitions_per_table=2, network="{latency: none}")
-    make("1d7b5777", fill_1d7b5777, Writer(text=text, binary=binary))
+    make(release, fill_cluster, Writer(text=text, binary=binary))

@@ -93,8 +93,8 @@ def fill(client, owner):
     client.delete_item(TableName="things", Key={"pk": {"S": "deleted"}})
 
 
-def make_1d7b5777(binary):
-    with tempfile.TemporaryDirectory() as name, create("1d7b5777-local") as archive:
+def make_fixture(release, binary):
+    with tempfile.TemporaryDirectory() as name, create(f"{release}-local") as archive:
         folder = pathlib.Path(name)
         (folder / "data").mkdir()
         with Local(binary, folder) as local:

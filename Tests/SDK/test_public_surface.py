@@ -10,6 +10,7 @@ RELEASES = {
     "5563df2": "45f298c8ce5939c26339953e494860653bcead222047b2de36da42fb10e54249",
     "be2ffc7d": "1708f6484398f63160c9c1aae3f63942e8525a5f03ddc6dc73d95772b3a9ba8a",
     "1d7b5777": "43ee040144d9f1b0b706e817b1315bb53d12b74823620837a36ae48019da88fc",
+    "b521cd32": "ac912edddb2ff5cfecd39a4f96c424c5eea469338946caf64ae793c531e4eb15",
 }
 PROBES = {
     ("command", "option", "arguments", "documented exit"): lambda: names.commands(

@@ -22,7 +22,7 @@ from released_contents import (
     table_contents,
     without_new_fields,
 )
-from released_format_17 import features, searches, wait_until_recovered, wait_until_settled
+from released_format_17 import RELEASES, features, searches, wait_until_recovered, wait_until_settled
 from released_local import Local
 
 
@@ -266,8 +266,9 @@ def assert_has_format_17_features(cluster):
     assert without_new_fields(features(cluster), then) == then
 
 
-def test_1d7b5777_tables_and_backup(released):
-    cluster = released("1d7b5777")
+@pytest.mark.parametrize("release", RELEASES)
+def test_format_17_tables_and_backup(released, release):
+    cluster = released(release)
     cluster.start()
     assert_has_format_17_features(cluster)
 
@@ -287,15 +288,17 @@ def test_1d7b5777_tables_and_backup(released):
     wait_until(lambda: '"pk": {"S": "0"}' not in json.dumps(searches(cluster, EU, "vectors")))
 
 
-def test_1d7b5777_snapshot_file(released):
-    cluster = released("1d7b5777")
+@pytest.mark.parametrize("release", RELEASES)
+def test_format_17_snapshot_file(released, release):
+    cluster = released(release)
     shutil.rmtree(cluster.directory / ".atoll")
     cluster.start("--snapshot", "./saved.snapshot")
     assert_has_format_17_features(cluster)
 
 
-def test_1d7b5777_folder_of_atoll_local(tmp_path):
-    expected = unpack("1d7b5777-local", tmp_path)["databases"]
+@pytest.mark.parametrize("release", RELEASES)
+def test_folder_of_atoll_local(tmp_path, release):
+    expected = unpack(f"{release}-local", tmp_path)["databases"]
     with Local(BINARY, tmp_path) as local:
         # In reverse, because the first request would claim the main database if it had no owner.
         for owner, then in reversed(expected.items()):

@@ -5,6 +5,7 @@ import pathlib
 import pytest
 from released_archives import unpack
 from released_explore import explore
+from released_format_17 import RELEASES
 from surface.programs import Project
 
 # The other members are text for people, or depend on the order of the trials.
@@ -13,9 +14,9 @@ MEMBERS += ("key", "expression", "fingerprint")
 
 
 class ReleasedProject(Project):
-    def __init__(self, folder):
+    def __init__(self, folder, release):
         super().__init__(folder)
-        self.explorations = unpack("1d7b5777-explore", folder)["explorations"]
+        self.explorations = unpack(f"{release}-explore", folder)["explorations"]
 
     def finding(self, kind, effect):
         [found] = [one for one in self.explorations[kind]["findings"] if one["effect"] == effect]
@@ -29,9 +30,9 @@ class ReleasedProject(Project):
         return path
 
 
-@pytest.fixture
-def project(tmp_path):
-    return ReleasedProject(tmp_path)
+@pytest.fixture(params=RELEASES)
+def project(tmp_path, request):
+    return ReleasedProject(tmp_path, request.param)
 
 
 def identities(findings):
@@ -57,6 +58,17 @@ def test_a_replay_file_reproduces_its_finding(project, kind, effect):
 @pytest.mark.parametrize("kind", ["pytest", "command"])
 def test_accepted_findings_still_match(project, kind):
     then = project.explorations[kind]
+    report = explore(project, *then["arguments"], status=0)
+    assert identities(report["accepted"]) == identities(then["findings"])
+
+
+def test_races_and_crashes_replay_and_stay_accepted(tmp_path):
+    project = ReleasedProject(tmp_path, "b521cd32")
+    then = project.explorations["races"]
+    assert {"race", "crash"} <= {finding["effect"] for finding in then["findings"]}
+    for finding in then["findings"]:
+        report = explore(project, "--replay", finding["replay"], status=1)
+        assert identities(report["findings"]) == identities([finding])
     report = explore(project, *then["arguments"], status=0)
     assert identities(report["accepted"]) == identities(then["findings"])
 
