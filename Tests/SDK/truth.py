@@ -195,8 +195,8 @@ class History:
                     found.append((item, loser, winner, at))
         return found
 
-    def lost(self):
-        """Writes that neither the last version nor a put or delete was built upon."""
+    def lost(self, with_replaced=False):
+        """Writes that the last version was not built upon; by default, nor was a put or delete."""
         found = []
         by_item = collections.defaultdict(list)
         for write in self.writes:
@@ -205,7 +205,7 @@ class History:
             bases, _, _ = self.versions(item)
             whole = [write.stamp for write in writes if write.operation != "update"]
             kept = {max(bases)}
-            for stamp in [max(bases), *whole]:
+            for stamp in [max(bases), *([] if with_replaced else whole)]:
                 while (stamp := bases.get(stamp)) is not None:
                     kept.add(stamp)
             found += [write for write in writes if write.is_acknowledged and write.stamp not in kept]
@@ -422,6 +422,8 @@ class Run:
             ("unavailable", None): self.total_time(True),
             ("detection", None): self.detection(), ("late", "by time"): self.late(True),
             ("late", "writes"): self.late(False), ("lost", None): lost,
+            ("discarded", None): Figure(
+                sum(write.at >= self.since for write in self.history.lost(with_replaced=True))),
             ("overwritten", None): lost, ("lag", "p99"): self.lag(),
             ("converged", None): self.converged(), ("conflicts", None): self.conflicts(),
             ("fracture window", None): worst(

@@ -29,6 +29,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     case disassociation
     /// The longest period with failing requests, whether or not the program was served elsewhere.
     case errorWindow = "error window"
+    /// The lost writes, and the versions that they had replaced on the losing side.
+    case discarded
 
     /// The name in printed reports and the manual.
     ///
@@ -67,6 +69,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .late, .rpo: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
+        case .discarded: [.count]
         case .tookEffect: [.longTime]
         }
     }
@@ -114,7 +117,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
         case .restore, .replicasReady, .differ, .staleReads, .staleness, .staleAfterFailover: true
         case .tookEffect, .rto, .disassociation, .errorWindow: true
-        case .anomalies, .staleStrongReads, .rejectedWrites: true
+        case .anomalies, .staleStrongReads, .rejectedWrites, .discarded: true
         // The measurement restarts after each heal.
         case .converged: false
         // Until the failover is over, a request in flight can be mistaken for its end.
@@ -149,6 +152,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
             "acknowledged writes whose effect is gone at the end, including those that "
                 + "a losing version built on and those left in a table that clients no longer "
                 + "use"
+        case .discarded:
+            "acknowledged versions that the final item does not descend from: the lost writes, "
+                + "and the versions that they had replaced on the losing side"
         case .overwritten: "lost writes that were overwritten by another region's version"
         case .lag:
             "replication lag: time from a write's acknowledgement until another region applies it"

@@ -14,6 +14,8 @@ extension RunMeasurements {
             let times =
                 self.lost.map(\.winner?.time) + self.strandedWrites.map { Optional($0.returnedAt) }
             return self.timeWhenLossesExceed(number: allowed, among: times)
+        case .discarded:
+            return self.timeWhenLossesExceed(number: allowed, among: self.discarded.times)
         case .overwritten:
             return self.timeWhenLossesExceed(number: allowed, among: self.lost.map(\.winner?.time))
         case .unavailable, .degraded:

@@ -15,6 +15,7 @@ public struct RunMeasurements: Sendable {
     /// The time of the last heal: nil while a fault is active, or the span's start without faults.
     public let healedAt: HistoryTime?
     public let lost: [LostWrite]
+    let discarded: DiscardedVersions
     /// The regions that lost all their disks or never come back, and when.
     public let wipes: [RegionWipe]
     public let observation: ExperimentRunMetadata
@@ -108,6 +109,7 @@ public struct RunMeasurements: Sendable {
         self.strandedWrites = (left?.writes ?? []).filter { write in
             write.returnedAt >= since && !(write.write.map(counted.contains) ?? false)
         }
+        self.discarded = DiscardedVersions(losses, stranded: self.strandedWrites, since: since)
         self.strandedCaveat = left?.inconclusiveReason
         self.unattributedLosses = losses.unattributed.count { $0 >= since }
         self.conflicts = history.conflicts(since: since).filter { !$0.isSkew }
@@ -208,6 +210,7 @@ public struct RunMeasurements: Sendable {
         case .converged: return self.convergenceTime()
         case .partialVisibility: return self.maxPartialTransactionTime()
         case .lost: return self.allLosses
+        case .discarded: return self.discarded.reading(lost: self.allLosses)
         case .overwritten:
             return self.lostWriteCountMetric(count: self.lost.count { $0.winner != nil })
         case .conflicts: return self.writeCountMetric(count: self.conflicts.count)

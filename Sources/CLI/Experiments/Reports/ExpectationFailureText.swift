@@ -25,6 +25,8 @@ enum ExpectationFailureText {
             switch name {
             case "lost", "overwritten":
                 "\(measured) \(measured == "1" ? "write was" : "writes were") \(name)"
+            case "discarded":
+                "\(measured) \(measured == "1" ? "version was" : "versions were") discarded"
             case _ where name.hasSuffix("s") && Int(measured) != nil:
                 "the number of \(name) was \(measured)"
             default: "\(name) was \(measured)"

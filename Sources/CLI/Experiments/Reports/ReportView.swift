@@ -84,7 +84,10 @@ struct ReportView {
     }
 
     private static let main =
-        ["rpo", "rto", "unavailable", "degraded", "lost", "lag", "converged", "conflicts"]
+        [
+            "rpo", "rto", "unavailable", "degraded", "lost", "lag", "converged", "conflicts",
+            "discarded",
+        ]
         + ExperimentMetric.allCases.filter {
             $0.isTableMetric || $0.isCacheMetric || $0.isConsistencyMetric
         }.map(

@@ -35,7 +35,9 @@ struct RunImpactSummary {
 
     /// Such as `us-east-1 was down (silent) for 12.0 s, which cost 1.2 s without service and …`.
     private var summary: String? {
-        self.action.map { "\($0), which cost \(self.downtimeCost) and \(self.lossCost)." }
+        self.action.map {
+            "\($0), which cost \(self.downtimeCost) and \(self.lossCost)\(self.discardedCost)."
+        }
     }
 
     private var failbackNotes: [String] {
@@ -109,6 +111,15 @@ struct RunImpactSummary {
             + DisplayFormat.pluralize(Int(count), "lost write")
     }
 
+    /// The discarded versions in parentheses, if they outnumber the lost writes.
+    private var discardedCost: String {
+        let lost = self.measures.measureMetric(MetricSelector(.lost)).value ?? 0
+        let reading = self.measures.measureMetric(MetricSelector(.discarded))
+        guard let count = reading.value, count > lost else { return "" }
+        let versions = DisplayFormat.pluralize(Int(count), "discarded version")
+        return " (\(reading.caveat == nil ? "" : "at least ")\(versions))"
+    }
+
     /// Relates the one count of lost writes to the number of conflicts; nil if both are zero.
     private var lossSummary: String? {
         let count = { Int(self.measures.measureMetric(MetricSelector($0)).value ?? 0) }
@@ -118,7 +129,7 @@ struct RunImpactSummary {
             return conflicts == 0
                 ? nil
                 : "\(pairs) lost no acknowledged write: the losing versions were never "
-                    + "acknowledged, or had been replaced."
+                    + "acknowledged, or had been replaced\(self.discardedCost)."
         }
         let parts = [
             (overwritten, conflicts > 0 ? "overwritten in \(pairs)" : "overwritten"),
@@ -132,7 +143,12 @@ struct RunImpactSummary {
                 ? " When a version loses, the earlier updates that it was built on are lost too."
                 : " A conflict is a pair of concurrent versions; it loses no write if the losing "
                     + "version was replaced anyway, or lost to another version too."
+        let discarded =
+            count(.discarded) > lost
+            ? " \(count(.discarded)) versions were discarded: if the program reads an item and "
+                + "puts it back, each one is a lost update." : ""
         return "\(DisplayFormat.pluralize(lost, "acknowledged write")) lost: \(causes).\(relation)"
+            + discarded
     }
 
     // MARK: Tables

@@ -23,7 +23,7 @@ struct RunMetricList {
     private var entries: [Entry] {
         var entries: [Entry] = []
         for metric in ExperimentMetric.allCases
-        where !([.latency, .alarm] + Self.last).contains(metric) {
+        where !([.latency, .alarm, .discarded] + Self.last).contains(metric) {
             if metric.isConsistencyMetric, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = metric.isTableMetric || metric.isCacheMetric
@@ -49,8 +49,10 @@ struct RunMetricList {
             entries.append(Entry(subject: subject, scope: name))
         }
         entries += Self.last.flatMap(Self.entries(of:))
-        guard self.measures.observation.probe != nil else { return entries }
-        return entries + [Entry(subject: MetricSelector(.latency), scope: "p99 probe")]
+        if self.measures.observation.probe != nil {
+            entries.append(Entry(subject: MetricSelector(.latency), scope: "p99 probe"))
+        }
+        return entries + Self.entries(of: .discarded)
     }
 
     private static func entries(of metric: ExperimentMetric) -> [Entry] {

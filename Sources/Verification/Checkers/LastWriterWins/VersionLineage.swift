@@ -30,6 +30,10 @@ public struct LostWriteSummary: Sendable {
     ///
     /// They may have been acknowledged to a client.
     public var unattributed: [HistoryTime] = []
+    /// The lost writes, and the writes that a put or delete had replaced on a losing branch.
+    public var discarded: [LostWrite] = []
+    /// The creation times of discarded versions that match no recorded request.
+    public var unattributedDiscarded: [HistoryTime] = []
 }
 
 /// The permanent loss of everything that a region held.
@@ -161,26 +165,28 @@ struct VersionLineage {
 
     /// Returns the versions that are not ancestors of the survivor, in creation order.
     ///
-    /// The default survivor is the newest version that any region holds. Versions that a later
-    /// write on their own branch fully replaced are omitted. `replaces` returns whether a version
+    /// The default survivor is the newest version that any region holds. A version `isReplaced` if
+    /// a later write on its own branch fully replaced it. `replaces` returns whether a version
     /// fully replaces its base.
-    func lostVersions(
+    func discardedVersions(
         survivor timestamp: HistoryTimestamp?,
         replaces: (HistoryTimestamp) -> Bool
-    ) -> [(timestamp: HistoryTimestamp, winner: LostWrite.WinningWrite?)] {
-        var isGone = [Bool](repeating: false, count: self.versions.count)
+    ) -> [(timestamp: HistoryTimestamp, winner: LostWrite.WinningWrite?, isReplaced: Bool)] {
+        var isReplaced = [Bool](repeating: false, count: self.versions.count)
         // A version always comes after its base.
         for index in self.versions.indices.reversed() {
             guard let base = self.versions[index].base else { continue }
-            isGone[base] = isGone[base] || isGone[index] || replaces(self.versions[index].timestamp)
+            isReplaced[base] =
+                isReplaced[base] || isReplaced[index] || replaces(self.versions[index].timestamp)
         }
+        var survives = [Bool](repeating: false, count: self.versions.count)
         var next = timestamp.flatMap { self.byTimestamp[$0] } ?? self.survivor
         while let current = next {
-            isGone[current] = true
+            survives[current] = true
             next = self.versions[current].base
         }
-        return self.versions.indices.filter { !isGone[$0] }.map {
-            (self.versions[$0].timestamp, self.versions[$0].winner)
+        return self.versions.indices.filter { !survives[$0] }.map {
+            (self.versions[$0].timestamp, self.versions[$0].winner, isReplaced[$0])
         }
     }
 }
@@ -206,7 +212,7 @@ extension HistoryIndex {
                 let kind = makers[timestamp].map { self.operationAtRow($0).kind }
                 return kind == .put || kind == .delete
             }
-            var lost = lineage.lostVersions(
+            var discarded = lineage.discardedVersions(
                 survivor: finals.compactMap(\.timestamp).max(),
                 replaces: replaces
             )
@@ -216,27 +222,32 @@ extension HistoryIndex {
                     .max()
                 guard let newest = held ?? lineage.newestTimestamp(in: regions) else { continue }
                 let gone = Set(
-                    lineage.lostVersions(survivor: newest, replaces: replaces).map(\.timestamp)
+                    lineage.discardedVersions(survivor: newest, replaces: replaces).map(\.timestamp)
                 )
-                lost.removeAll { !gone.contains($0.timestamp) }
+                discarded.removeAll { !gone.contains($0.timestamp) }
             }
+            let unknown = discarded.filter { makers[$0.timestamp] == nil }
             found.unattributed += self.unexplainedVersionTimes(
-                of: lost.map(\.timestamp).filter { makers[$0] == nil },
+                of: unknown.filter { !$0.isReplaced }.map(\.timestamp),
                 key: key
             )
-            for version in lost {
+            found.unattributedDiscarded += self.unexplainedVersionTimes(
+                of: unknown.map(\.timestamp),
+                key: key
+            )
+            for version in discarded {
                 guard let row = makers[version.timestamp] else { continue }
                 let operation = self.operationAtRow(row)
                 guard let write = operation.write, !operation.isUnacknowledged else { continue }
-                found.writes.append(
-                    LostWrite(
-                        key: self.replicaApplyRecord(at: first).key,
-                        write: write,
-                        region: operation.region,
-                        acknowledgedAt: operation.returnedAt,
-                        winner: version.winner
-                    )
+                let loss = LostWrite(
+                    key: self.replicaApplyRecord(at: first).key,
+                    write: write,
+                    region: operation.region,
+                    acknowledgedAt: operation.returnedAt,
+                    winner: version.winner
                 )
+                found.discarded.append(loss)
+                if !version.isReplaced { found.writes.append(loss) }
             }
         }
         found.writes.sort { ($0.acknowledgedAt, $0.write) < ($1.acknowledgedAt, $1.write) }
