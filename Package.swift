@@ -321,7 +321,10 @@ let verification = folder(
             ]
         ),
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
-        tests("ExperimentMetricsTests", ["Checkers", "ExperimentMetrics", "History"]),
+        tests(
+            "ExperimentMetricsTests",
+            ["Checkers", "ExperimentMetrics", "History", "Primitives"]
+        ),
         tests("HistoryTests", ["History", "Primitives"]),
         tests("SimulationTests", ["History", "JSON", "Primitives", "Simulation"]),
     ]

@@ -174,6 +174,8 @@ public struct SupervisorCommands {
         let causes = ConflictCauseAnalysis(reply.value)
         var json = reply.json.addingMembers(LostWriteCauseView.encodeCauses(causes.causes))
         json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))
+        json["discarded"] = causes.discarded.map { .integer($0.count) } ?? .null
+        json["isDiscardedExact"] = .bool(causes.discarded?.isExact ?? false)
         json["notes"] = .array(causes.notes.map(JSONValue.string))
         let view = ConflictView(style: self.console.style)
         let text = view.renderList(

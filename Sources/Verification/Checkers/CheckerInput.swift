@@ -91,6 +91,8 @@ public struct CheckerInput: Sendable {
     /// The recorded reason why the history ends without final states.
     private(set) var missingFinalsReason: String?
     public var pageCount: Int { self.pages.pages.count }
+    /// The Query and Scan requests.
+    public var pageRequests: [PageRequest] { self.pages.pages.map(\.request) }
     /// The time of the first event, which reported times are relative to.
     public private(set) var startsAt: HistoryTime = 0
     /// Whether items may have existed before recording began.

@@ -31,6 +31,13 @@ struct LostWriteExplainer {
         for record in self.history.evidence.applied where record.region != record.timestamp.region {
             replicated.insert(names.tableNumber(of: record.key))
         }
+        var firstQueries: [UInt32: [RegionRank: HistoryTime]] = [:]
+        for query in self.history.evidence.pageRequests {
+            firstQueries[query.table.number, default: [:]].merge(
+                [query.region: query.time],
+                uniquingKeysWith: min
+            )
+        }
         return (0..<self.history.keyCount).flatMap {
             number -> [(key: InternedKey, loss: ExplainedWriteLoss)] in
             let key = InternedKey(UInt32(number))
@@ -46,10 +53,20 @@ struct LostWriteExplainer {
             let writes = self.acknowledgedWrites(of: number, lost: lostByKey[key] ?? [])
             let raced = mayRace ? self.findConditionRaces(writes) : []
             let byRegion = Dictionary(grouping: writes, by: \.timestamp.region)
+            let harmless = self.findHarmlessVersions(
+                of: number,
+                among: writes,
+                firstQueries: firstQueries[names.tableNumber(of: key)] ?? [:]
+            )
             return writes.compactMap { write in
                 let kind =
                     raced.contains(write.timestamp)
-                    ? .condition : self.classifyLoss(of: write, writesByRegion: byRegion)
+                    ? .condition
+                    : self.classifyLoss(
+                        of: write,
+                        writesByRegion: byRegion,
+                        isHarmless: harmless.contains(write.timestamp)
+                    )
                 guard let kind, write.operation.returnedAt >= since else { return nil }
                 var loss = ExplainedWriteLoss(
                     table: names.displayName(tableOf: key),
@@ -102,12 +119,13 @@ struct LostWriteExplainer {
 
     private func classifyLoss(
         of write: AcknowledgedWrite,
-        writesByRegion byRegion: [RegionRank: [AcknowledgedWrite]]
+        writesByRegion byRegion: [RegionRank: [AcknowledgedWrite]],
+        isHarmless: Bool
     ) -> WriteLossReason.Kind? {
         guard let loss = write.loss else { return nil }
         guard let winner = loss.winner else { return .vanished }
         let isDelete = write.operation.kind == .delete
-        // The loss is harmless if the winner's next write, or that write's base, did the same.
+        // The result is equal if the winner's next write, or that write's base, did the same.
         let others = byRegion[winner.region] ?? []
         let next = others.partitionPoint { $0.timestamp <= write.timestamp }
         if next < others.count {
@@ -117,12 +135,13 @@ struct LostWriteExplainer {
             let isBase = base < others.count && others[base].timestamp == others[next].base
             let twins = [others[next]] + (isBase ? [others[base]] : [])
             if isDelete, twins.contains(where: { $0.operation.kind == .delete }) {
-                return .bothDeleted
+                return isHarmless ? .bothDeleted : .sameResult
             }
             if let digest = write.request?.digest,
                 let twin = twins.first(where: { $0.request?.digest == digest })
             {
-                return write.followsRead && twin.followsRead ? .sameValueAfterRead : .sameValue
+                if write.followsRead, twin.followsRead { return .sameValueAfterRead }
+                return isHarmless ? .sameValue : .sameResult
             }
         }
         switch write.request?.effect {
@@ -130,6 +149,34 @@ struct LostWriteExplainer {
         case .append: return .append
         case nil: return isDelete ? .delete : write.operation.kind == .put ? .put : .update
         }
+    }
+
+    /// Returns the versions whose conflicts are known to be harmless.
+    ///
+    /// All versions since the regions last agreed must come from equal, unconditional requests, and
+    /// at most one region may have read the item first. `firstQueries` has each region's first
+    /// Query or Scan of the table, which can reveal an item or its absence.
+    private func findHarmlessVersions(
+        of key: Int,
+        among writes: [AcknowledgedWrite],
+        firstQueries: [RegionRank: HistoryTime]
+    ) -> Set<HistoryTimestamp> {
+        let byTimestamp = Dictionary(uniqueKeysWithValues: writes.map { ($0.timestamp, $0) })
+        let groups = self.history.divergentVersions(of: key).filter { versions in
+            let known = versions.compactMap { byTimestamp[$0] }
+            guard known.count == versions.count,
+                known.allSatisfy({ self.conditionExpression(of: $0) == nil })
+            else { return false }
+            let readers = known.filter {
+                $0.followsRead
+                    || firstQueries[$0.operation.region, default: .max] < $0.operation.invokedAt
+            }
+            guard Set(readers.map(\.timestamp.region)).count < 2 else { return false }
+            let digests = Set(known.map(\.request?.digest))
+            return known.allSatisfy { $0.operation.kind == .delete }
+                || (digests.count == 1 && !digests.contains(nil))
+        }
+        return Set(groups.joined())
     }
 
     // MARK: Conditions
@@ -204,11 +251,13 @@ extension ExperimentRunLog {
     /// Replaces entries of the conflict ledger by the recorded losses of their tables.
     ///
     /// One entry can stand for many lost writes, such as a series of increments. An entry whose
-    /// losing write is not in the history is returned in `unmatched`.
+    /// losing write is not in the history is returned in `unmatched`. `discarded` counts the versions
+    /// that conflicts discarded in those tables.
     public func explainConflicts(
         _ conflicts: [ExplainedWriteLoss],
         names: HistoryStringTable
-    ) -> (recorded: [ExplainedWriteLoss], unmatched: [ExplainedWriteLoss]) {
+    ) -> (recorded: [ExplainedWriteLoss], unmatched: [ExplainedWriteLoss], discarded: MetricReading)
+    {
         let history = HistoryIndex(self.evidence, names)
         // The ledger orders key attributes by name, and a history by role.
         let parts = { (key: String) in key.split(separator: "|").sorted() }
@@ -236,8 +285,9 @@ extension ExperimentRunLog {
             matched.formUnion(found)
             (examples[key], tables[history.names.tableNumber(of: key)]) = (conflicts[first], table)
         }
+        let losses = history.findLostWrites()
         // A write without a winner is still being replicated.
-        let lost = history.findLostWrites().writes.filter { $0.winner != nil }
+        let lost = losses.writes.filter { $0.winner != nil }
         let recorded = LostWriteExplainer(history: history, requests: self.requests).explainLosses(
             lost
         )
@@ -247,6 +297,14 @@ extension ExperimentRunLog {
             (loss.table, loss.conflict) = (table, examples[key]?.conflict)
             return loss
         }
-        return (recorded, conflicts.indices.filter { !matched.contains($0) }.map { conflicts[$0] })
+        let unmatched = conflicts.indices.filter { !matched.contains($0) }.map { conflicts[$0] }
+        let count = losses.discarded.count {
+            $0.winner != nil && tables[history.names.tableNumber(of: $0.key)] != nil
+        }
+        let discarded: MetricReading =
+            unmatched.isEmpty && losses.unattributedDiscarded.isEmpty
+            ? .known(UInt64(count))
+            : .atLeast(UInt64(count), "some versions match no recorded request")
+        return (recorded, unmatched, discarded)
     }
 }

@@ -31,6 +31,10 @@ public struct WriteLossReason: Hashable, Sendable {
         case equalItems = "equal-items"
         /// Both regions read the item first, and each may have added to the value that it read.
         case sameValueAfterRead = "same-value-after-read"
+        /// Both versions are deletions, but the requests and the earlier versions are unknown.
+        case equalDeletes = "equal-deletes"
+        /// Both regions made the same write, but the concurrent writes were not all equal and blind.
+        case sameResult = "same-result"
         case sameValue = "same-value"
         case bothDeleted = "both-deleted"
 
@@ -42,7 +46,7 @@ public struct WriteLossReason: Hashable, Sendable {
             switch self {
             case .condition, .increment, .append, .vanished: 0
             case .update, .put, .delete, .write, .writeToDelete: 1
-            case .equalItems, .sameValueAfterRead: 2
+            case .equalItems, .equalDeletes, .sameValueAfterRead, .sameResult: 2
             case .sameValue, .bothDeleted: 3
             }
         }
@@ -121,8 +125,13 @@ public struct WriteLossCause: Sendable {
             return self.describeLosses(noun: "write") + " that differed in "
                 + names.joined(separator: ", ")
         case .equalItems:
-            return "both regions wrote equal items \(times), which is harmless unless the writes "
-                + "were increments or conditional"
+            return "both regions wrote equal items \(times), which can hide lost increments or a "
+                + "lock that both held"
+        case .equalDeletes:
+            return "both regions deleted the item \(times), which can hide a lock that both held"
+        case .sameResult:
+            return "both regions made the same write \(times), but with conditions, reads or other "
+                + "writes that may have conflicted"
         case .sameValueAfterRead:
             return "both regions read the item and wrote the same value \(times), which is a lost "
                 + "update if the value depends on the read"

@@ -179,9 +179,10 @@ private struct Partition {
             entry.conflict = conflict
             return entry
         }
-        let (recorded, unmatched) = log.explainConflicts(entries, names: history.names)
+        let (recorded, unmatched, discarded) = log.explainConflicts(entries, names: history.names)
         #expect(recorded.map(\.reason.kind) == [.increment, .increment])
         #expect(recorded.map { $0.conflict?.id } == ["c2", "c2"])
+        #expect(discarded.value == 2 && discarded.caveat != nil)
         #expect(unmatched.map { $0.conflict?.id } == ["c1"])
     }
 }

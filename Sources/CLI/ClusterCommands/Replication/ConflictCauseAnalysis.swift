@@ -16,6 +16,8 @@ struct ConflictCauseAnalysis {
     let causes: [WriteLossCause]
     /// Explains what the causes leave out.
     private(set) var notes: [String] = []
+    /// The number of acknowledged versions that conflicts discarded; nil without a recording.
+    private(set) var discarded: (count: Int, isExact: Bool)?
 
     init(_ report: SupervisorAPI.WriteConflictList) {
         var losses = report.conflicts.map(Self.classifyLostWrite)
@@ -24,10 +26,15 @@ struct ConflictCauseAnalysis {
                 "grouped from the latest \(losses.count) conflicts; --limit includes more"
             )
         }
+        let isComplete = report.total == losses.count && report.silent.isEmpty && !report.forgotten
+        if isComplete, losses.isEmpty, report.recording != nil { self.discarded = (0, true) }
         if let path = report.recording, !losses.isEmpty {
             do throws(ClusterError) {
                 let (log, names) = try Self.readRecording(HistoryRecordingFiles(clients: path))
-                let (recorded, unmatched) = log.explainConflicts(losses, names: names)
+                let (recorded, unmatched, discarded) = log.explainConflicts(losses, names: names)
+                self.discarded = discarded.value.map {
+                    (Int($0), isComplete && discarded.caveat == nil)
+                }
                 losses = recorded + unmatched
                 if !unmatched.isEmpty {
                     self.notes.append(
@@ -50,7 +57,7 @@ struct ConflictCauseAnalysis {
     {
         let kind: WriteLossReason.Kind =
             switch (conflict.loser.kind, conflict.winner.kind) {
-            case ("delete", "delete"): .bothDeleted
+            case ("delete", "delete"): .equalDeletes
             case ("delete", _): .delete
             case (_, "delete"): .writeToDelete
             default: conflict.hasEqualItems ? .equalItems : .write

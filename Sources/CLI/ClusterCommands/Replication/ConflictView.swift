@@ -64,6 +64,10 @@ public struct ConflictView {
             indent: 0,
             style: self.style
         )
+        if let (count, isExact) = causes.discarded, count > 0 {
+            text += "conflicts discarded " + (isExact ? "" : "at least ")
+            text += DisplayFormat.pluralize(count, "acknowledged version") + "\n"
+        }
         text += causes.notes.map {
             self.style.dim(TextEscaper.escapeForTerminal($0, max: 500)) + "\n"
         }.joined()
