@@ -57,6 +57,18 @@ def write_shop(client, region):
     )
 
 
+def write_work(client, region):
+    """Holds a lock, and counts by reading and putting."""
+    client.put_item(
+        TableName="work", Item=key("lock"), ConditionExpression="attribute_not_exists(pk)"
+    )
+    client.delete_item(TableName="work", Key=key("lock"))
+    for _ in range(43 if region == US else 1):
+        item = client.get_item(TableName="work", Key=key("count"), ConsistentRead=True).get("Item")
+        count = int(item["n"]["N"]) + 1 if item else 1
+        client.put_item(TableName="work", Item=key("count") | {"n": {"N": str(count)}})
+
+
 def write_misc(client, region):
     """Other ways to write, on a table with a binary and a numeric key."""
 
@@ -97,6 +109,7 @@ def cluster():
     )
     try:
         cluster.create_table("shop", regions=[EU])
+        cluster.create_table("work", regions=[EU])
         cluster.client(US).create_table(
             TableName="misc",
             BillingMode="PAY_PER_REQUEST",
@@ -116,8 +129,9 @@ def cluster():
         for region in (US, EU):
             write_shop(cluster.client(region), region)
             write_misc(cluster.client(region), region)
+            write_work(cluster.client(region), region)
         cluster.heal()
-        for table in ("shop", "misc"):
+        for table in ("shop", "misc", "work"):
             cluster.converged(table)
         yield cluster
     finally:
@@ -154,7 +168,7 @@ def test_conflicts_are_grouped_by_cause(cluster):
     stock = report["causes"][0]
     assert (stock["updateExpression"], stock["items"]) == ("ADD qty :n", 2)
     assert cluster.json("conflicts", stock["example"])["key"]["pk"]["S"].startswith("stock#")
-    assert conflicts(cluster)["total"] == report["total"] + 7
+    assert conflicts(cluster)["total"] == report["total"] + 9
     missing = cluster.atoll("conflicts", "--table", "other")
     assert "no write to other " in missing.stdout and "there is no table other" in missing.stderr
 
@@ -198,8 +212,18 @@ def test_reports_have_the_same_causes(cluster):
     assert CAUSES[0][1] in cluster.atoll(*command, check=False).stdout
 
 
+def test_replaced_versions_count_as_discarded(cluster):
+    report = conflicts(cluster, "--table", "work")
+    assert (report["total"], report["discarded"], report["isDiscardedExact"]) == (2, 43 + 2, True)
+    assert [cause["kind"] for cause in report["causes"]] == ["condition", "put", "delete"]
+    count = conflicts(cluster)["discarded"]
+    printed = cluster.atoll("report", "--since", "1h", "--expect", "discarded = 0", check=False)
+    assert f"{count} versions were discarded (expected 0)" in printed.stdout
+    assert f"{count - 43} lost writes ({count} discarded versions)" in printed.stdout
+
+
 def test_without_a_recording_no_expression_is_claimed(cluster):
-    """Restarts the cluster, whose ledger outlasts the recording; it must be the last test."""
+    """Restarts the cluster, whose ledger outlasts the recording; no later test may use it."""
     cluster.stop()
     cluster.options = ()
     cluster.start()
@@ -213,4 +237,29 @@ def test_without_a_recording_no_expression_is_claimed(cluster):
     assert ("loss", "email#*: lost 3 writes that differed in owner") in texts(report)
     assert not any(cause["operation"] or cause["conditionExpression"] for cause in report["causes"])
     printed = cluster.atoll("conflicts").stdout
+    assert report["discarded"] is None and "harmless" not in printed
     assert "--record" in printed and not set("\x1b\u009b\u202e") & set(printed)
+
+
+def test_the_total_survives_a_split_and_a_restart():
+    text = regions_text(US, EU, time="x100000", **{"partitions-per-table": 1})
+    cluster = Cluster(text=text)
+    try:
+        cluster.create_table("shop", regions=[EU])
+        cluster.fault("pause-replication", US)
+        for region in (US, EU):
+            for number in range(5):
+                cluster.client(region).put_item(TableName="shop", Item=key(f"k{number}"))
+        cluster.heal()
+        cluster.converged("shop")
+        assert conflicts(cluster)["total"] == 5
+        for region in (US, EU):
+            cluster.atoll("partition", "split", "shop", "--partition", 1, "--region", region)
+        wait_until(lambda: not conflicts(cluster)["conflicts"], what="the end of the retention")
+        cluster.stop()
+        cluster.start()
+        report = conflicts(cluster)
+        assert (report["total"], report["available"], report["forgotten"]) == (5, 0, True)
+        assert "5 conflicts in total, 5 without details" in cluster.atoll("conflicts").stdout
+    finally:
+        cluster.close()

@@ -70,7 +70,7 @@ extension NodeHost {
             $0.status != .deleting && $0.region != table.strong?.witness
         }
         return .init {
-            $0.name = table.name
+            ($0.name, $0.id) = (table.name, table.id.number)
             $0.partitions = table.partitions.map(\.id.number)
             $0.cuts = table.partitions.dropFirst().map { Self.formatBoundaryAsHex($0.range.start) }
             $0.retired = table.retired.map { retired in

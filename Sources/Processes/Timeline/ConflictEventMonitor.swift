@@ -15,6 +15,8 @@ import Telemetry
     private var counted: UInt64?
     /// The number of the newest reported conflict.
     private var lastReported = 0
+    /// The total after the last read, which includes conflicts whose details were dropped.
+    private var total = 0
     /// New events that no sample has counted yet, each with its wall-clock time in nanoseconds.
     private var pending: [(event: TimelineEvent, decidedAt: UInt64)] = []
     private var isReading = false
@@ -38,29 +40,31 @@ import Telemetry
         let now = LocalTimeFormat.now
         let events = self.pending.map { ($0.event, (now - min(now, $0.decidedAt)) / 1_000) }
         self.pending = []
-        return (events, self.counted.map { _ in UInt64(self.lastReported) })
+        return (events, self.counted.map { _ in UInt64(self.total) })
     }
 
     /// Starts reading the ledgers if the nodes' count of their entries has changed.
-    func fetchConflictsIfChanged(count counted: UInt64) {
-        let begun = self.loop.now
+    func fetchConflictsIfChanged(_ summary: ClusterReplicationSummary) {
+        self.collector.recordLogLengths(summary)
+        let (begun, counted) = (self.loop.now, summary.conflictsCounted)
         guard counted != self.counted, !self.isReading, begun >= self.nextReadAt else { return }
         self.isReading = true
         MainLoop.startTask {
-            let conflicts = await self.collector.latestConflicts(max: Self.eventsPerReadMax)
-                .conflicts
-            let highest = self.collector.highestNumber
-            self.queueEvents(conflicts, upTo: highest)
+            let list = await self.collector.latestConflicts(max: Self.eventsPerReadMax)
+            let total = self.collector.cumulativeTotal
             // If the ledgers became unreadable meanwhile, the next poll tries again.
-            if self.lastReported >= highest || counted == 0 { self.counted = counted }
+            if !list.conflicts.isEmpty || total <= self.total || counted == 0 {
+                self.queueEvents(list.conflicts, count: total - self.total)
+                (self.counted, self.total) = (counted, max(self.total, total))
+            }
             self.nextReadAt = self.loop.now + Self.share * (self.loop.now - begun)
             self.isReading = false
         }
     }
 
-    /// Queues events whose counts add up to the conflicts numbered since the last reading.
-    private func queueEvents(_ conflicts: [SupervisorAPI.WriteConflictInfo], upTo highest: Int) {
-        guard highest > self.lastReported, let newest = conflicts.first else { return }
+    /// Queues events whose counts add up to the `count` of conflicts since the last reading.
+    private func queueEvents(_ conflicts: [SupervisorAPI.WriteConflictInfo], count: Int) {
+        guard count > 0, let newest = conflicts.first else { return }
         let number = { (conflict: SupervisorAPI.WriteConflictInfo) in
             Int(conflict.id.dropFirst()) ?? 0
         }
@@ -69,12 +73,13 @@ import Telemetry
         }
         // Conflicts from a ledger that was read late can all be older than the latest ones.
         if new.isEmpty { new = [newest] }
+        new = new.suffix(count)
         for (index, conflict) in new.enumerated() {
             var event = self.makeEvent(for: conflict)
-            if index == 0 { event.count += UInt64(max(0, highest - self.lastReported - new.count)) }
+            if index == 0 { event.count += UInt64(count - new.count) }
             self.pending.append((event, conflict.decidedAtNs))
         }
-        self.lastReported = highest
+        self.lastReported = max(self.lastReported, self.collector.highestNumber)
     }
 
     private func makeEvent(for conflict: SupervisorAPI.WriteConflictInfo) -> TimelineEvent {

@@ -163,7 +163,7 @@ import Telemetry
         point.route = route?.timelineMetrics(for: self.recording.regions.map(\.name))
         self.publishSample(point, now: now)
         for event in triggers.events { self.addEvent(event, at: point.at) }
-        self.conflicts.fetchConflictsIfChanged(count: self.changes.summary.conflictsCounted)
+        self.conflicts.fetchConflictsIfChanged(self.changes.summary)
         if self.experimentSlot.isAbandoned(now: now) {
             self.publishExperiment(self.experimentSlot.abandonedProgress)
         }

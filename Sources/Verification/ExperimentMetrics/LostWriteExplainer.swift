@@ -251,8 +251,8 @@ extension ExperimentRunLog {
     /// Replaces entries of the conflict ledger by the recorded losses of their tables.
     ///
     /// One entry can stand for many lost writes, such as a series of increments. An entry whose
-    /// losing write is not in the history is returned in `unmatched`. `discarded` counts the versions
-    /// that conflicts discarded in those tables.
+    /// losing write is not in the history is returned in `unmatched`. `discarded` counts the
+    /// versions that conflicts discarded in those tables.
     public func explainConflicts(
         _ conflicts: [ExplainedWriteLoss],
         names: HistoryStringTable

@@ -33,7 +33,7 @@ public struct WriteLossReason: Hashable, Sendable {
         case sameValueAfterRead = "same-value-after-read"
         /// Both versions are deletions, but the requests and the earlier versions are unknown.
         case equalDeletes = "equal-deletes"
-        /// Both regions made the same write, but the concurrent writes were not all equal and blind.
+        /// Both regions made the same write, but not all concurrent writes were equal and blind.
         case sameResult = "same-result"
         case sameValue = "same-value"
         case bothDeleted = "both-deleted"

@@ -8,7 +8,7 @@ import Testing
 import Topology
 
 /// An entry of a ledger: a write of "us" that lost to one of "eu".
-private func conflict(
+func conflict(
     _ number: Int,
     key: String,
     at: Int,
@@ -69,7 +69,7 @@ private func conflict(
             ]
         )
         let text = index.text
-        #expect(text.split(separator: "\n").count == 3, "the next number and two writes")
+        #expect(text.split(separator: "\n").count == 5, "two writes, a total and two headers")
         var again = ConflictIndex(text: text)
         again.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
         _ = again.assignConflictIDs { _, _ in true }
@@ -86,7 +86,7 @@ private func conflict(
         #expect(index.conflict(withID: 2)?.positions == [self.us: 2])
     }
 
-    @Test("numbers of a former process go once all ledgers were read, and are not given again")
+    @Test("the numbers of a former process are not given again")
     func formerNumbers() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
@@ -95,7 +95,6 @@ private func conflict(
         again.append([conflict(2, key: "y", at: 2), conflict(3, key: "z", at: 3)], of: self.us)
         _ = again.assignConflictIDs { _, _ in true }
         #expect(again.dropOrphanedConflictIDs() && !again.dropOrphanedConflictIDs())
-        #expect(again.text.split(separator: "\n").count == 3, "the next number and two conflicts")
         #expect(again.latestConflicts().entries.map(\.number) == [3, 2])
     }
 
@@ -122,7 +121,15 @@ private func conflict(
         _ = index.assignConflictIDs { _, _ in true }
         #expect((50_000...150_000).contains(index.bytes))
         _ = index.assignConflictIDs { _, number in number > 990 }
-        #expect(index.bytes < 2_000)
+        #expect(index.bytes < 30_000)
+    }
+
+    @Test func droppedConflictsHaveALimit() {
+        let limit = ConflictIndex.droppedNumbersMax
+        let lines = (1...limit + 10).map { "\($0) \($0)\n" }.joined()
+        var index = ConflictIndex(text: "1\ncounted\n" + lines)
+        _ = index.dropOrphanedConflictIDs()
+        #expect(index.text.utf8.count { $0 == UInt8(ascii: "\n") } == limit + 2)
     }
 
     @Test("what no ledger keeps is forgotten, and its number is not given again")

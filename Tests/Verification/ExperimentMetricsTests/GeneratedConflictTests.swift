@@ -112,7 +112,7 @@ private struct ReplicatedItems {
         var log = ExperimentRunLog(host: .gateway)
         for event in self.history.events { try log.addEvent(event, names: self.history.names) }
         var metadata = ExperimentRunMetadata()
-        metadata.lostRegions = .init(lostRegions)
+        metadata.lostRegions = lostRegions
         return RunMeasurements(log, self.history.names, observation: metadata)
     }
 }

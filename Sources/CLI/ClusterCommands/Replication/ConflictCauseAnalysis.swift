@@ -21,7 +21,7 @@ struct ConflictCauseAnalysis {
 
     init(_ report: SupervisorAPI.WriteConflictList) {
         var losses = report.conflicts.map(Self.classifyLostWrite)
-        if report.total > losses.count {
+        if report.available ?? report.total > losses.count {
             self.notes.append(
                 "grouped from the latest \(losses.count) conflicts; --limit includes more"
             )

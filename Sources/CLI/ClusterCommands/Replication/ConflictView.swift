@@ -19,8 +19,9 @@ public struct ConflictView {
     ) -> String {
         let conflicts = report.conflicts.prefix(limit)
         let name = name.map { TextEscaper.escapeForTerminal($0, max: 255) }
-        let total = report.total
+        let total = report.available ?? report.total
         guard total > 0 else {
+            guard report.total == 0 else { return self.renderCaveats(report) }
             let isSure = report.silent.isEmpty
             return "no write " + (name.map { "to \($0) " } ?? "")
                 + (isSure ? "has" : "is known to have")
@@ -77,8 +78,15 @@ public struct ConflictView {
     /// Explains why the list may be incomplete.
     private func renderCaveats(_ report: SupervisorAPI.WriteConflictList) -> String {
         var text = ""
+        let unlisted = report.total - (report.available ?? report.total)
+        if unlisted > 0 {
+            text += report.isTotalEstimated == true ? "about " : ""
+            text += "\(DisplayFormat.pluralize(report.total, "conflict")) in total, "
+            text += "\(unlisted) without details\n"
+        }
         if report.forgotten {
-            text += "older conflicts were discarded: each partition keeps its latest 16,384\n"
+            text += "older details were dropped: a partition keeps its latest 16,384 conflicts, "
+            text += "until stream-retention after it splits or merges\n"
         }
         let silent = report.silent
         if !silent.isEmpty {

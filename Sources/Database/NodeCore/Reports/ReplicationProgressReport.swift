@@ -16,6 +16,7 @@ public struct ReplicationProgressReport: Equatable, Sendable {
     /// A table as this node's copy of the catalog has it.
     public struct Table: Equatable, Sendable {
         public var name: String
+        public var id: TableID
         /// The serving partitions, in key order.
         public var partitions: [PlacedPartition]
         public var retired: [RetiredPartition]
@@ -108,6 +109,7 @@ extension NodeReporter {
             tables: self.context.catalog.visibleTables.map { table in
                 .init(
                     name: table.name,
+                    id: table.id,
                     partitions: self.context.catalog.partitions(of: table.id),
                     retired: self.context.catalog.lineage.retired.filter { $0.table == table.id },
                     replicas: table.global?.replicas ?? [],

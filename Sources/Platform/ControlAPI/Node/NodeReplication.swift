@@ -84,6 +84,8 @@ extension NodeAPI {
 
         public struct Table: ControlAPIMessage {
             public var name = ""
+            /// Distinguishes the table from earlier ones of its name; older nodes omit it.
+            @OmitIfNil public var id: UInt64?
             public var partitions: [UInt64] = []
             /// The start of each partition but the first, in hexadecimal.
             public var cuts: [String] = []

@@ -30,8 +30,13 @@ extension SupervisorAPI {
 
     public struct WriteConflictList: ControlAPIMessage {
         public var conflicts: [WriteConflictInfo] = []
+        /// The number of losing versions, including those that can no longer be listed.
         public var total = 0
-        /// Whether older conflicts were discarded.
+        /// The part of ``total`` that can be listed now.
+        @OmitIfNil public var available: Int?
+        /// Whether ``total`` is an estimate, because conflicts were dropped before they were read.
+        @OmitIfNil public var isTotalEstimated: Bool?
+        /// Whether the details of older conflicts were dropped.
         public var forgotten = false
         /// The regions whose conflict logs cannot all be read.
         public var silent: [String] = []

@@ -4,7 +4,8 @@ public import JSON
 
 /// Merges the conflict ledgers of all regions.
 ///
-/// It reads them incrementally and saves the conflict numbers, so that each conflict keeps one ID.
+/// It reads them incrementally and saves the conflict numbers, so that each conflict keeps one ID
+/// and counts once.
 @MainLoop public final class ConflictCollector {
     private let nodes: ConflictLogFetcher
     private let clocks: ClockSkewStore
@@ -15,6 +16,13 @@ public import JSON
     public private(set) var bytes = 0
     /// The number of the newest conflict after the last refresh.
     public private(set) var highestNumber = 0
+    /// The totals after the last refresh, as the file has them.
+    private var savedTotals = ConflictTotals()
+
+    /// The total after the last refresh, including tables that were deleted since the start.
+    public var cumulativeTotal: Int {
+        self.savedTotals.total(of: nil).count + self.savedTotals.ofDeletedTables
+    }
 
     public init(_ nodes: ConflictLogFetcher, _ clocks: ClockSkewStore, path: String) {
         self.nodes = nodes
@@ -44,7 +52,11 @@ public import JSON
         before cursor: (at: UInt64, number: Int)? = nil
     ) async -> SupervisorAPI.WriteConflictList {
         var reading = await self.refreshIndex()
-        let (entries, total) = reading.index.latestConflicts(max: limit, key: key, before: cursor) {
+        let (entries, available) = reading.index.latestConflicts(
+            max: limit,
+            key: key,
+            before: cursor
+        ) {
             reading.ledgers[$0] != nil && (table == nil || reading.index.tables[$0] == table)
         }
         var budget = ResponseBudget(bytes: Self.listBytesMax)
@@ -54,12 +66,17 @@ public import JSON
             let batch = Array(entries[start...].prefix(Self.batchSize))
             reports += budget.take(await self.fetchReports(of: batch, snapshot: &reading))
         }
+        // Single items have no totals.
+        let (total, isEstimated) = key == nil ? reading.index.totals.total(of: table) : (0, false)
+        // A region that cannot be read may still have the details.
+        let hasDropped = isEstimated || (total > available && reading.silent.isEmpty)
         return SupervisorAPI.WriteConflictList {
-            ($0.conflicts, $0.total) = (reports, total)
+            ($0.conflicts, $0.total) = (reports, max(total, available))
+            ($0.available, $0.isTotalEstimated) = (available, isEstimated)
             if budget.isExceeded, let last = reports.last {
                 $0.next = "\(last.decidedAtNs)\(last.id)"
             }
-            ($0.forgotten, $0.silent) = (reading.hasForgotten, reading.silent.sorted())
+            ($0.forgotten, $0.silent) = (hasDropped, reading.silent.sorted())
         }
     }
 
@@ -84,6 +101,11 @@ public import JSON
         )
     }
 
+    /// Records the lengths of the ledgers, in case one disappears before the next refresh.
+    public func recordLogLengths(_ summary: ClusterReplicationSummary) {
+        self.index?.totals.update(from: summary)
+    }
+
     // MARK: Reading
 
     /// The index after a refresh, and the leaders that can supply details.
@@ -92,7 +114,6 @@ public import JSON
         var ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader] = [:]
         /// The regions with a ledger that could not be read to its end.
         var silent: Set<String> = []
-        var hasForgotten = false
 
         mutating func markConflictLogUnreadable(_ ledger: ConflictIndex.ConflictLogID) {
             self.ledgers[ledger] = nil
@@ -111,6 +132,7 @@ public import JSON
         var unread: Set<ConflictIndex.ConflictLogID> = []
         var summary = await self.nodes.poll()
         for attempt in 1...Self.attemptsMax {
+            index.totals.update(from: summary)
             unread = await self.readConflictLogs(summary.ledgers, into: &index)
             if unread.isEmpty || attempt == Self.attemptsMax { break }
             summary = await self.nodes.poll()
@@ -118,15 +140,16 @@ public import JSON
         var isNew = index.assignConflictIDs(keeping: summary.isKept)
         let silent = Set(summary.regionsWithUnreadableLedgers + unread.map(\.region))
         if silent.isEmpty { isNew = index.dropOrphanedConflictIDs() || isNew }
-        if isNew { try? Files.write(Array(index.text.utf8), to: self.path) }
-        self.index = index
+        if isNew || index.totals != self.savedTotals {
+            try? Files.write(Array(index.text.utf8), to: self.path)
+        }
+        (self.index, self.savedTotals) = (index, index.totals)
         self.bytes = index.bytes
         self.highestNumber = index.highestNumber
         return ConflictIndexSnapshot(
             index: index,
             ledgers: summary.ledgers,
-            silent: silent,
-            hasForgotten: summary.hasForgottenConflicts
+            silent: silent
         )
     }
 
@@ -246,11 +269,6 @@ extension ClusterReplicationSummary {
                     }
                 }
         }.map(\.name)
-    }
-
-    /// Whether a ledger was full and dropped its oldest entries.
-    var hasForgottenConflicts: Bool {
-        self.ledgers.values.contains { $0.conflictsDiscarded > 0 }
     }
 
     /// A predicate for whether a ledger still has an entry; it returns true if that is unknown.

@@ -89,14 +89,22 @@ public struct ConflictIndex: Sendable {
     private var readPositions: [ConflictLogID: UInt64] = [:]
     /// The numbers that an earlier run assigned to conflicts that have not been read again yet.
     private var savedNumbers: [UInt64: Int] = [:]
+    /// The saved numbers from a release that kept no totals; their conflicts count when read again.
+    private var uncountedNumbers: [UInt64: Int] = [:]
+    /// The numbers of conflicts that no ledger keeps, so that a resent loser does not count twice.
+    private var droppedNumbers: [UInt64: Int] = [:]
     private var nextNumber = 1
+    var totals = ConflictTotals()
+
+    public static let droppedNumbersMax = 65_536
 
     public init() {}
 
     /// The index's memory use, which the ledgers' size limits bound.
     public var bytes: Int {
         self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<ResolvedConflict>.stride
-            + self.numbers.capacity * MemoryLayout<(UInt64, Int)>.stride
+            + (self.numbers.capacity + self.droppedNumbers.capacity)
+            * MemoryLayout<(UInt64, Int)>.stride
     }
 
     /// The highest number among the conflicts that the ledgers hold; 0 if they hold none.
@@ -111,6 +119,7 @@ public struct ConflictIndex: Sendable {
         for conflict in conflicts where conflict.number > self.readPosition(of: ledger) {
             (self.readPositions[ledger], self.tables[ledger]) = (conflict.number, conflict.table)
             self.decisions[ledger, default: []].append(ResolvedConflict(conflict))
+            self.totals.markRead(conflict.number, of: ledger, in: conflict.table)
         }
     }
 
@@ -120,12 +129,18 @@ public struct ConflictIndex: Sendable {
     public mutating func assignConflictIDs(keeping isKept: (ConflictLogID, UInt64) -> Bool) -> Bool
     {
         self.prune(keeping: isKept)
-        var new: [UInt64: UInt64] = [:]
-        for decision in self.decisions.values.joined() where self.numbers[decision.loser] == nil {
-            new[decision.loser] = min(new[decision.loser] ?? .max, decision.at)
+        var new: [UInt64: (at: UInt64, table: String)] = [:]
+        for (ledger, table) in self.tables {
+            for decision in self.decisions[ledger] ?? [] where self.numbers[decision.loser] == nil {
+                new[decision.loser] = (min(new[decision.loser]?.at ?? .max, decision.at), table)
+            }
         }
-        for (loser, _) in new.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) }) {
-            if let number = self.savedNumbers.removeValue(forKey: loser) {
+        for (loser, first) in new.sorted(by: { ($0.value.at, $0.key) < ($1.value.at, $1.key) }) {
+            let counted =
+                self.savedNumbers.removeValue(forKey: loser)
+                ?? self.droppedNumbers.removeValue(forKey: loser)
+            if counted == nil { self.totals.countLoser(in: first.table) }
+            if let number = counted ?? self.uncountedNumbers.removeValue(forKey: loser) {
                 self.numbers[loser] = number
             } else {
                 self.numbers[loser] = self.nextNumber
@@ -149,7 +164,16 @@ public struct ConflictIndex: Sendable {
         }
         guard hasForgotten else { return }
         let losers = Set(self.decisions.values.joined().lazy.map(\.loser))
+        self.addDroppedNumbers(self.numbers.filter { !losers.contains($0.key) })
         self.numbers = self.numbers.filter { losers.contains($0.key) }
+    }
+
+    private mutating func addDroppedNumbers(_ numbers: [UInt64: Int]) {
+        self.droppedNumbers.merge(numbers) { $1 }
+        let excess = self.droppedNumbers.count - Self.droppedNumbersMax
+        guard excess > 0 else { return }
+        let oldest = self.droppedNumbers.values.sorted()[excess]
+        self.droppedNumbers = self.droppedNumbers.filter { $0.value >= oldest }
     }
 
     // MARK: Entries
@@ -246,36 +270,50 @@ public struct ConflictIndex: Sendable {
         return losers.compactMap { entries[$0] }
     }
 
-    /// Drops the saved numbers of conflicts that no ledger has, and returns whether there were any.
+    /// Marks the saved conflicts that no ledger has as dropped, and returns whether there were any.
     ///
     /// Call it only after all ledgers have been read.
     public mutating func dropOrphanedConflictIDs() -> Bool {
-        let hadAny = !self.savedNumbers.isEmpty
-        self.savedNumbers = [:]
+        let hadAny = !self.savedNumbers.isEmpty || !self.uncountedNumbers.isEmpty
+        self.addDroppedNumbers(self.savedNumbers)
+        (self.savedNumbers, self.uncountedNumbers) = ([:], [:])
         return hadAny
     }
 
     // MARK: On disk
 
-    /// The file's contents: the next number, then one line per conflict.
+    /// The file's contents: the next number, one line per conflict, and the totals.
+    ///
+    /// The totals include only the conflicts after the line `counted`.
     public var text: String {
         var text = "\(self.nextNumber)\n"
-        for (loser, number) in [self.savedNumbers, self.numbers].joined() {
+        for (loser, number) in self.uncountedNumbers { text += "\(number) \(loser)\n" }
+        text += "counted\n"
+        for (loser, number) in [self.savedNumbers, self.droppedNumbers, self.numbers].joined() {
             text += "\(number) \(loser)\n"
         }
-        return text
+        return text + self.totals.text
     }
 
     /// Parses ``text``, skipping malformed lines.
     public init(text: String) {
         let lines = text.split(separator: "\n")
+        var (isCounted, greatest) = (false, 0)
         for line in lines.dropFirst() {
             let fields = line.split(separator: " ")
             guard fields.count == 2, let number = Int(fields[0]), let identity = UInt64(fields[1])
-            else { continue }
-            self.savedNumbers[identity] = number
+            else {
+                if line == "counted" { isCounted = true }
+                self.totals.load(fields)
+                continue
+            }
+            if isCounted {
+                self.savedNumbers[identity] = number
+            } else {
+                self.uncountedNumbers[identity] = number
+            }
+            greatest = max(greatest, number)
         }
-        let greatest = self.savedNumbers.values.max() ?? 0
         self.nextNumber = max(lines.first.flatMap { Int($0) } ?? 1, greatest + 1)
     }
 }

@@ -25,6 +25,8 @@ public struct NodeReplicationReport: Sendable {
         public var voters: [String] = []
         /// Whether this MRSC replica was denied for too long to recover.
         public var isLost = false
+        /// The ID of the table in its region; nil from an older node.
+        var id: UInt64?
 
         /// Returns the serving partitions that overlap a key range.
         public func partitions(overlapping span: HexKeyRange) -> ArraySlice<Partition> {
@@ -74,7 +76,7 @@ public struct NodeReplicationReport: Sendable {
         (self.node, self.receivedAt, self.report) = (node, receivedAt, report)
         self.report.tables = []
         for entry in report.tables {
-            var table = Table(voters: entry.voters ?? [], isLost: entry.lost == true)
+            var table = Table(voters: entry.voters ?? [], isLost: entry.lost == true, id: entry.id)
             table.serving = zip(entry.partitions, HexKeyRange.all.split(at: entry.cuts))
                 .map { Partition(id: $0, span: $1) }
             table.retired = entry.retired.map {

@@ -32,6 +32,9 @@ public struct RegionReplicationState: Sendable {
     /// The source of `tables`: whether that node responds, and its catalog version.
     private var tablesFrom: (present: Bool, version: UInt64)?
 
+    /// The catalog version of `tables`; nil until a node has reported.
+    var catalogVersion: UInt64? { self.tablesFrom?.version }
+
     init(name: String) { self.name = name }
 
     public mutating func merge(_ nodeReport: NodeReplicationReport, isResponding: Bool) {
