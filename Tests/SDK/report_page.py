@@ -21,13 +21,14 @@ DRAWN = """() => [...document.querySelectorAll(".plot")].every(
 
 class ReportPage(Page):
     def tiles(self, title):
-        """The lines of each tile with this title, without the title."""
-        tiles = self.tab.get_by_role("group", name=title, exact=True).all_inner_texts()
-        return [[line for line in text.splitlines()[1:] if line] for text in tiles]
+        """The lines of each tile with this title, without the title and the related metric."""
+        tiles = self.tab.get_by_role("group", name=title, exact=True).all()
+        return [tile.locator("> :not(.beside)").all_inner_texts() for tile in tiles]
 
     @property
     def summary(self):
-        return " ".join(self.tab.inner_text("#summary").split())
+        texts = self.tab.locator("#summary, #causes").all_inner_texts()
+        return " ".join(" ".join(texts).split())
 
     @property
     def open_sections(self):

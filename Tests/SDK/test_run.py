@@ -118,15 +118,16 @@ expect: [rto < 2s, rpo < 3s, rpo > 10, late < 3s]
         assert (value, result) == (rpo["measured"], "PASS rpo < 3s")
         assert writes.startswith(f"{figure(report, 'rpo', 'writes')} writes not yet replicated")
         assert "No acknowledged write was lost." in page.summary
-        assert page.open_sections == ["Expectations"]
+        assert page.open_sections == ["Timeline", "Causes of loss", "Expectations"]
         # Printing shows every section, and then restores the page.
         page.tab.evaluate("dispatchEvent(new Event('beforeprint'))")
         assert {"Timeline", "All metrics", "Steps"} < set(page.open_sections)
         page.tab.evaluate("dispatchEvent(new Event('afterprint'))")
-        assert page.open_sections == ["Expectations"]
+        assert page.open_sections == ["Timeline", "Causes of loss", "Expectations"]
         # The time of the first breach leads to the charts.
+        page.tab.locator("#timeline > summary").click()
         page.tab.locator("#expectations button").first.press("Enter")
-        assert page.open_sections == ["Expectations", "Timeline"]
+        assert page.open_sections == ["Timeline", "Causes of loss", "Expectations"]
         assert page.tab.locator(".tag:visible").count() == 1
         page.check_layout()
         page.check()
@@ -161,7 +162,7 @@ expect: [lost > 0, lag p99 < 5s, lag max < 5100ms]
 """, "--seeds", "1..3")
     lost = next(row for row in report["figures"] if row["name"] == "lost")
     with report_page(browser, place) as page:
-        assert (status, page.open_sections) == (0, [])
+        assert (status, page.open_sections) == (0, ["Timeline", "Causes of loss (seed 1)"])
         assert page.tiles("Lost writes")[0][:2] == [lost["text"], f"median; worst {lost['worst']}"]
         assert "Causes of loss (seed 1)" in page.summary
         assert f"lost {report['causes'][0]['count']} writes" in page.summary

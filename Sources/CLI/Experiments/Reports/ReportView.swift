@@ -40,8 +40,9 @@ struct ReportView {
 
     private var headline: String {
         let reason = self.json["reason"]?.string ?? ""
+        let warning = LossWarning.text(for: self.json).map { self.style.red("  ! " + $0) + "\n" }
         return VerdictLabel(json: self.json["verdict"]?.string).styledText(self.style)
-            + ": \(reason)\n"
+            + ": \(reason)\n" + (warning ?? "")
     }
 
     private var expectations: String {
@@ -84,10 +85,8 @@ struct ReportView {
     }
 
     private static let main =
-        [
-            "rpo", "rto", "unavailable", "degraded", "lost", "lag", "converged", "conflicts",
-            "discarded",
-        ]
+        ["rpo", "exposure", "rto", "unavailable", "degraded", "lost", "discarded"]
+        + ["lag", "converged", "conflicts"]
         + ExperimentMetric.allCases.filter {
             $0.isTableMetric || $0.isCacheMetric || $0.isConsistencyMetric
         }.map(
@@ -97,10 +96,10 @@ struct ReportView {
     /// The main metrics that no expectation covers.
     private var otherMetrics: String {
         let expected = self.json.arrayMember("expectations").compactMap { $0["figure"]?.string }
-        let rest = self.json.arrayMember("figures").filter { metric in
-            let name = metric["name"]?.string ?? ""
-            return Self.main.contains(name) && !expected.contains(name) && metric["value"] != .null
-                && metric["scope"]?.string != "writes"
+        let rest = Self.main.filter { !expected.contains($0) }.flatMap { name in
+            self.json.arrayMember("figures").filter {
+                $0["name"]?.string == name && $0["value"] != .null && $0["scope"] != "writes"
+            }
         }
         guard !rest.isEmpty else { return "" }
         let texts = rest.map { metric in

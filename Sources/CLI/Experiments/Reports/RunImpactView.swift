@@ -40,8 +40,14 @@ struct RunImpactView {
         for phase in self.json.arrayMember("phases") {
             let from = ReportView.truncatedToTenths(phase["from"]?.numberText ?? "0")
             let counts = ["requests", "failed"].map { phase[$0]?.numberText ?? "" }
-            let texts = ["\(from) s"] + counts + metrics.map { phase[$0]?["text"]?.string ?? "" }
-            table.addRow([.plain(phase["name"]?.string ?? "")] + texts.map { .number($0) })
+            let texts = ["\(from) s"] + counts
+            let cells = metrics.map { name -> TableCell in
+                let text = phase[name]?["text"]?.string ?? ""
+                let isLoss = name == "lost" && phase[name]?["value"]?.int ?? 0 > 0
+                return isLoss ? .warningNumber(text) : .number(text)
+            }
+            let name = TableCell.plain(phase["name"]?.string ?? "")
+            table.addRow([name] + texts.map(TableCell.number) + cells)
         }
         return table.rendered(self.style)
     }
