@@ -13,6 +13,9 @@ extension TimelineSample {
             region.reads = columns["reads", index]?.uint64
             region.writes = columns["writes", index]?.uint64
             region.errors = columns["errors", index]?.uint64
+            region.succeeded = columns["succeeded", index]?.uint64
+            region.rejected = columns["rejected", index]?.uint64
+            region.isPortClosed = columns["portClosed", index] == true
             region.waiting = columns["waiting", index]?.uint64
             region.outage = columns["outages", index]?.string
             return region
@@ -42,6 +45,7 @@ extension TimelineSample {
         }
         self.route = json["route"].flatMap { GlobalEndpointState($0, regions: regions) }
         self.configuredLag = json["configuredLag"]
+        self.stranded = json["stranded"]?.array ?? []
         self.clocks = json["clocks"].map(ClockOffsets.init)
         self.strong = (json["strong"]?.array ?? []).map { MRSCTableState($0, regions: regions) }
         self.strongUnshown = json["strongUnshown"]?.int ?? 0

@@ -21,6 +21,11 @@ public struct TimelineSample: Sendable {
         public var reads: UInt64?
         public var writes: UInt64?
         public var errors: UInt64?
+        /// The operations that did not end in an error, by outcome; nil in a simulation.
+        public var succeeded: UInt64?
+        public var rejected: UInt64?
+        /// Whether the region's port refuses connections, which makes ``errors`` a lower bound.
+        public var isPortClosed = false
         /// Requests that have waited for more than a second.
         public var waiting: UInt64?
         /// The way in which a fault makes the region's endpoint fail.
@@ -68,6 +73,8 @@ public struct TimelineSample: Sendable {
     public var links: [RegionLink] = []
     /// For each link, the bounds of the configured part of its lag, or null; nil in a simulation.
     public var configuredLag: JSONValue?
+    /// The last known unreplicated data of each region that does not respond.
+    public var stranded: [JSONValue] = []
     public var triggers: [TriggerState] = []
     public var caches: [DaxCacheState] = []
     public var route: GlobalEndpointState?
@@ -102,6 +109,14 @@ public struct TimelineSample: Sendable {
             !self.links[$0].sharesTable && self.links[$0].state != .unused
         }
         if !unshared.isEmpty { json["unshared"] = .array(unshared.map { .integer($0) }) }
+        if self.regions.contains(where: { $0.succeeded != nil }) {
+            json["succeeded"] = Self.encodeMetricColumn(self.regions.map(\.succeeded))
+            json["rejected"] = Self.encodeMetricColumn(self.regions.map(\.rejected))
+        }
+        if self.regions.contains(where: \.isPortClosed) {
+            json["portClosed"] = .array(self.regions.map { .bool($0.isPortClosed) })
+        }
+        if !self.stranded.isEmpty { json["stranded"] = .array(self.stranded) }
         if let configured = self.configuredLag { json["configuredLag"] = configured }
         if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }
         if !self.caches.isEmpty { json["caches"] = .array(self.caches.map(\.json)) }

@@ -30,6 +30,8 @@ public final class KeepAliveConnection {
     private var tcp: TCPConnection?
     private var done: ((ReceivedResponse?) -> Void)?
     private var timer: LoopTimer?
+    /// Whether connecting failed, so that the server never saw the request.
+    public private(set) var hasFailedToConnect = false
 
     public init(port: UInt16, on loop: EventLoop) { (self.port, self.loop) = (port, loop) }
 
@@ -46,7 +48,10 @@ public final class KeepAliveConnection {
         self.timer = self.loop.startTimer(afterNanoseconds: timeout) { self.completeRequest(nil) }
         if let tcp = self.tcp { return tcp.write(request) }
         self.loop.connect(port: self.port) { result in
-            guard case .success(let tcp) = result else { return self.completeRequest(nil) }
+            guard case .success(let tcp) = result else {
+                self.hasFailedToConnect = true
+                return self.completeRequest(nil)
+            }
             guard self.done != nil else { return tcp.abort() }
             self.tcp = tcp
             tcp.readResponses { self.completeRequest($0) }

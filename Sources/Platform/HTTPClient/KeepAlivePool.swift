@@ -20,7 +20,7 @@ public final class KeepAlivePool {
     }
 
     /// Receives the result of a request, and the loop's time when it was last written.
-    typealias Completion = (Result<ReceivedResponse, HTTPFailure>, _ sentAt: UInt64) -> Void
+    public typealias Completion = (Result<ReceivedResponse, HTTPFailure>, _ sentAt: UInt64) -> Void
 
     private static let idlePerPortMax = 3
     private static let idleMax = 384
@@ -84,7 +84,7 @@ public final class KeepAlivePool {
     /// Sends a request, and calls `done` exactly once, from the loop.
     ///
     /// `timeout` is in nanoseconds and also covers a retry.
-    func startRequest(
+    public func startRequest(
         _ request: [UInt8],
         port: UInt16,
         timeout: UInt64,

@@ -239,23 +239,21 @@ final class ClientConnection: NodeRequestSender {
     /// Counts and logs the current request; `status` is nil if the client gets no response.
     private func countAndLogRequest(status: Int?, body: ArraySlice<UInt8>, isError: Bool) {
         guard let region = self.region, let request = self.request else { return }
-        let bytes = self.parser.bytes
-        if status != nil {
-            region.traffic.countResponse(
-                to: bytes[request.operation],
-                body: bytes[request.body],
-                isError: isError || self.hasDisconnected
-            )
-        }
         // The health checks of load balancers would crowd out the operations.
         guard !request.operation.isEmpty else { return }
-        let gateway = self.gateway
+        let (gateway, bytes) = (self.gateway, self.parser.bytes)
+        let result = ClientOutcome(status: status, isError: isError || self.hasDisconnected)
+        region.traffic.countRequest(
+            for: bytes[request.operation],
+            body: bytes[request.body],
+            as: result
+        )
         let outcome = RequestLog.Outcome(
             status: status,
             startedAt: self.receivedAt,
             endedAt: gateway.loop.now
         )
-        region.series.recordRequest(outcome, isError: isError)
+        region.series.recordRequest(outcome, as: result)
         gateway.requestLog.appendRequest(
             target: request.operation,
             body: request.body,
@@ -417,7 +415,7 @@ final class ClientConnection: NodeRequestSender {
         self.parser = RequestParser()
         self.request = nil
         self.memoryShare.bytes = 0
-        self.portRegion?.traffic.errors += 1
+        self.portRegion?.countUnreadRequests(1)
         self.state = .busy
         self.fail(
             with: .unavailable("Too many request bytes are in flight; send fewer requests at once.")
@@ -475,7 +473,11 @@ final class ClientConnection: NodeRequestSender {
         let name = self.gateway.global?.selectRegion(from: origin, connectedTo: self.routedTo)
         self.routedTo = regions.first { $0.name == name }
         // A DNS name without an address causes a connection failure, not an HTTP error.
-        if self.routedTo == nil { self.tcp.abort() }
+        if self.routedTo == nil {
+            // The failure counts in the client's own region, because no region was selected.
+            self.region = origin ?? regions[0]
+            self.tcp.abort()
+        }
         return self.routedTo
     }
 
@@ -563,7 +565,6 @@ final class ClientConnection: NodeRequestSender {
 
     private func handleClose() {
         if self.state == .busy { self.countAndLogRequest(status: nil, body: [], isError: true) }
-        if self.state == .busy || self.state == .blackholed { self.region?.traffic.errors += 1 }
         self.state = .closed
         self.trace.take()?.endWithoutResponse(at: self.gateway.loop.now)
         let mayExecute = self.isSent || self.outlivesClient && self.gateway.lateRequests.add(self)

@@ -21,6 +21,7 @@ extension Gateway {
         }
         routes.serve(GatewayAPI.requests) { self.requestLog.readPage($0, now: self.loop.now) }
         routes.serve(GatewayAPI.requestMetrics, self.queryRequestMetrics)
+        routes.serve(GatewayAPI.countUnsent, self.countUnsentRequests)
         routes.serve(GatewayAPI.setBarriers, self.barriers.setBarriers)
         routes.serve(GatewayAPI.tolerated) { _ in self.emulation?.tolerated ?? .init() }
         routes.serve(GatewayAPI.drain, self.drainNode)
@@ -60,6 +61,17 @@ extension Gateway {
             $0.startMs = (readClock(CLOCK_REALTIME) &- (now - start * 1_000_000_000)) / 1_000_000
             $0.regions = self.regions.map { $0.series.metrics(for: start..<end, region: $0.name) }
         }
+    }
+
+    private func countUnsentRequests(_ unsent: GatewayAPI.UnsentRequests) throws(APIError)
+        -> Acknowledgment
+    {
+        do throws(GatewayError) {
+            try self.region(named: unsent.region).countUnreadRequests(UInt64(unsent.count))
+        } catch {
+            throw APIError(400, error.message)
+        }
+        return Acknowledgment()
     }
 
     private func requireGlobalEndpoint() throws(APIError) -> GlobalEndpoint {
@@ -169,6 +181,7 @@ extension Gateway {
                 region.name, region.port, self.waitingClientCount(in: region)
             )
             ($0.reads, $0.writes, $0.errors) = (traffic.reads, traffic.writes, traffic.errors)
+            ($0.succeeded, $0.rejected) = (traffic.succeeded, traffic.rejected)
             ($0.requests, $0.failures) = (region.requests, region.failures)
             ($0.retries, $0.refuse) = (region.retries, faults.rejectsConnections)
             ($0.silent, $0.blackhole) = (faults.isSilent, faults.isSilent)

@@ -254,6 +254,7 @@ public final class Gateway {
 
     private func acceptClient(_ tcp: TCPConnection, for region: Region?, isProxied: Bool = false) {
         guard self.clients.count < self.limits.clientsMax || self.evictIdleClient() else {
+            region?.countUnreadRequests(1)
             tcp.abort()
             return
         }
@@ -321,6 +322,7 @@ public final class Gateway {
             }
         }
         region.faults = faults
+        region.series.recordPortState(isClosed: faults.rejectsConnections, at: self.loop.now)
         self.global?.updateFaults(of: region)
         if faults.rejectsConnections && !before.rejectsConnections {
             region.closeListeners()

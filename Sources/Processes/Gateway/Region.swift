@@ -70,6 +70,7 @@ final class Region {
         self.nodes = configuration.nodes.map {
             NodeConnectionPool($0, of: self, loop, gateway.limits)
         }
+        self.series.recordPortState(isClosed: self.faults.rejectsConnections, at: loop.now)
     }
 
     /// Replaces the node list; nodes that remain keep their connections.
@@ -145,6 +146,12 @@ final class Region {
         self.requests += 1
         if self.activity.isIdle(now: now) { for node in self.nodes { node.checkHealthNow() } }
         self.activity.lastRequestAt = now
+    }
+
+    /// Counts requests that failed before the gateway could read them.
+    func countUnreadRequests(_ count: UInt64) {
+        self.traffic.errors += count
+        self.series.recordErrors(count, at: self.loop.now)
     }
 
     /// Sends or queues a request for an existing connection, because the gateway is out of sockets.

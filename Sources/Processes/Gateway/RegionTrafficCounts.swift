@@ -24,8 +24,9 @@ struct RegionTrafficCounts {
     /// Item requests that got any response other than a service error.
     private(set) var reads: UInt64 = 0
     private(set) var writes: UInt64 = 0
-    /// Service errors (5xx, throttling), rejections by a fault, and clients that disconnected
-    /// without a response.
+    /// All operations, by their ``ClientOutcome``.
+    private(set) var succeeded: UInt64 = 0
+    private(set) var rejected: UInt64 = 0
     var errors: UInt64 = 0
     private enum OperationCategory { case read, write, statement }
     /// Searching so few targets costs less than copying and hashing one.
@@ -47,15 +48,16 @@ struct RegionTrafficCounts {
             .contains { name.starts(with: $0.utf8) }
     }
 
-    /// Counts a response to the operation with this `X-Amz-Target`.
-    mutating func countResponse(
-        to operation: ArraySlice<UInt8>,
+    /// Counts a request for the operation with this `X-Amz-Target`.
+    mutating func countRequest(
+        for operation: ArraySlice<UInt8>,
         body: ArraySlice<UInt8>,
-        isError: Bool
+        as outcome: ClientOutcome
     ) {
-        guard !isError else {
-            self.errors += 1
-            return
+        switch outcome {
+        case .success: self.succeeded += 1
+        case .rejected: self.rejected += 1
+        case .error: return self.errors += 1
         }
         let index = operation.withUnsafeBytes { bytes in
             bytes.baseAddress.flatMap { start in

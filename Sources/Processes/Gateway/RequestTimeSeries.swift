@@ -18,18 +18,40 @@ struct RequestTimeSeries {
     private var current = SecondBucket()
     /// The latencies of the current second's responses.
     private var latencies = Histogram()
+    /// The latest periods in which the region's port was closed, in seconds, oldest first.
+    private var closedPeriods: [ClosedRange<UInt64>] = []
+    private var closedSince: UInt64?
 
     static func wholeSeconds(of time: UInt64) -> UInt64 { time / 1_000_000_000 }
 
-    /// Counts a request; `isError` is true if the service failed or throttled it.
-    mutating func recordRequest(_ outcome: RequestLog.Outcome, isError: Bool) {
+    mutating func recordRequest(_ outcome: RequestLog.Outcome, as result: ClientOutcome) {
         let second = Self.wholeSeconds(of: outcome.endedAt)
         if second != self.current.number { self.startBucket(forSecond: second) }
         self.current.requests += 1
-        if isError { self.current.errors += 1 }
-        guard let status = outcome.status else { return }
-        if !isError, status >= 400 { self.current.rejected += 1 }
+        if result == .error { self.current.errors += 1 }
+        if result == .rejected { self.current.rejected += 1 }
+        guard outcome.status != nil else { return }
         self.latencies.record(outcome.endedAt - outcome.startedAt)
+    }
+
+    /// Counts failed requests that have no latency.
+    mutating func recordErrors(_ count: UInt64, at time: UInt64) {
+        let second = Self.wholeSeconds(of: time)
+        if second != self.current.number { self.startBucket(forSecond: second) }
+        self.current.requests += count
+        self.current.errors += count
+    }
+
+    mutating func recordPortState(isClosed: Bool, at time: UInt64) {
+        let second = Self.wholeSeconds(of: time)
+        guard !isClosed else { return self.closedSince = self.closedSince ?? second }
+        // Each stored period ends in a later second, so the limit covers the whole series.
+        guard let since = self.closedSince.take(), self.closedPeriods.last?.upperBound != second
+        else { return }
+        if self.closedPeriods.count > RequestMetricsQuery.secondsMax {
+            self.closedPeriods.removeFirst()
+        }
+        self.closedPeriods.append(since...second)
     }
 
     /// Returns the series for `seconds`, which must end where the present second begins.
@@ -39,7 +61,11 @@ struct RequestTimeSeries {
         }
         let known = Dictionary(self.completed.map { ($0.number, $0) }) { $1 }
         let series = seconds.map { known[$0] ?? SecondBucket() }
+        let closed = seconds.map { second in
+            second >= self.closedSince ?? .max || self.closedPeriods.contains { $0 ~= second }
+        }
         return .init {
+            $0.portClosed = closed
             ($0.region, $0.requests) = (region, series.map(\.requests))
             ($0.errors, $0.rejected) = (series.map(\.errors), series.map(\.rejected))
             ($0.p50Us, $0.p99Us) = (series.map(\.p50Us), series.map(\.p99Us))

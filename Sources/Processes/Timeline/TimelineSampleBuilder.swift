@@ -38,6 +38,8 @@ struct TimelineSampleBuilder {
     private var reads: [RateMeter]
     private var writes: [RateMeter]
     private var errors: [RateMeter]
+    private var succeeded: [RateMeter]
+    private var rejected: [RateMeter]
     /// The rates of replicated changes, by node and then by source region.
     private var arrivals: [[RateMeter]]
 
@@ -48,6 +50,7 @@ struct TimelineSampleBuilder {
         self.regionPairs = timeline.links
         let none = [RateMeter](repeating: RateMeter(), count: timeline.regions.count)
         (self.reads, self.writes, self.errors) = (none, none, none)
+        (self.succeeded, self.rejected) = (none, none)
         self.arrivals = timeline.nodes.map { _ in none }
     }
 
@@ -70,6 +73,14 @@ struct TimelineSampleBuilder {
             region.reads = self.reads[index].recordReading(reported?.reads, at: receivedAt)
             region.writes = self.writes[index].recordReading(reported?.writes, at: receivedAt)
             region.errors = self.errors[index].recordReading(reported?.errors, at: receivedAt)
+            region.succeeded = self.succeeded[index].recordReading(
+                reported?.succeeded,
+                at: receivedAt
+            )
+            region.rejected = self.rejected[index].recordReading(reported?.rejected, at: receivedAt)
+            region.isPortClosed = reported?.refuse ?? false
+            // Any number of clients may fail at a closed port without the gateway's knowledge.
+            if region.isPortClosed, region.errors == 0 { region.errors = nil }
             region.waiting = reported.map { UInt64(clamping: $0.waiting) }
             region.outage = localState.outages[index]
             return region
@@ -90,6 +101,7 @@ struct TimelineSampleBuilder {
             states: localState.links,
             now: now
         )
+        sample.stranded = self.encodeStrandedData(in: summary, at: time, now: now)
         sample.clocks = localState.clocks
         sample.configuredLag = self.encodeConfiguredLag(of: sample.links, in: localState)
         sample.setMRSCTableStates(
@@ -142,6 +154,27 @@ struct TimelineSampleBuilder {
             }
         }
         return metrics
+    }
+
+    /// Encodes the figures of `atoll status` for the regions in which no node responds.
+    private func encodeStrandedData(
+        in summary: ClusterReplicationSummary,
+        at time: UInt64,
+        now: UInt64
+    ) -> [JSONValue] {
+        guard !self.regions.allSatisfy(summary.isResponding) else { return [] }
+        return summary.unreplicatedData(now: now).compactMap { data -> JSONValue? in
+            guard !data.isPresent, let region = self.regions.firstIndex(of: data.region) else {
+                return nil
+            }
+            let age = data.backlog.lastResponseAt.map { (now - min(now, $0)) / 1_000 }
+            return [
+                "region": .integer(region),
+                "writes": JSONValue(encoding: data.backlog.changes.lowerBound),
+                "knownAt": JSONValue(encoding: age.map { time - min(time, $0) }),
+                "regionalTables": .integer(data.singleRegionTables.count),
+            ]
+        }
     }
 
     private func encodeConfiguredLag(

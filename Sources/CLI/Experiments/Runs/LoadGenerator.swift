@@ -73,7 +73,9 @@ extension GeneratedLoadPlan {
                 LoadGeneratorClient(plan, at: $0, every: 1_000_000_000 / UInt64(rate), on: loop)
             }
         }
+        let unsent = UnsentRequestReporter(gatewayPort: cluster.gatewayPort, on: loop)
         for client in self.clients {
+            client.onUnsent = { if !$0.isCache { unsent.countFailure(in: $0.region) } }
             client.onCacheAccess = { [weak self] in self?.caches.accesses.append($0) }
         }
     }
@@ -127,6 +129,8 @@ private final class LoadGeneratorClient {
     private let region: String
     private(set) var endpoint: LoadGeneratorEndpoint
     var onCacheAccess: (CacheAccessLog.Access) -> Void = { _ in }
+    /// Receives the endpoint of each request that failed before it was sent.
+    var onUnsent: (LoadGeneratorEndpoint) -> Void = { _ in }
     private let interval: UInt64
     private var nextStart: UInt64 = 0
     /// Tells this run's writes from those of others in the same cluster.
@@ -202,7 +206,7 @@ private final class LoadGeneratorClient {
         guard self.busyCount < Self.busyMax else {
             self.attempts[index].end = start
             self.attempts[index].outcome = .failed
-            return
+            return self.onUnsent(endpoint)
         }
         let tables = self.tables.prefix(isRead ? 1 : .max)
         var (open, worst) = (tables.count, ClientAttempt.Outcome.served)
@@ -243,7 +247,7 @@ private final class LoadGeneratorClient {
         completion done: @escaping (ReceivedResponse?) -> Void
     ) {
         self.busyCount += 1
-        let port = self.endpoint.port
+        let (endpoint, port) = (self.endpoint, self.endpoint.port)
         let isOwn = self.plan.reconnects > 0 && self.random.next() % 100 < self.plan.reconnects
         let connection =
             (isOwn ? nil : self.idle.popLast()) ?? KeepAliveConnection(port: port, on: self.loop)
@@ -256,6 +260,7 @@ private final class LoadGeneratorClient {
         )
         connection.send(builder.serialize(body: body.serialized()), until: deadline) { reply in
             self.busyCount -= 1
+            if connection.hasFailedToConnect { self.onUnsent(endpoint) }
             done(reply)
             guard reply != nil, !isOwn, port == self.endpoint.port else {
                 return connection.close()

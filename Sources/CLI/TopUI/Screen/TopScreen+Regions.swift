@@ -60,13 +60,14 @@ extension TopScreen {
         frame.draw(state.word, state.style, row: row, at: grid.state, width: 6)
         self.drawNodes(of: region, row: row, grid: grid, &frame)
         guard let metrics = self.timeline.last?.regions[region] else { return }
-        let cells: [(UInt64?, ScreenStyle)] = [
-            (metrics.reads, .plain), (metrics.writes, .plain), (metrics.errors, .bad),
-            (metrics.waiting, .warning),
+        let cells: [(String, UInt64?, ScreenStyle)] = [
+            ("", metrics.reads, .plain), ("", metrics.writes, .plain),
+            (metrics.isPortClosed ? "≥" : "", metrics.errors, .bad),
+            ("", metrics.waiting, .warning),
         ]
-        for ((metric, style), end) in zip(cells, grid.metricEnds) {
+        for ((bound, metric, style), end) in zip(cells, grid.metricEnds) {
             frame.draw(
-                metric.map(TopNumberFormat.formatCount) ?? "–",
+                metric.map { bound + TopNumberFormat.formatCount($0) } ?? "–",
                 metric ?? 0 == 0 ? .dim : style,
                 row: row,
                 at: end - 7,

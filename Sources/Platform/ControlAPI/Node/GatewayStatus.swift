@@ -12,6 +12,11 @@ extension GatewayAPI {
         "/_atoll/usage",
         "Counts the errors that the gateway itself returned."
     )
+    public static let countUnsent = Route<UnsentRequests, Acknowledgment>(
+        .post,
+        "/_atoll/requests/unsent",
+        "Counts generated requests that failed before they reached the gateway."
+    )
     public static let drain = Route<NodeAPI.DrainRequest, NodeDrainStatus>(
         .post,
         "/_atoll/drain",
@@ -49,6 +54,9 @@ extension GatewayAPI {
         public var reads: UInt64 = 0
         public var writes: UInt64 = 0
         public var errors: UInt64 = 0
+        /// With ``errors``, these count every operation once; nil from an older gateway.
+        @OmitIfNil public var succeeded: UInt64?
+        @OmitIfNil public var rejected: UInt64?
         public var waiting = 0
         public var requests: UInt64 = 0
         public var failures: UInt64 = 0
@@ -93,6 +101,12 @@ extension GatewayAPI {
             public var count: UInt64 = 0
             public init() {}
         }
+    }
+
+    public struct UnsentRequests: ControlAPIMessage {
+        public var region = ""
+        public var count: UInt32 = 0
+        public init() {}
     }
 
     public struct NodeDrainStatus: ControlAPIMessage {

@@ -126,6 +126,8 @@ public struct RequestMetrics: ControlAPIMessage {
         public var errors: [UInt64] = []
         /// Other errors, such as failed conditions and invalid requests.
         public var rejected: [UInt64] = []
+        /// Whether the region's port refused connections, which makes the errors a lower bound.
+        @OmitIfNil public var portClosed: [Bool]?
         /// Nil for a second without a response.
         public var p50Us: [UInt64?] = []
         public var p99Us: [UInt64?] = []

@@ -14,10 +14,12 @@ import Primitives
     private let port: UInt16
     private let loop: EventLoop
     private let pool: KeepAlivePool
+    private let unsent: UnsentRequestReporter
     private(set) var inFlight = 0
     private(set) var counts = SupervisorAPI.LoadGeneratorStatus.Region()
 
-    init(_ region: String, port: UInt16, on loop: EventLoop) {
+    init(_ region: String, port: UInt16, gatewayPort: UInt16, on loop: EventLoop) {
+        self.unsent = UnsentRequestReporter(gatewayPort: gatewayPort, on: loop)
         self.pool = KeepAlivePool(loop)
         (self.port, self.loop, self.counts.region) = (port, loop, region)
     }
@@ -28,8 +30,12 @@ import Primitives
         let bytes = HTTPRequestBuilder.dynamoDB(isRead ? "GetItem" : "PutItem", host: "127.0.0.1")
             .serialize(body: body.serialized())
         self.inFlight += 1
-        self.pool.send(bytes, port: self.port, timeout: Self.timeout) { response in
+        self.pool.startRequest(bytes, port: self.port, timeout: Self.timeout) { result, _ in
             self.inFlight -= 1
+            if case .failure(let failure) = result, failure.isUnreachable {
+                self.unsent.countFailure(in: self.counts.region)
+            }
+            let response = try? result.get()
             if response?.status == 200 {
                 if isRead { self.counts.reads += 1 } else { self.counts.writes += 1 }
                 return
@@ -44,7 +50,9 @@ import Primitives
 
     /// Waits for the requests in flight, so that the counts are final.
     func close() async {
-        while self.inFlight > 0 { await self.loop.sleep(milliseconds: 10) }
+        while self.inFlight > 0 || self.unsent.isReporting {
+            await self.loop.sleep(milliseconds: 10)
+        }
         self.pool.closeIdleConnections()
     }
 }

@@ -50,7 +50,12 @@ import UserText
         await self.stopAndDrain()
         let workload = Workload(found.description, readPercent: reads, hotPercent: hot)
         self.regions = self.processes.state.regions.filter { found.regions.contains($0.name) }.map {
-            RegionTrafficSender($0.name, port: $0.port, on: self.cluster.loop)
+            RegionTrafficSender(
+                $0.name,
+                port: $0.port,
+                gatewayPort: self.processes.state.gatewayPort,
+                on: self.cluster.loop
+            )
         }
         (self.latest.isRunning, self.latest.hotKey) = (true, workload.hotKey)
         self.latest.settings = .init {

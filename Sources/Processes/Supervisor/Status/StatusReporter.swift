@@ -138,8 +138,9 @@ import Topology
     /// Collects the Prometheus metrics.
     func collectMetrics() async -> PrometheusScrape {
         async let collected: Void = self.telemetry.usage.collectUsageNow(includingHotKeys: false)
+        async let gateway = self.processes.gateway.pollGateway()
         let status = await self.clusterStatus()
         await collected
-        return self.telemetry.makePrometheusScrape(status: status)
+        return self.telemetry.makePrometheusScrape(status: status, gateway: await gateway)
     }
 }

@@ -15,6 +15,8 @@ import Topology
 public struct PrometheusScrape {
     /// The same status that `atoll status` shows.
     public let status: ClusterStatus
+    /// The gateway's counters; empty if it does not respond.
+    public let endpoints: [GatewayAPI.RegionStatus]
     public let backlogs: [LagReport.TableRegionPair: ReplicationBacklog]
     public let totals: UsageTotals
     public let resources: [TableOrIndexCapacity]
@@ -37,6 +39,7 @@ public struct PrometheusScrape {
         self.writeNodeMetrics(to: &page)
         self.writeHostMetrics(to: &page)
         self.writeClusterMetrics(to: &page)
+        self.writeClientMetrics(to: &page)
         self.writeCapacityMetrics(of: subjects, to: &page)
         self.writeRequestMetrics(of: subjects, to: &page)
         self.writeReplicationMetrics(of: subjects, to: &page)
@@ -171,6 +174,31 @@ public struct PrometheusScrape {
                 [("id", fault.id), ("kind", fault.kind), ("title", fault.title)],
                 value: 1
             )
+        }
+    }
+
+    private func writeClientMetrics(to page: inout PrometheusWriter) {
+        page.beginMetric(
+            "client_requests_total",
+            kind: .counter,
+            help: "Requests as their clients saw them end, since the gateway started."
+        )
+        for endpoint in self.endpoints {
+            let outcomes: [(String, UInt64?)] = [
+                ("success", endpoint.succeeded), ("rejected", endpoint.rejected),
+                ("error", endpoint.errors),
+            ]
+            for case (let name, let count?) in outcomes {
+                page.writeSample([("region", endpoint.region), ("outcome", name)], count: count)
+            }
+        }
+        page.beginMetric(
+            "region_port_closed",
+            kind: .gauge,
+            help: "1 if the region's port refuses connections, so that some errors go uncounted."
+        )
+        for endpoint in self.endpoints {
+            page.writeSample([("region", endpoint.region)], value: endpoint.refuse ? 1 : 0)
         }
     }
 
@@ -357,9 +385,12 @@ extension LagReport.TableRegionPair {
 
 extension Telemetry {
     /// Combines the status with the latest counters, for Prometheus.
-    public func makePrometheusScrape(status: ClusterStatus) -> PrometheusScrape {
+    public func makePrometheusScrape(status: ClusterStatus, gateway: GatewayAPI.Status?)
+        -> PrometheusScrape
+    {
         PrometheusScrape(
             status: status,
+            endpoints: gateway?.regions ?? [],
             backlogs: self.replication.summary.backlogs(now: self.cluster.loop.now),
             totals: self.usage.totals,
             resources: self.cluster.regionNames.flatMap {
