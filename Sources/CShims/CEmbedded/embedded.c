@@ -22,6 +22,12 @@ END
 BEGIN("page/chart.js")
 #embed "../../Platform/Dashboard/Page/chart.js"
 END
+BEGIN("page/client-chart.js")
+#embed "../../Platform/Dashboard/Page/client-chart.js"
+END
+BEGIN("page/client-outcomes.js")
+#embed "../../Platform/Dashboard/Page/client-outcomes.js"
+END
 BEGIN("page/compare.js")
 #embed "../../Platform/Dashboard/Page/compare.js"
 END
@@ -192,6 +198,9 @@ BEGIN("page/state.js")
 END
 BEGIN("page/steps.css")
 #embed "../../Platform/Dashboard/Page/steps.css"
+END
+BEGIN("page/stranded.js")
+#embed "../../Platform/Dashboard/Page/stranded.js"
 END
 BEGIN("page/strip.js")
 #embed "../../Platform/Dashboard/Page/strip.js"

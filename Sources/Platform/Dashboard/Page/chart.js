@@ -3,12 +3,10 @@
 import { isKnown, isOff, lagText, offsetText, sharesTable } from "atoll/film.js";
 import { make, put, putWhole, regionColour, shape, wayDash } from "atoll/elements.js";
 import { drawPlot, gutter } from "atoll/plot.js";
+import { viewOf } from "atoll/scales.js";
 import { explain } from "atoll/tips.js";
 import { choicesOf, worstWays } from "atoll/ways.js";
 import { amountText, uncertainty } from "atoll/words.js";
-
-const liveSpan = 300e6;
-const youngSpan = 60e6;
 
 export function makeChart(root, actions) {
   return new Chart(root, actions);
@@ -68,7 +66,7 @@ class Chart {
 
   #drawPlot(film, at, isLive) {
     const width = this.#width;
-    const view = this.#viewOf(film, at, isLive);
+    const view = viewOf(film, at, isLive, this.#view);
     // While a replay plays only the playhead moves.
     const state = [film.version, view.from, view.to, width, this.#choice].join();
     if (state === this.#drawn) return;
@@ -77,22 +75,9 @@ class Chart {
     this.#offer(film);
     const chosen = choicesOf(film).find(({ id }) => id === this.#choice);
     this.ways = chosen?.ways ?? worstWays(film, view);
-    this.#plot = drawPlot(film, view, this.ways, { width, height: width < 500 ? 220 : 250 });
+    this.#plot = drawPlot(film, view, this.ways, { width, height: 220 });
     this.place.replaceChildren(this.#plot.svg);
     this.rows = null;
-  }
-
-  /** The last minutes while live. Else all of a film that is short, or a window that stays until the playhead leaves it. */
-  #viewOf(film, at, isLive) {
-    // A cluster that has just begun has no five minutes to show.
-    const span = Math.min(liveSpan, Math.max(youngSpan, film.end - film.start));
-    if (isLive) return { from: film.end - span, to: film.end };
-    const isShort = film.end - film.start <= 2 * liveSpan && film.kind !== "cluster";
-    if (isShort) return { from: film.start, to: Math.max(film.end, film.start + 1) };
-    const view = this.#view;
-    if (view && at >= view.from && at <= view.to) return view;
-    const from = Math.max(Math.min(at - liveSpan / 2, film.end - liveSpan), film.start);
-    return { from, to: Math.max(Math.min(from + liveSpan, film.end), from + 1) };
   }
 
   #showPlayhead(at, isLive) {

@@ -2,7 +2,7 @@
 
 import { make, regionColour, shape } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
-import { drawRing } from "atoll/ring-drawing.js";
+import { drawRing, makeNodeColors } from "atoll/ring-drawing.js";
 import { regionState } from "atoll/state.js";
 import { headRow, makeRenderer } from "atoll/widgets.js";
 
@@ -68,12 +68,10 @@ function makeRing({ demo, table, regions: [region] }, actions) {
       drawRing(ring)),
     drawNodes(ring),
   ]);
-  const colors = new Map();
+  const colorOf = makeNodeColors();
   function describe(node) {
-    const hue = 215 + colors.size * 137.5;
-    if (!colors.has(node.name)) colors.set(node.name, `hsl(${hue} 55% var(--node-lightness))`);
     const short = node.name.replace(`${region}-`, "");
-    return { ...node, short, color: colors.get(node.name), isUp: node.state === "up" };
+    return { ...node, short, color: colorOf(node.name), isUp: node.state === "up" };
   }
   async function load() {
     const [ring, { hash, regions }] = await Promise.all([

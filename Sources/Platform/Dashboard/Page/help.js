@@ -13,6 +13,7 @@ const notes = [
   "Dots are replicated changes: the larger ones stand for 10, 100 and 1,000.",
   "★ marks the primary DAX node. The hit rate covers the last ten seconds.",
   "“About” and “at least” mark uncertain counts. Hover over one, or focus it, for the reason.",
+  "Stripes, and a rate such as 50+, mean that a region's port is closed, so more requests may have failed.",
 ];
 
 export function makeHelp(dialog, keys) {

@@ -4,6 +4,7 @@ import { makeActiveFaults } from "atoll/active.js";
 import { makeBeginning } from "atoll/beginning.js";
 import { makeStaleItems } from "atoll/caches.js";
 import { makeChart } from "atoll/chart.js";
+import { makeClientChart } from "atoll/client-chart.js";
 import { makeConnect } from "atoll/connect.js";
 import { removeLeftovers } from "atoll/demo-run.js";
 import { makeDemos } from "atoll/demos.js";
@@ -21,6 +22,7 @@ import { makeRequests } from "atoll/requests.js";
 import { makeRing } from "atoll/ring.js";
 import { makeSimulation } from "atoll/simulation.js";
 import { makeStandings } from "atoll/standings.js";
+import { makeStranded } from "atoll/stranded.js";
 import { makeStrip } from "atoll/strip.js";
 import { makeTables } from "atoll/tables.js";
 import { makeTip } from "atoll/tips.js";
@@ -69,7 +71,7 @@ const components = [
   makeExperiment(part("experiment")), makeMap(part("map"), actions), beginning,
   makePlayer(part("player"), actions), makeChart(part("chart"), actions), makeSimulation(part("simulation"), actions),
   makeStandings(part("standings")), makeStaleItems(part("stale")), makeStrip(part("strip"), actions), events, menu,
-  makeConnect(part("connect"), actions), makeTip(),
+  makeClientChart(part("clients"), actions), makeStranded(part("stranded")), makeConnect(part("connect"), actions), makeTip(),
 ];
 
 /** All that changes within a frame is drawn at once, and nothing while the tab is hidden. */

@@ -31,7 +31,7 @@ export function drawPlot(film, view, ways, size) {
   const svg = shape("svg", { viewBox: `0 0 ${size.width} ${size.height}`, "aria-hidden": "true" },
     bands.marks.map((band) => drawBand(band, top, ground)),
     scale.ticks.map((tick) => drawTick(tick, y(tick), size.width)),
-    timeTicks(film, view, size.width / 90).map(({ time, text }) => drawTime(x(time), ground, size.width, text)),
+    drawTimeAxis(film, view, x, ground, size.width),
     // Whole strokes below broken ones: where two ways are equally late, as at a cut, both show.
     [...lines].sort((a, b) => isBroken(a) - isBroken(b)), hair, playhead);
   return { svg, x, y, lines, hair, playhead, view };
@@ -43,6 +43,9 @@ const drawTick = (delay, y, width) => [
   shape("line", { class: "grid", x1: gutter, x2: width, y1: y, y2: y }),
   shape("text", { x: gutter - 7, y: y + 4, "text-anchor": "end" }, delay ? lagText(delay).replace("min 0\u00a0s", "min") : "0"),
 ];
+
+export const drawTimeAxis = (film, view, x, ground, width) =>
+  timeTicks(film, view, width / 90).map(({ time, text }) => drawTime(x(time), ground, width, text));
 
 const drawTime = (x, ground, width, text) => [
   shape("line", { class: "grid", x1: x, x2: x, y1: ground, y2: ground + 4 }),

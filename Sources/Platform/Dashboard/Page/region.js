@@ -1,8 +1,9 @@
 // The box of one region: its nodes and traffic. beginning.js fills its slot, and demo-figure.js its readings.
 
 import { makeCaches } from "atoll/caches.js";
+import { closedPortNote, rateText } from "atoll/client-outcomes.js";
 import { make, put, regionColour } from "atoll/elements.js";
-import { countText, isKnown, offsetText } from "atoll/film.js";
+import { isKnown, offsetText } from "atoll/film.js";
 import { makeTray } from "atoll/pending.js";
 import { nodeTone, regionState } from "atoll/state.js";
 import { explain } from "atoll/tips.js";
@@ -74,7 +75,9 @@ function makeRate(key, label, meaning, region) {
 
   function draw(moment) {
     const now = moment?.[key]?.[region];
-    put(value, isKnown(now) ? countText(now) : "unknown");
+    const isPartial = key === "errors" && moment?.portClosed?.[region];
+    put(value, rateText(now, isPartial));
+    box.title = isPartial ? `${meaning}. ${closedPortNote}` : meaning;
     value.classList.toggle("unknown", !isKnown(now));
     box.classList.toggle("is-bad", now > 0 && (key === "errors" || key === "waiting"));
   }

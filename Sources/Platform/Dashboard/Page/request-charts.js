@@ -1,5 +1,6 @@
 // Charts of each region's request rate, errors and latency over the last two minutes.
 
+import { rateText } from "atoll/client-outcomes.js";
 import { make, put, regionColour, shape } from "atoll/elements.js";
 import { countText, isKnown, lagText } from "atoll/film.js";
 import { clockText, makeRenderer, regionLabel, select } from "atoll/widgets.js";
@@ -44,11 +45,15 @@ export function makeRequestCharts(actions) {
     const endMs = latest ? latest.startMs + seconds * 1000 : Math.floor(Date.now() / 1000) * 1000;
     const startMs = endMs - chartSeconds * 1000;
     const offset = Math.round((startMs - (metrics?.startMs ?? 0)) / 1000);
+    const seriesOf = (member) => actions.film.regions.map(({ name }) => {
+      const values = metrics?.regions.find(({ region }) => region === name)?.[member];
+      return Array.from({ length: chartSeconds }, (_, second) => values?.[second + offset] ?? null);
+    });
     ["requests", errors.value, latency.value].forEach((member, index) => {
-      charts[index].draw(startMs, actions.film.regions.map(({ name }) => {
-        const values = metrics?.regions.find(({ region }) => region === name)?.[member];
-        return Array.from({ length: chartSeconds }, (_, second) => values?.[second + offset] ?? null);
-      }));
+      // At a closed port these counts are lower bounds, so a zero is unknown.
+      const partial = ["requests", "errors"].includes(member) ? seriesOf("portClosed") : [];
+      charts[index].draw(startMs, seriesOf(member).map((values, region) =>
+        values.map((value, second) => value === 0 && partial[region]?.[second] ? null : value)), partial);
     });
   }
   return { box: make("div", { class: "data-charts" }, charts.map(({ box }) => box)), draw };
@@ -65,7 +70,7 @@ function makeChart(actions, title, control, format) {
   new ResizeObserver(() => draw(startMs, series)).observe(svg);
   const box = make("div", { role: "group", "aria-label": title },
     make("div", { class: "data-heading" }, make("h2", {}, title), time, control), svg, legend);
-  let [startMs, series, pointed] = [0, [], null];
+  let [startMs, series, partial, pointed] = [0, [], [], null];
 
   function point(event) {
     const { left, width } = svg.getBoundingClientRect();
@@ -74,8 +79,8 @@ function makeChart(actions, title, control, format) {
     draw(startMs, series);
   }
 
-  function draw(newStartMs, newSeries) {
-    [startMs, series] = [newStartMs, newSeries];
+  function draw(newStartMs, newSeries, newPartial = partial) {
+    [startMs, series, partial] = [newStartMs, newSeries, newPartial];
     const { film } = actions;
     const width = Math.max(svg.getBoundingClientRect().width, 200);
     const most = axisMax(Math.max(format === lagText ? 1000 : 0, ...series.flat()));
@@ -97,8 +102,8 @@ function makeChart(actions, title, control, format) {
     const cursor = isKnown(pointed) ? [shape("line", { x1: x(second), x2: x(second), y1: top, y2: ground })] : [];
     svg.replaceChildren(...bands, ...ticks, ...times, ...cursor, ...lines);
     put(time, isKnown(pointed) ? clockText(startMs + second * 1000).slice(0, 8) : "");
-    renderLegend(series.map((values, region) =>
-      [film.regions[region].name, isKnown(values[second]) ? format(values[second]) : "–"]));
+    renderLegend(series.map((values, region) => [film.regions[region].name,
+      partial[region]?.[second] ? rateText(values[second], true) : isKnown(values[second]) ? format(values[second]) : "–"]));
   }
   return { box, draw };
 }

@@ -15,6 +15,19 @@ export const shareOf = (boundary) => boundary === null ? 1 : parseInt(boundary.s
 export const percent = (share) => `${(100 * share).toFixed(1)}%`;
 export const followersOf = ({ nodes, leader }) => nodes.filter((node) => node !== leader).sort();
 
+/** The number of `--node-N` colors in page.css. None is red, green or gray, which show health. */
+const paletteSize = 6;
+
+/** Returns a function that gives each node's name a lasting color. Later rounds through the palette get another shade. */
+export function makeNodeColors() {
+  const numbers = new Map();
+  return (name) => {
+    if (!numbers.has(name)) numbers.set(name, numbers.size);
+    const [color, round] = [`var(--node-${numbers.get(name) % paletteSize})`, Math.floor(numbers.get(name) / paletteSize) % 3];
+    return round ? `color-mix(in srgb, ${color}, var(--ink) ${round * 28}%)` : color;
+  };
+}
+
 const point = (share, radius) =>
   [Math.sin(2 * Math.PI * share) * radius, -Math.cos(2 * Math.PI * share) * radius].map((value) => value.toFixed(1));
 
@@ -33,7 +46,7 @@ function label(text, [x, y], className) {
 function drawPartition(partition, nodes) {
   const band = (name, radius, width) => shape("path", {
     d: arc(partition, radius), "stroke-width": width, class: nodes.get(name)?.isUp ? "band" : "band is-down",
-    style: { "--node": nodes.get(name)?.color ?? "var(--broken)" },
+    style: { "--node": nodes.get(name)?.isUp ? nodes.get(name).color : "var(--broken)" },
   });
   const followers = followersOf(partition);
   const step = followersWidth / Math.max(2, followers.length);
@@ -46,11 +59,11 @@ function drawPartition(partition, nodes) {
     }),
     band(partition.leader, outer - leaderWidth / 2, leaderWidth),
     followers.map((name, i) => band(name, outer - leaderWidth - (i + 0.5) * step - 2, step - 3)),
-    end - start > labeledShare && label(partition.place, point((start + end) / 2, outer - leaderWidth / 2), partition.leader && "on-color"));
+    end - start > labeledShare && label(partition.place, point((start + end) / 2, outer - leaderWidth / 2), nodes.get(partition.leader)?.isUp && "on-color"));
 }
 
-/** `selected` is the ID of a partition, and `hash` that of a key; both may be absent. */
-export function drawRing({ nodes, partitions, selected, hash }) {
+/** `selected` is the ID of a partition, and `hash` that of a key; both may be absent. `isUnknown` draws a blank ring. */
+export function drawRing({ nodes, partitions, selected, hash, isUnknown }) {
   const byName = new Map(nodes.map((node) => [node.name, node]));
   const chosen = partitions.find(({ id }) => id === selected);
   const drawn = nodes.filter(({ name }) => nodes.length <= drawnNodesMax || chosen?.nodes.includes(name));
@@ -59,13 +72,14 @@ export function drawRing({ nodes, partitions, selected, hash }) {
   const entry = chosen && point(at, outer - leaderWidth - followersWidth - 2);
   const leader = places[drawn.findIndex(({ name }) => name === chosen?.leader)];
   return [
+    isUnknown && shape("path", { class: "band", d: arc({ from: "0", to: null }, outer - leaderWidth / 2, 1), "stroke-width": leaderWidth }),
     partitions.map((partition) => drawPartition(partition, byName)),
     chosen && shape("path", { class: "route", d: `M${point(at, outer + 28)}L${entry}${leader ? `Q0,0 ${leader}` : ""}` }),
     chosen && hash && label("key", point(at, outer + 49)),
     drawn.map(({ name }, i) => chosen?.nodes.includes(name) && name !== chosen.leader &&
       shape("path", { class: "route to-follower", d: `M${leader ?? entry}L${places[i]}` })),
     drawn.map(({ name, short, color, isUp }, i) => shape("g", { opacity: chosen?.nodes.includes(name) === false && 0.4 },
-      shape("circle", { cx: places[i][0], cy: places[i][1], r: 25, class: !isUp && "is-down", style: { "--node": color } }),
+      shape("circle", { cx: places[i][0], cy: places[i][1], r: 25, class: !isUp && "is-down", style: { "--node": isUp ? color : "var(--broken)" } }),
       label(isUp ? short : `✕ ${short}`, places[i], isUp && "on-color"))),
   ];
 }

@@ -22,6 +22,21 @@ export function delayScale(values) {
   return { ticks: [0, ...ticks], part: (value) => value > 0 ? ground + (1 - ground) * share(value) : 0 };
 }
 
+const liveSpan = 300e6;
+const youngSpan = 60e6;
+
+/** The last minutes while live. Else all of a film that is short, or a window that stays until the playhead leaves it. */
+export function viewOf(film, at, isLive, view) {
+  // A cluster that has just begun has no five minutes to show.
+  const span = Math.min(liveSpan, Math.max(youngSpan, film.end - film.start));
+  if (isLive) return { from: film.end - span, to: film.end };
+  const isShort = film.end - film.start <= 2 * liveSpan && film.kind !== "cluster";
+  if (isShort) return { from: film.start, to: Math.max(film.end, film.start + 1) };
+  if (view && at >= view.from && at <= view.to) return view;
+  const from = Math.max(Math.min(at - liveSpan / 2, film.end - liveSpan), film.start);
+  return { from, to: Math.max(Math.min(from + liveSpan, film.end), from + 1) };
+}
+
 /** Round times between two, at most so many: round on the clock on the wall where there is one. */
 export function timeTicks(film, { from, to }, most) {
   const step = [...shortSteps, ...longSteps].find((step) => (to - from) / step <= most) ?? longSteps.at(-1);

@@ -18,7 +18,7 @@ export function makeStrip(root, actions) {
   function draw(film, at, isLive) {
     const moment = film.momentAt(at);
     latest = film.eventsUntil(moment?.at ?? at).findLast(({ conflict }) => conflict);
-    const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "no write was lost" : "a region has not reported";
+    const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "none so far" : "a region has not reported";
     // Of tables that are gone the regions remember nothing.
     const isTold = latest && moment?.conflicts !== 0;
     const unlisted = moment ? film.unlistedConflicts(moment) : 0;
