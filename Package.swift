@@ -124,6 +124,7 @@ let shims = folder(
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
 
         .systemLibrary(name: "CText"),
+        .systemLibrary(name: "CProcessTrace"),
         .target(name: "CEmbedded"),
         .target(name: "CThreads", cSettings: [.unsafeFlags(["-fno-plt"])]),
         // RocksDB has a place for a cipher, but only in C++.
@@ -642,7 +643,8 @@ let cli = folder(
         module(
             "Experiments",
             [
-                "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
+                "AWSProtocols", "AutoScalingService", "CProcessTrace", "Checkers",
+                "CloudWatchService",
                 "ClusterCommands", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
                 "DNSFailover", "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics",
                 "FISService", "FaultModel", "HTTP", "HTTPClient", "History", "JSON", "Pricing",

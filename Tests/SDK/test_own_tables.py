@@ -67,11 +67,16 @@ def test_a_template_becomes_tables(cluster):
         wait_until(
             lambda: client.describe_time_to_live(TableName="orders-dev")["TimeToLiveDescription"]
             .get("AttributeName") == "expires", 10, "the time to live")
-    audit = cluster.client(EU).describe_table(TableName="audit")["Table"]
-    assert audit["BillingModeSummary"]["BillingMode"] == "PAY_PER_REQUEST"
+    assert cluster.client(EU).list_tables()["TableNames"] == ["orders-dev"]
 
     assert made(cluster, "template.yaml", "--parameter", "Stage=dev") == {
         "orders-dev": "there", "audit": "there"}
+
+    cluster.client(US).delete_table(TableName="audit")
+    wait_until(lambda: "audit" not in cluster.client(US).list_tables()["TableNames"], 20, "its end")
+    made(cluster, "template.yaml", "--parameter", "Stage=dev", "--add-replicas", "always")
+    audit = cluster.client(EU).describe_table(TableName="audit")["Table"]
+    assert audit["BillingModeSummary"]["BillingMode"] == "PAY_PER_REQUEST"
 
 
 def test_what_describe_table_prints_becomes_the_same_table(cluster):

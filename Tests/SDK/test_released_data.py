@@ -22,7 +22,13 @@ from released_contents import (
     table_contents,
     without_new_fields,
 )
-from released_format_17 import RELEASES, features, searches, wait_until_recovered, wait_until_settled
+from released_format_17 import (
+    RELEASES,
+    features,
+    searches,
+    wait_until_recovered,
+    wait_until_settled,
+)
 from released_local import Local
 
 

@@ -61,6 +61,7 @@ def test_what_a_program_says_when_it_is_asked_to_end_counts(tmp_path):
     lines = {
         "python3 writer.py 3": (1, "exit 3"),
         "cd . && python3 writer.py 3; echo more": (1, "exit 3"),
+        "python3 writer.py && sh -c 'exit 4'": (1, "exit 4"),
         "cd . && python3 writer.py": (0, "stopped when all was over")}
 
     def outcome(number, line):
@@ -69,7 +70,7 @@ def test_what_a_program_says_when_it_is_asked_to_end_counts(tmp_path):
         return done.returncode, json.loads(done.stdout)["traffic"]["ended"]
 
     with ThreadPoolExecutor() as pool:
-        assert dict(zip(lines, pool.map(outcome, range(3), lines))) == lines
+        assert dict(zip(lines, pool.map(outcome, range(4), lines))) == lines
 
 
 def test_nothing_that_commands_began_outlives_the_run(tmp_path):

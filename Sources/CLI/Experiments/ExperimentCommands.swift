@@ -1,4 +1,5 @@
 public import CommandKit
+import TableTemplates
 import TemporaryClusters
 
 /// The commands that run experiments, and show their reports.
@@ -30,6 +31,7 @@ public enum ExperimentCommands {
         --region REGION: FIS templates: region to start in (default: from its ARNs)
         --time FACTOR: speed up long timeouts, such as x1000; overrides the file
         --consistency KIND: eventual (MREC), strong (MRSC), or both side by side
+        \(ReplicaPolicy.optionHelp)
         --repeat N: run N times and report the median and the worst
         --simulate: run in virtual time; needs an experiment with a load
         --seeds A..B: simulate these seeds and shrink the first that fails

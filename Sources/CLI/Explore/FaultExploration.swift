@@ -69,6 +69,7 @@ import UserText
         Files.write(Array(tolerated.joined().utf8), to: STDERR_FILENO)
         (self.report.tests, self.report.requests) = (self.plan.testCount, self.plan.requestCount)
         self.report.runs = self.jobs.map(\.trialRunCount).reduce(0, +)
+        self.report.hasAddedReplicas = self.jobs.contains { $0.tables.hasAddedReplicas }
         self.report.finalizeFindings(
             seconds: Double((self.loop.now - self.start) / 1_000_000) / 1_000
         )

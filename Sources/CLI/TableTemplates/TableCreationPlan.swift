@@ -23,6 +23,15 @@ public struct TableCreationPlan: Equatable, Sendable {
     public var classes: [String: JSONValue] = [:]
     /// The items to write, in DynamoDB JSON.
     public var items: [JSONValue] = []
+    /// The regions that the user's file or options give the table; nil for Atoll's own tables.
+    public var declaredRegions: [String]?
+    /// Whether the file leaves this table regional while it makes others global.
+    public var staysRegional = false
+
+    /// The regions in which the table gets a replica that the user did not declare.
+    public var addedReplicas: [String] {
+        self.regions.filter { self.declaredRegions?.contains($0) == false }
+    }
 
     /// The names of the primary key's attributes.
     var keyNames: [String] {

@@ -19,7 +19,10 @@ import UserText
 
     /// The settings that the cluster rejected, and the numbers of items written.
     public private(set) var notes: [String] = []
+    /// The sentence that names the undeclared replicas of all tables so far, if there are any.
+    public var addedReplicasNote: String? { ReplicaPolicy.describeAddedReplicas(of: self.tables) }
 
+    private var tables: [TableCreationPlan] = []
     private let cluster: ClusterState
     private let loop: EventLoop
     private let client: TableClient
@@ -39,10 +42,12 @@ import UserText
     public func createTables(
         from paths: [String],
         skipsUnreadable: Bool,
-        transform: (TableCreationPlan) -> TableCreationPlan
+        replicaPolicy: ReplicaPolicy,
+        transform: (TableCreationPlan) throws(ClusterError) -> TableCreationPlan
     ) async throws(ClusterError) -> [String] {
         var settings = TableDefinitionFile.Settings(regions: self.cluster.regions.map(\.name))
         settings.skipsUnreadable = skipsUnreadable
+        settings.replicaPolicy = replicaPolicy
         settings.paths = Set(paths.map { Files.resolvingSymlinks(Files.absolutePath($0)) })
         var lines: [String] = []
         // The files are read separately, because several may define the same table.
@@ -94,6 +99,7 @@ import UserText
                     : failure.hint
             )
         }
+        self.tables += tables
         return outcomes.compactMap { $0 }
     }
 
@@ -144,6 +150,7 @@ import UserText
                 table: table.name,
                 region: more,
                 reason: "the file has no replica in that region"
+                    + (table.staysRegional ? " (see --add-replicas)" : "")
             )
         }
         return present

@@ -30,6 +30,7 @@ public struct TableDefinitionFile: Sendable {
         public var hasOptions = false
         /// Whether a table, replica or item that cannot be read is a note instead of an error.
         public var skipsUnreadable = false
+        public var replicaPolicy = ReplicaPolicy.auto
         /// The resolved paths of all files that are read together.
         var paths: Set<String> = []
 
@@ -136,7 +137,16 @@ public struct TableDefinitionFile: Sendable {
         {
             throw self.makeScriptError(path)
         }
-        do { try reader.readTables(in: file, stack: stack) } catch {
+        do {
+            var second = reader
+            try reader.readTables(in: file, stack: stack)
+            // A global table decides the regions of the others, which may precede it in the file.
+            if let home = reader.regionForRegionalTables {
+                second.homeBesideGlobalTables = home
+                try second.readTables(in: file, stack: stack)
+                reader = second
+            }
+        } catch {
             throw self.makeError([error], hint: self.supported)
         }
         if let failure = reader.failure { throw failure }

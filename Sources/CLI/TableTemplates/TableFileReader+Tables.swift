@@ -31,6 +31,7 @@ extension TableFileReader {
     mutating func assumeHomeRegion(of table: JSONValue) -> String {
         let (known, taken) = (self.settings.regions, table.arrayMember("Replicas").map(\.region))
         let home = known.first { !taken.contains($0) } ?? known[0]
+        self.assumedRegion = self.assumedRegion ?? home
         if self.settings.chosen == nil {
             self.addNote(
                 "assuming the region \(home)"
@@ -40,10 +41,42 @@ extension TableFileReader {
         return home
     }
 
-    /// Adds a table of type ``TemplateMemberType/table``; one without replicas is in every region.
-    mutating func addTable(_ table: JSONValue, at node: YAMLNode) {
+    /// The likely region of a stack with both global and regional tables; nil for any other file.
+    ///
+    /// CloudFormation requires each global table to have a replica in its stack's region.
+    var regionForRegionalTables: String? {
+        let global = self.globalTableRegions
+        guard self.settings.replicaPolicy != .always, self.settings.chosen == nil,
+            !global.isEmpty, global.count < self.tables.count
+        else { return nil }
+        return self.assumedRegion
+            ?? self.settings.regions.first { region in global.allSatisfy { $0.contains(region) } }
+            ?? self.settings.regions[0]
+    }
+
+    /// Gives a table without replicas its one region, unless the policy replicates it.
+    private mutating func confineIfRegional(_ table: inout JSONValue, name: String) {
+        guard table.arrayMember("Replicas").isEmpty, self.settings.chosen == nil,
+            self.homeBesideGlobalTables != nil || self.settings.replicaPolicy == .never
+        else { return }
+        let given = self.functions.overrides["AWS::Region"]
+        if given != nil { self.functions.used.insert("AWS::Region") }
+        let home =
+            given ?? self.stackRegion ?? self.homeBesideGlobalTables ?? self.settings.regions[0]
+        self.addHomeRegion(home, in: &table)
+        guard self.settings.replicaPolicy == .auto, self.settings.regions.count > 1 else { return }
+        self.addNote("\(name) is only in \(home); to replicate it: --add-replicas always")
+    }
+
+    /// Adds a table of type ``TemplateMemberType/table``; `isGlobal` marks a `GlobalTable`.
+    mutating func addTable(_ table: JSONValue, isGlobal: Bool = false, at node: YAMLNode) {
         defer { (self.ignoredMembers, self.isValid) = ([], true) }
         let name = table["TableName"]?.string ?? "?"
+        var table = table
+        if !isGlobal || self.settings.replicaPolicy == .never {
+            self.confineIfRegional(&table, name: name)
+        }
+        let replicaCount = table.arrayMember("Replicas").count
         let regions = self.resolveRegions(of: table, name, at: node)
         if name.contains("\u{A0}") {
             let cause = "has a no-break space (U+00A0); use ordinary spaces in the file"
@@ -52,6 +85,15 @@ extension TableFileReader {
         guard self.isValid else { return }
         var builder = TableCreationPlanBuilder(table, name: name, regions: regions)
         var description = builder.build()
+        let home = self.functions.overrides["AWS::Region"] ?? self.stackRegion
+        description.declaredRegions =
+            replicaCount > 0 || self.settings.chosen != nil
+            ? regions : [regions.first { $0 == home } ?? regions[0]]
+        if isGlobal || replicaCount > 1 {
+            self.globalTableRegions.append(regions)
+        } else {
+            description.staysRegional = self.homeBesideGlobalTables != nil
+        }
         for note in builder.notes { self.addNote(note) }
         for member in builder.ignored { self.recordIgnoredMember(member) }
         description.ignoredMembers = self.ignoredMembers

@@ -43,6 +43,7 @@ extension TableFileReader {
     mutating func readTemplate(_ template: YAMLNode, _ stack: CloudFormationStack) {
         let template = self.expandIncludes(in: template, of: self.path)
         let resources = self.registerTemplate(template, stack)
+        self.stackRegion = stack.region
         self.reportTransforms(of: template)
         for entry in template.entries where Self.isTable(entry.value) {
             self.reportUnreadable(at: entry.keyNode, entry.key, reason: "move it under Resources")
@@ -147,7 +148,7 @@ extension TableFileReader {
                 self.addHomeRegion(home, in: &table)
             }
         }
-        self.addTable(table, at: resource.value)
+        self.addTable(table, isGlobal: type == Self.globalTable, at: resource.value)
     }
 
     /// Converts SAM's table, whose only key defaults to a string named `id`.

@@ -21,6 +21,14 @@ struct TableFileReader {
     var replacedRegions: Set<String> = []
     /// The regions in the file that the cluster lacks.
     var missingRegions: [String] = []
+    /// The stack's region, if the file or its manifest names one.
+    var stackRegion: String?
+    /// The region that was assumed for a table which lists only its other replicas.
+    var assumedRegion: String?
+    /// The regions of each table that the file declares as global.
+    var globalTableRegions: [[String]] = []
+    /// The region for tables without one, if an earlier pass found global and regional tables.
+    var homeBesideGlobalTables: String?
     /// The logical IDs of the tables without a name.
     var nameless: [String] = []
     var regionPositions: [String: TextPosition] = [:]

@@ -15,6 +15,7 @@ public enum TablesCommand {
         FILE…: describe-table output, a template, cdk.out, serverless.yml or Terraform JSON
         --parameter NAME=VALUE: a parameter of the template; may be repeated
         --regions REGION,REGION: replica regions (default: those in the files, or all)
+        \(ReplicaPolicy.optionHelp)
         --skip-unreadable: skip tables, replicas and items that cannot be read
         \(ParsedCommand.encodingOption)
         \(CommonOptions.clusterAndJSON)
@@ -73,7 +74,7 @@ public enum TablesCommand {
     private static func readTableFiles(
         _ command: ParsedCommand,
         _ cluster: ClusterState
-    ) throws(ClusterError) -> TableDefinitionFile {
+    ) throws -> TableDefinitionFile {
         let regions = cluster.regions.map(\.name)
         var settings = TableDefinitionFile.Settings(regions: regions)
         let path = ClusterDirectory(path: cluster.directory).topologyFile
@@ -84,6 +85,7 @@ public enum TablesCommand {
         }
         settings.encoding = try command.parseEncoding()
         settings.hasOptions = true
+        settings.replicaPolicy = try ReplicaPolicy.parseOption(of: command) ?? .auto
         settings.skipsUnreadable = command.hasOption("--skip-unreadable")
         settings.chosen = try command.optionValue("--regions").map { (text) throws(ClusterError) in
             let names = text == "all" ? regions : text.split(separator: ",").map(String.init)
@@ -132,6 +134,9 @@ struct TableCreationReport {
         var footer = ReportTable(indent: 2)
         for line in Self.formatNotes(self.notes, tables: self.tables.map(\.0)) {
             footer.addRow([.dim(line)])
+        }
+        if let note = ReplicaPolicy.describeAddedReplicas(of: self.tables.map(\.0)) {
+            footer.addRow([.plain(note)])
         }
         return rows.rendered(style) + footer.rendered(style)
     }
@@ -191,6 +196,7 @@ struct TableCreationReport {
                         "name": .string(table.name),
                         "result": .string(Self.jsonName(outcome)),
                         "regions": .array(table.regions.map { .string($0) }),
+                        "addedReplicas": .array(table.addedReplicas.map { .string($0) }),
                         "indexes": .array(Self.indexNames(of: table).map { .string($0) }),
                         "leftOut": .array(table.ignoredMembers.map { .string($0) }),
                     ]

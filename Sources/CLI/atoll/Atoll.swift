@@ -91,6 +91,9 @@ import TopUI
 
     /// Runs a command line, converting all errors to messages and exit statuses.
     private static func run(_ arguments: [String], _ console: Console) -> Int32 {
+        if arguments.first == ProgramSupervisor.command {
+            return ProgramSupervisor.run(Array(arguments.dropFirst()))
+        }
         do {
             let help = HelpText(commands: self.commands, style: console.style)
             let parser = ArgumentParser(commands: self.commands)

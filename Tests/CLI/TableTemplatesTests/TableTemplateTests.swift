@@ -84,9 +84,9 @@ private let shop = """
         #expect(orders.request["SSESpecification"] == ["Enabled": true, "SSEType": "KMS"])
         #expect(file.tables[1].request["AttributeDefinitions"]?.array?[0]["AttributeType"] == "N")
         let audit = file.tables[2]
-        #expect(audit.regions.count == 3, "it names no region")
-        #expect(audit.request["BillingMode"] == "PAY_PER_REQUEST")
-        #expect(file.notes.contains { $0.hasPrefix("Audit uses on-demand capacity here") })
+        #expect(audit.regions.count == 1, "it is regional beside a global table")
+        #expect(audit.request["BillingMode"] == "PROVISIONED")
+        #expect(file.notes.contains { $0.hasPrefix("Audit is only in ") })
     }
 
     @Test("what the file does not say is told: names, and what a condition leaves out")
@@ -100,7 +100,9 @@ private let shop = """
         )
         #expect(named.tables.map(\.name) == ["shop-orders-prod", "s-sessions", "log"])
         #expect(named.tables[0].regions == ["eu-west-1", "ap-south-1"])
-        let starts = ["ignored KMSMasterK", "ignored Tags: Key.", "log uses on-demand"]
+        let starts = [
+            "ignored KMSMasterK", "ignored Tags: Key.", "s-sessions is only", "log is only in ap-",
+        ]
         #expect(named.notes.map { String($0.prefix(18)) } == starts)
     }
 

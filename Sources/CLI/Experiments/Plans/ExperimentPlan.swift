@@ -1,6 +1,7 @@
 public import ControlAPI
 public import ExperimentMetrics
 public import Primitives
+import TableTemplates
 import Topology
 
 /// An experiment: a cluster, its traffic, a schedule of faults, and expectations.
@@ -94,6 +95,9 @@ public struct ExperimentPlan: Sendable {
     var tables: [String] = []
     /// Whether an unreadable part of ``tables`` is a note instead of an error.
     var skipsUnreadable = false
+    var replicaPolicy = ReplicaPolicy.auto
+    /// Whether the load uses tables that an FIS template names, but whose replicas are unknown.
+    var loadsTemplateTables = false
     /// The consistency mode of the load's table and of ``tables``; nil defaults to eventual.
     var consistency: TableConsistencyMode.OptionValue?
     /// The region that only votes when tables are strong.

@@ -1,6 +1,7 @@
 import CommandKit
 import ExperimentMetrics
 public import Primitives
+import TableTemplates
 public import Topology
 import UserText
 import YAML
@@ -11,6 +12,7 @@ public struct ExperimentReader: YAMLConfigReader {
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
         "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
+        "add-replicas",
     ]
 
     public let path: String
@@ -103,6 +105,9 @@ public struct ExperimentReader: YAMLConfigReader {
         )
         .map(\.text)
         plan.skipsUnreadable = self.readBoolean(fields, key: "skip-unreadable")
+        plan.replicaPolicy =
+            self.readEnum(fields["add-replicas"], of: "add-replicas", as: ReplicaPolicy.self)
+            ?? .auto
         plan.setup = self.readString(fields["setup"], of: "setup", allowed: "a command")
         plan.traffic = self.readTraffic(fields, topology: topology)
         plan.probe = self.readProbe(fields["probe"])

@@ -92,6 +92,7 @@ extension ExperimentPlan {
             let tables = Set(file.template.tables).sorted()
             load.table = tables.first ?? load.table
             load.idleTables = Array(tables.dropFirst())
+            plan.loadsTemplateTables = !tables.isEmpty
             plan.traffic = .load(load)
         }
         return plan

@@ -1,5 +1,4 @@
 import ExperimentMetrics
-import TableTemplates
 import Topology
 import YAML
 
@@ -50,17 +49,6 @@ extension ExperimentPlan {
         return load.rates.first { $0.region == self.witness }.map {
             "the load uses \($0.region), but a witness serves no requests"
         }
-    }
-
-    /// Returns a table with this experiment's consistency mode and witness.
-    func applyingConsistency(to table: TableCreationPlan) -> TableCreationPlan {
-        var table = table
-        if self.consistency != nil { (table.isStrong, table.witness) = (false, nil) }
-        guard self.isStrong else { return table }
-        table.regions = self.topology.regions.map(\.name).filter { $0 != self.witness }
-        table.protected.removeAll { $0 == self.witness }
-        (table.isStrong, table.witness) = (true, self.witness)
-        return table
     }
 }
 

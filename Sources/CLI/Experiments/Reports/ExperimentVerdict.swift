@@ -203,7 +203,7 @@ struct ExperimentVerdict: Sendable {
         measurements measures: RunMeasurements
     ) -> String? {
         if events.isInterrupted { return "the run was interrupted" }
-        if let problem = events.probeProblem { return problem }
+        if let problem = events.probeProblem ?? events.programProblem { return problem }
         if events.isCutShort {
             return "the program was stopped before it finished, so its result is unknown"
         }

@@ -27,7 +27,11 @@ struct RunImpactSummary {
             "replication": model.toJSON(isStrong: plan.isStrong),
             "phases": .array(self.phases.map(self.encodePhase)), "downtime": .array(self.downtime),
             "probe": plan.probe.map(self.encodeProbeResults) ?? .null,
-            "notes": .array((self.measures.recoveryNotes + self.failbackNotes).map { .string($0) }),
+            "notes": .array(
+                (self.measures.recoveryNotes + self.failbackNotes + self.report.events.notes).map {
+                    .string($0)
+                }
+            ),
         ]
     }
 

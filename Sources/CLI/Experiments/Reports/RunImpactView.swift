@@ -11,17 +11,20 @@ struct RunImpactView {
 
     /// The summary, the phases and the probe; of the worst run in a series.
     var text: String {
-        guard let summary = self.json["summary"]?.string else { return self.summariesOfKinds }
-        let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }
         let notes = self.json.arrayMember("notes").map { self.indentedLine($0.string ?? "") }
+        guard let summary = self.json["summary"]?.string else {
+            return self.summariesOfKinds + notes.joined()
+        }
+        let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }
         return "\n" + self.indentedLine((run.map { "In \($0): " } ?? "") + summary) + self.phases
             + self.probe + notes.joined()
     }
 
     private var summariesOfKinds: String {
-        self.json.arrayMember("kinds").compactMap { report in
+        self.json.arrayMember("kinds").map { report in
             let kind = report["consistency"]?["kind"]?.string ?? ""
-            return report["summary"]?.string.map { self.indentedLine("\(kind): \($0)") }
+            return ([report["summary"] ?? .null] + report.arrayMember("notes")).compactMap(\.string)
+                .map { self.indentedLine("\(kind): \($0)") }.joined()
         }.joined()
     }
 

@@ -158,7 +158,14 @@ extension ExperimentRun {
             self.recordProgramExit()
             if program.end == nil { self.events.programStoppedAt = self.loop.now }
             if self.events.isCutShort { await program.interrupt() }
-            if await !program.stop() { self.events.isCutShort = true }
+            if self.events.isCutShort || self.isInterrupted {
+                await program.stop()
+            } else {
+                let first = self.steps.results.compactMap(\.begunAt).min()
+                await program.shutDown(firstStepAt: first ?? self.events.firstRequest ?? .max)
+                self.events.programProblem = program.outcome.problem
+                if let note = program.outcome.note { self.events.notes.append(note) }
+            }
             // The program's reaction to Ctrl-C does not count toward the verdict.
             let isNoVerdict = program.wasSignalled && (self.events.isCutShort || self.isInterrupted)
             self.events.programEnd = isNoVerdict ? .stopped : program.end

@@ -197,13 +197,8 @@ import UserText
         try self.runbook.switchClientTables(to: [])
         let maker = TableCreator(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
-            let names = [load.table] + load.idleTables
             let regions = self.cluster.state.regions.map(\.name)
-            try await maker.createTables(
-                names.map {
-                    self.plan.applyingConsistency(to: load.tableCreationPlan($0, in: regions))
-                }
-            )
+            try await maker.createTables(self.plan.tableCreationPlans(for: load, in: regions))
             for region in try await self.functions.regionsWithoutTrigger(among: load.triggers) {
                 try await self.runSetupCommand(WorkloadStreamTriggers.addTriggerCommand(in: region))
             }
@@ -211,9 +206,11 @@ import UserText
         let lines = try await maker.createTables(
             from: self.plan.tables.map { $0.hasPrefix("/") ? $0 : self.plan.directory + "/" + $0 },
             skipsUnreadable: self.plan.skipsUnreadable,
+            replicaPolicy: self.plan.replicaPolicy,
             transform: self.plan.applyingConsistency
         )
         for line in lines { self.progress.log(line) }
+        if let note = maker.addedReplicasNote { self.events.notes.append(note) }
         guard let setup = self.plan.setup else { return }
         self.progress.log("setup: \(setup)")
         try await self.runSetupCommand(setup)
@@ -239,6 +236,7 @@ import UserText
         try ManagedChildProcess(
             [line],
             isLine: true,
+            isSupervised: isClient,
             in: self.plan.directory,
             isClient ? self.environment.program : self.environment.commands,
             output: self.progress.programOutput,
@@ -282,6 +280,7 @@ import UserText
             self.program = try ManagedChildProcess(
                 arguments,
                 isLine: false,
+                isSupervised: true,
                 in: Files.currentDirectory,
                 self.environment.program,
                 output: self.progress.programOutput,

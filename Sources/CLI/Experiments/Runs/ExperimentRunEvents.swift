@@ -47,6 +47,10 @@ struct ExperimentRunEvents: Sendable {
     var firstRequest: Nanoseconds?
     var steps: [StepResult] = []
     var programEnd: ManagedChildProcess.ExitReason?
+    /// The reason that the program's result is unknown, if any.
+    var programProblem: String?
+    /// Sentences for the summary about the run's setup, such as the replicas that it added.
+    var notes: [String] = []
     /// The time at which the program exited by itself.
     var programEndedAt: Nanoseconds?
     /// The time at which the run signalled the program to stop.

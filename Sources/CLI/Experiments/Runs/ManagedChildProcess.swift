@@ -13,6 +13,24 @@ public import Topology
         /// The run stopped it.
         case stopped
 
+        init(waitStatus: Int32) {
+            let signal = waitStatus & 0x7F
+            self = signal == 0 ? .status(Int64(waitStatus >> 8)) : .signal(signal)
+        }
+
+        var waitStatus: Int32 {
+            switch self {
+            case .status(let status): Int32(status) << 8
+            case .signal(let number): number
+            case .stopped: SIGTERM
+            }
+        }
+
+        /// Whether the process died from SIGTERM, which a shell or a JVM reports as 128 + 15.
+        var isTermination: Bool {
+            [.signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(self)
+        }
+
         var text: String {
             switch self {
             case .status(let status): "exit \(status)"
@@ -24,6 +42,12 @@ public import Topology
 
     private let loop: EventLoop
     private let process: ChildProcess
+    /// The ID of the command's first process, and of its group.
+    private let pid: Int32
+    /// The connection to the command's ``ProgramSupervisor``, if it has one.
+    private let channel: SupervisorChannel?
+    private(set) var outcome = ProgramOutcome()
+    private var hasOutcome = false
     private let exitState = ExitState()
     /// Kills the process group if this process is killed; nil once the group is empty.
     private var watchdog: ChildProcess?
@@ -35,11 +59,7 @@ public import Topology
         var wasSignalled = false
 
         func recordExit(_ end: ExitReason) {
-            // Most programs do not handle SIGTERM, and a shell reports that as status 128 + 15.
-            let isDefaultTermination = [.signal(SIGTERM), .status(Int64(128 + SIGTERM))].contains(
-                end
-            )
-            self.end = self.end ?? (self.wasSignalled && isDefaultTermination ? .stopped : end)
+            self.end = self.end ?? (self.wasSignalled && end.isTermination ? .stopped : end)
         }
     }
 
@@ -47,6 +67,7 @@ public import Topology
     public init(
         _ arguments: [String],
         isLine: Bool,
+        isSupervised: Bool = false,
         in directory: String,
         _ environment: ClientEnvironment,
         output: Int32? = nil,
@@ -57,7 +78,12 @@ public import Topology
             isLine
             ? [
                 "/bin/sh", "-c",
-                Self.shellScript(for: arguments[0], searchPath: path, directory: directory),
+                Self.shellScript(
+                    for: arguments[0],
+                    searchPath: path,
+                    directory: directory,
+                    trapping: isSupervised ? "INT" : "INT TERM"
+                ),
             ] : arguments
         guard Files.isProgram(arguments[0], searchPath: path, directory: directory) else {
             throw ClusterError(
@@ -69,8 +95,11 @@ public import Topology
         command.environment = environment.lines
         command.directory = directory
         command.output = output
+        self.channel = isSupervised ? try Self.addSupervisor(to: &command) : nil
         do throws(LoopError) {
+            defer { if let socket = command.shared { close(socket) } }
             self.process = try loop.spawn(command) { [exitState] status, signal in
+                guard !isSupervised else { return }
                 exitState.recordExit(signal == 0 ? .status(status) : .signal(signal))
             }
         } catch {
@@ -80,13 +109,15 @@ public import Topology
             )
         }
         self.loop = loop
+        let started = self.channel?.receive(isBlocking: true).flatMap { Int32($0.value) }
+        self.pid = started ?? self.process.pid
         // The watchdog's input closes when this process exits for any reason.
         let script = """
             exec >/dev/null 2>&1
             read nothing
-            kill -TERM -\(self.process.pid) || exit
-            for second in 1 2 3 4 5; do sleep 1; kill -0 -\(self.process.pid) || exit; done
-            kill -KILL -\(self.process.pid)
+            kill -TERM -\(self.pid) || exit
+            for second in 1 2 3 4 5; do sleep 1; kill -0 -\(self.pid) || exit; done
+            kill -KILL -\(self.pid)
             """
         self.watchdog = try? loop.spawn(ChildProcess.Command("/bin/sh", ["-c", script])) { _, _ in }
         self.timer = loop.startTimer(afterNanoseconds: 0, everyNanoseconds: 100_000_000) {
@@ -94,21 +125,81 @@ public import Topology
         }
     }
 
+    /// Puts a supervisor in front of a command; the caller closes `command.shared`.
+    private static func addSupervisor(to command: inout ChildProcess.Command) throws(ClusterError)
+        -> SupervisorChannel
+    {
+        var sockets: [Int32] = [0, 0]
+        let type = Int32(SOCK_SEQPACKET.rawValue | SOCK_CLOEXEC.rawValue)
+        guard socketpair(AF_UNIX, type, 0, &sockets) == 0 else {
+            throw ClusterError(
+                "cannot start \(command.program): \(String(cString: strerror(errno)))",
+                hint: "Check the limit on open files: ulimit -n"
+            )
+        }
+        command.arguments = [ProgramSupervisor.command, command.program] + command.arguments
+        (command.program, command.shared) = ("/proc/self/exe", sockets[1])
+        return SupervisorChannel(socket: sockets[0])
+    }
+
+    private func receiveReports() {
+        guard let channel = self.channel, !self.hasOutcome else { return }
+        while let (kind, value) = channel.receive() {
+            let end = Int32(value).map(ExitReason.init(waitStatus:))
+            switch kind {
+            case .exited: self.exitState.recordExit(end ?? .stopped)
+            case .failure: self.outcome.failure = end
+            case .problem: self.outcome.problem = value
+            case .note: self.outcome.note = value
+            case .finished: (self.outcome.isStopped, self.hasOutcome) = (value == "true", true)
+            case .stop, .started: break
+            }
+        }
+        guard channel.isClosed, !self.hasOutcome else { return }
+        self.hasOutcome = true
+        self.outcome.problem = "the program's parent process was killed, so its result is unknown"
+        self.exitState.recordExit(.stopped)
+    }
+
+    /// Stops a supervised program with a ``ProgramShutdown``, which sets ``end`` and ``outcome``.
+    func shutDown(firstStepAt: UInt64) async {
+        let ownEnd = self.end
+        if ownEnd == nil { self.exitState.wasSignalled = true }
+        self.channel?.send(.stop, Double(self.loop.now - min(self.loop.now, firstStepAt)) / 1e9)
+        while self.channel != nil, !self.hasOutcome {
+            await self.loop.sleep(milliseconds: 20)
+            self.receiveReports()
+        }
+        self.signalProcessGroup(SIGKILL)
+        self.releaseProcessGroup()
+        guard ownEnd == nil || ownEnd == .status(0) else { return }
+        self.exitState.end =
+            self.outcome.failure ?? ownEnd ?? (self.outcome.isStopped ? .stopped : .status(0))
+    }
+
     /// Wraps a command line so that its exit status survives a signal.
     ///
     /// A signalled shell would exit at once, so it either execs a single program or traps the
     /// signal and waits.
-    private static func shellScript(for line: String, searchPath path: String, directory: String)
+    private static func shellScript(
+        for line: String,
+        searchPath path: String,
+        directory: String,
+        trapping signals: String
+    )
         -> String
     {
         let first = String(line.prefix { !$0.isWhitespace })
         let isSingle = !line.contains { ";&|\n".contains($0) } && !first.contains("=")
         return isSingle && Files.isProgram(first, searchPath: path, directory: directory)
-            ? "exec \(line)" : "trap 'exit $?' INT TERM; \(line)"
+            ? "exec \(line)" : "trap 'exit $?' \(signals); \(line)"
     }
 
     /// How the program ended; nil while it runs.
-    var end: ExitReason? { self.exitState.end }
+    var end: ExitReason? {
+        self.receiveReports()
+        return self.exitState.end
+    }
 
     /// Whether the program was still running when it was signalled to stop.
     var wasSignalled: Bool { self.exitState.wasSignalled }
@@ -122,7 +213,7 @@ public import Topology
 
     /// Releases the process group once it is empty, because its id may be reused.
     private func releaseProcessGroupIfEmpty() {
-        guard self.end != nil, Glibc.kill(-self.process.pid, 0) != 0 else { return }
+        guard self.end != nil, Glibc.kill(-self.pid, 0) != 0 else { return }
         self.releaseProcessGroup()
     }
 
@@ -137,7 +228,7 @@ public import Topology
     private func signalProcessGroup(_ signal: Int32) {
         self.releaseProcessGroupIfEmpty()
         if self.end == nil { self.exitState.wasSignalled = true }
-        if self.isGroupAlive { Glibc.kill(-self.process.pid, signal) }
+        if self.isGroupAlive { Glibc.kill(-self.pid, signal) }
     }
 
     /// Ends it and its children at once.
@@ -154,9 +245,7 @@ public import Topology
     /// Sends SIGTERM to the process group, and SIGKILL after ten seconds.
     ///
     /// The program's exit status still counts, because it may run final checks on SIGTERM.
-    ///
-    /// - Returns: false if the program had to be killed.
-    @discardableResult public func stop() async -> Bool {
+    public func stop() async {
         self.signalProcessGroup(SIGTERM)
         let deadline = self.loop.now + 10_000_000_000
         while self.isGroupAlive, self.loop.now < deadline {
@@ -165,8 +254,6 @@ public import Topology
         }
         self.signalProcessGroup(SIGKILL)
         self.releaseProcessGroup()
-        guard self.end == nil else { return true }
-        self.exitState.end = .stopped
-        return false
+        if self.end == nil { self.exitState.end = .stopped }
     }
 }

@@ -45,6 +45,7 @@ struct RunCommand {
             plan.expectations = try self.parseExpectations(command, for: plan)
             plan.expectationsByKind = [:]
         }
+        try plan.applyReplicaOption(of: command)
         try self.applyConsistencyOption(command, to: &plan)
         try self.applyReplicationOption(command, to: &plan)
         try self.applyProbeOptions(command, to: &plan)
@@ -281,7 +282,9 @@ struct RunCommand {
     private func commandLine(isReal: Bool) -> String {
         var arguments = ["atoll", "run"] + self.command.positionals
         let options = isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"]
-        for option in options + ["--time", "--replication"] + ProbeSettings.options {
+        for option in options + ["--time", "--replication", "--add-replicas"]
+            + ProbeSettings.options
+        {
             arguments += self.command.optionValues(option).flatMap { [option, $0] }
         }
         if let choice = self.plan.consistency { arguments += ["--consistency", choice.rawValue] }

@@ -40,7 +40,7 @@ enum ScalingModelCommand {
         let others =
             [
                 "--cluster", "--wait", "--repeat", "--seeds", "--both", "--minute", "--region",
-                "--immediate", "--replication",
+                "--immediate", "--replication", "--add-replicas",
             ] + ProbeSettings.options
         if let other = command.program.isEmpty
             ? others.first(where: { command.hasOption($0) }) : "a program"

@@ -96,6 +96,14 @@ extension ExplorationReport {
             blocks.append(lines.joined(separator: "\n"))
         }
         if !self.readiness.isEmpty { blocks.append(self.readinessText) }
+        if self.hasAddedReplicas {
+            let effects = TrialFault.allCases.filter(\.isMultiRegion).map(\.name)
+            blocks.append(
+                "Some runs added replicas to your regional tables. To prevent that:\n  "
+                    + (self.consistency == "strong" ? "--consistency eventual " : "")
+                    + "--skip-effect " + effects.joined(separator: ",")
+            )
+        }
         if !self.notTried.isEmpty {
             blocks.append(
                 (["Not tried:"] + self.omissions.map { "  " + $0 }).joined(separator: "\n")

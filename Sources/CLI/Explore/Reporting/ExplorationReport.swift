@@ -50,6 +50,8 @@ struct ExplorationReport: Codable, Sendable {
     /// Nil for a replay, and if the command could not be explored.
     var coverage: FaultCoverage?
     var readiness: [WriteSafetyMatrix.Row] = []
+    /// Whether a run made a regional table global.
+    var hasAddedReplicas = false
     /// Whether the same command would continue this exploration.
     var canResume = false
     /// The classes that fail the run.

@@ -26,6 +26,8 @@ import JSON
     let pool: ConnectionPool
     /// The replicas that exploration has added to each table.
     private(set) var addedReplicas: [RegionalTableName: [String]] = [:]
+    /// Whether exploration has added a replica at any time.
+    private(set) var hasAddedReplicas = false
 
     init(_ state: ClusterState, _ pool: ConnectionPool, like emulator: ThirdPartyEmulator?) {
         (self.state, self.pool, self.emulator) = (state, pool, emulator)
@@ -105,6 +107,7 @@ import JSON
         if isStrong { update["MultiRegionConsistency"] = "STRONG" }
         try await self.callDynamoDB("UpdateTable", on: name, update)
         self.addedReplicas[name] = regions
+        self.hasAddedReplicas = true
         return regions[0]
     }
 

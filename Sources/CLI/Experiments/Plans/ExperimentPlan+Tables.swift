@@ -1,0 +1,49 @@
+import CommandKit
+import ExperimentMetrics
+import TableTemplates
+import Topology
+
+/// The regions and the consistency mode of an experiment's tables.
+extension ExperimentPlan {
+    /// Applies `--add-replicas`; without replicas, a template's tables get load in one region.
+    mutating func applyReplicaOption(of command: ParsedCommand) throws(UsageError) {
+        self.replicaPolicy = try ReplicaPolicy.parseOption(of: command) ?? self.replicaPolicy
+        guard self.replicaPolicy == .never, self.loadsTemplateTables,
+            case .load(var load) = self.traffic
+        else { return }
+        load.rates = Array(load.rates.prefix(1))
+        self.traffic = .load(load)
+    }
+
+    func tableCreationPlans(for load: GeneratedLoadPlan, in regions: [String]) throws(ClusterError)
+        -> [TableCreationPlan]
+    {
+        try ([load.table] + load.idleTables).map { (name) throws(ClusterError) in
+            var table = load.tableCreationPlan(name, in: regions)
+            if self.loadsTemplateTables {
+                table.declaredRegions = [regions[0]]
+                if self.replicaPolicy == .never { table.regions = [regions[0]] }
+            }
+            return try self.applyingConsistency(to: table)
+        }
+    }
+
+    /// Returns a table with this experiment's consistency mode and witness.
+    func applyingConsistency(to table: TableCreationPlan) throws(ClusterError) -> TableCreationPlan
+    {
+        var table = table
+        if self.consistency != nil { (table.isStrong, table.witness) = (false, nil) }
+        guard self.isStrong, !table.staysRegional else { return table }
+        table.regions = self.topology.regions.map(\.name).filter { $0 != self.witness }
+        table.protected.removeAll { $0 == self.witness }
+        (table.isStrong, table.witness) = (true, self.witness)
+        guard self.replicaPolicy == .never, let region = table.addedReplicas.first else {
+            return table
+        }
+        throw ClusterError(
+            "strong consistency needs a replica of \(table.name) in \(region), but add-replicas "
+                + "is never",
+            hint: "Declare the replica in the table's file, or pass --add-replicas auto."
+        )
+    }
+}
