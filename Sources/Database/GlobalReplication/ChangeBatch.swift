@@ -1,5 +1,18 @@
 public import Primitives
 
+/// A write that a later one to the same item replaced before it was sent.
+///
+/// Its replication lag ends when the later write becomes visible.
+public struct CoalescedWrite: Equatable, Sendable {
+    public var ordinal: UInt64
+    public var committedAt: Instant
+
+    public init(ordinal: UInt64, committedAt: Instant) {
+        self.ordinal = ordinal
+        self.committedAt = committedAt
+    }
+}
+
 /// One replicated item change, carrying the full new image or a deletion.
 public struct RemoteChange: Equatable, Sendable {
     /// The change's sequence number in its source partition, or zero in a backfill.
@@ -16,6 +29,8 @@ public struct RemoteChange: Equatable, Sendable {
     public var transaction: OriginTransactionInfo?
     /// The transactions whose earlier changes to this item were coalesced into this one.
     public var coalescedTransactions: [OriginTransactionInfo] = []
+    /// The earlier writes that this change replaced, oldest first; ``ChangeBatch`` encodes them.
+    public var coalescedWrites: [CoalescedWrite] = []
 
     public init(
         ordinal: UInt64,
@@ -77,7 +92,8 @@ public struct RemoteChange: Equatable, Sendable {
 /// The changes that one partition sends to one region in one frame.
 ///
 /// Changes to the same key are coalesced into the last one, as DynamoDB may also do. The extent
-/// still counts all of them.
+/// still counts all of them, and an optional trailer has their commit times. A batch always fills
+/// its buffer, and releases that predate the trailer stop reading before it.
 public struct ChangeBatch: Equatable, Sendable {
     /// The part of the source's change sequence that a batch covers.
     public enum ChangeSequenceRange: Equatable, Sendable {
@@ -142,6 +158,41 @@ public struct ChangeBatch: Equatable, Sendable {
         writer.writeU64(self.sentAt.nanoseconds)
         writer.writeVarint(UInt64(self.changes.count))
         for change in self.changes { change.encode(into: &writer) }
+        if self.changes.contains(where: { !$0.coalescedWrites.isEmpty }) {
+            self.encodeCoalescedWrites(into: &writer)
+        }
+    }
+
+    /// Writes each change's coalesced writes as their distances from that change.
+    private func encodeCoalescedWrites(into writer: inout ByteWriter) {
+        for change in self.changes {
+            writer.writeVarint(UInt64(change.coalescedWrites.count))
+            for write in change.coalescedWrites {
+                writer.writeVarint(change.ordinal - write.ordinal)
+                // The difference wraps if the machine rebooted between the two commits.
+                writer.writeVarint(change.committedAt.nanoseconds &- write.committedAt.nanoseconds)
+            }
+        }
+    }
+
+    private mutating func decodeCoalescedWrites(from reader: inout ByteReader) throws(DecodingError)
+    {
+        for index in self.changes.indices {
+            let (ordinal, time) = (self.changes[index].ordinal, self.changes[index].committedAt)
+            for _ in 0..<(try reader.readCount()) {
+                let distance = try reader.readVarint()
+                guard distance > 0, distance < ordinal else {
+                    throw DecodingError(offset: reader.offset)
+                }
+                let age = try reader.readVarint()
+                self.changes[index].coalescedWrites.append(
+                    CoalescedWrite(
+                        ordinal: ordinal - distance,
+                        committedAt: Instant(nanoseconds: time.nanoseconds &- age)
+                    )
+                )
+            }
+        }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
@@ -167,5 +218,6 @@ public struct ChangeBatch: Equatable, Sendable {
         for _ in 0..<count {
             self.changes.append(try RemoteChange(from: &reader))
         }
+        if !reader.isAtEnd { try self.decodeCoalescedWrites(from: &reader) }
     }
 }

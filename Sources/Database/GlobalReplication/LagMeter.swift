@@ -65,7 +65,7 @@ public struct SlidingHistogram: Equatable, Sendable {
 
 /// Measures replication lag at the destination, for one table and source region.
 ///
-/// A change's lag is its apply time minus its commit time on the reference clock. Samples are
+/// A write's lag runs from its commit until readers can see it, on the reference clock. Samples are
 /// windowed by **arrival**, because windowing by commit would hide lags longer than the window. A
 /// stalled link yields no samples; the sender's ``BacklogMeter`` covers that case.
 public struct LagMeter: Equatable, Sendable {
@@ -76,18 +76,24 @@ public struct LagMeter: Equatable, Sendable {
     public init() {}
 
     /// Records the lag of an applied change; `sentAt` is known only for cross-region changes.
+    ///
+    /// The sample belongs to the window of `now`, which defaults to `appliedAt`. Returns the lag,
+    /// or nil if it is unknown.
+    @discardableResult
     public mutating func record(
         committedAt: Instant,
         sentAt: Instant = .zero,
-        appliedAt: Instant
-    ) {
+        appliedAt: Instant,
+        now: Instant? = nil
+    ) -> Nanoseconds? {
         // A commit time far in the future predates a machine restart, so the lag is unknown. One
         // slightly ahead only means that the source's turn began later.
-        guard committedAt.since(appliedAt) < .seconds(1) else { return }
+        guard committedAt.since(appliedAt) < .seconds(1) else { return nil }
         if sentAt > .zero {
-            self.untilSent.record(sentAt.since(committedAt), now: appliedAt)
+            self.untilSent.record(sentAt.since(committedAt), now: now ?? appliedAt)
         }
-        self.lags.record(appliedAt.since(committedAt), now: appliedAt)
+        self.lags.record(appliedAt.since(committedAt), now: now ?? appliedAt)
+        return appliedAt.since(committedAt)
     }
 
     /// Summarizes the changes that arrived in the last `seconds`.

@@ -167,6 +167,7 @@ public struct Node {
         self.context.settings.timeScale = updated.timeScale
         self.tables.applySettings(updated)
         self.context.turn.settings.batchesUnderLoad = !updated.isImmediate
+        self.context.turn.settings.readsFromFollowers = updated.readsFromFollowers
         self.context.turn.settings.replicationDelay = updated.replicationDelay
         self.context.turn.settings.expiryPeriod = updated.expiryPeriod
         // The byte limit is omitted because each replica's share is recomputed periodically.
@@ -189,6 +190,7 @@ extension RaftGroupSettings {
         self.init(region: settings.region)
         self.usesHybridClock = settings.usesHybridClock
         self.batchesUnderLoad = !settings.isImmediate
+        self.readsFromFollowers = settings.readsFromFollowers
         self.logRetained = settings.logRetained
         self.unarchivedBytesMax = settings.unarchivedBytesMax
         self.indexBackfillRecords = settings.indexBackfillRecords

@@ -35,6 +35,7 @@ public struct NodeSettings: Sendable {
     public var collectionBytesMax = ItemLimits.collectionBytesMax
     /// Whether only leaders serve eventually consistent reads.
     public var readsFromLeader = false
+    var readsFromFollowers: Bool { !self.readsFromLeader && !self.isImmediate }
     /// Whether the node runs in immediate mode: a change of a table responds when it is complete,
     /// and every read in the region, of an index too, observes the writes acknowledged there.
     public var isImmediate = false

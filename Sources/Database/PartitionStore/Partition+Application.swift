@@ -9,7 +9,7 @@ public struct ApplyResult: Sendable {
         public var source: RegionID
         /// The last ordinal applied from the source, or zero for a backfill chunk.
         public var ordinal: UInt64
-        /// When the batch's changes were committed at the source, for lag.
+        /// When the batch's writes, including coalesced ones, were committed at the source.
         public var committedAt: [Instant]
         /// When the source sent them.
         public var sentAt: Instant

@@ -60,6 +60,8 @@ public struct OutboundChangeCollector: Sendable {
     private(set) public var heldUntil: Instant?
     /// Whether the next entry has a change that is paused.
     private(set) public var isBlocked = false
+    /// The first change that was collected, even if a later one replaced it.
+    private(set) public var oldest: (ordinal: UInt64, committedAt: Instant)?
     private let pace: DelayPolicy?
     private let previous: UInt64
     private var changes: [RemoteChange?] = []
@@ -143,14 +145,20 @@ public struct OutboundChangeCollector: Sendable {
     }
 
     private mutating func append(_ change: consuming RemoteChange) {
+        if self.oldest == nil { self.oldest = (change.ordinal, change.committedAt) }
         let key = ItemKey(trusted: change.key)
-        if let position = self.positions[key], let former = self.changes[position] {
+        if let position = self.positions[key], var former = self.changes[position] {
             precondition(former.ordinal < change.ordinal, "a change replaces only an earlier one")
             precondition(self.bytes >= former.size, "a replaced change was counted")
             self.bytes -= former.size
             self.changes[position] = nil
             change.coalescedTransactions =
                 former.coalescedTransactions + (former.transaction.map { [$0] } ?? [])
+            // Move the list, because copying it for each write to a hot key takes quadratic time.
+            change.coalescedWrites = exchange(&former.coalescedWrites, with: [])
+            change.coalescedWrites.append(
+                CoalescedWrite(ordinal: former.ordinal, committedAt: former.committedAt)
+            )
         }
         self.positions.append(key)
         self.bytes += change.size

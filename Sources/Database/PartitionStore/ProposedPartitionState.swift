@@ -34,8 +34,9 @@ public struct ProposedPartitionState: Sendable {
     var tokenClaims = IdempotencyTokenClaims()
     var removals = ItemDeletionTracker()
     var losers = RecordedLosers()
+    var coalesced = CoalescedWriteTracker()
 
-    /// Drops the overlays, write intents, token claims and losers when leadership changes.
+    /// Drops the overlays, write intents and per-leader records when leadership changes.
     mutating func discard() {
         self.items.removeAll()
         self.collections.removeAll()
@@ -43,6 +44,7 @@ public struct ProposedPartitionState: Sendable {
         self.intents = WriteIntents()
         self.tokenClaims = IdempotencyTokenClaims()
         self.losers = RecordedLosers()
+        self.coalesced = CoalescedWriteTracker()
     }
 
     /// Restarts from the applied state; no proposal may be in flight.

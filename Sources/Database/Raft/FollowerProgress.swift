@@ -38,7 +38,7 @@ struct FollowerProgress: Sendable {
     /// The first entry of the next append; always `match < next ≤ last + 1`.
     private(set) var next: LogIndex
     /// The highest commit index that the peer was sent and could accept.
-    private var commitSent: LogIndex = .zero
+    private(set) var commitSent: LogIndex = .zero
     /// Whether the host reported the peer's node as lost; nothing is sent until it reconnects.
     private(set) var isDown = false
     /// Whether the peer has accepted this leader since the connection opened.

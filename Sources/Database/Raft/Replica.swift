@@ -203,6 +203,8 @@ public struct Replica: Sendable {
         public var peer: ReplicaID
         public var isVoter: Bool
         public var match: LogIndex
+        /// The highest commit index that the peer was sent and could accept.
+        public var commitSent: LogIndex
         public var isDown: Bool
         public var isRestoring: Bool
         public var isConfirmed: Bool
@@ -216,6 +218,7 @@ public struct Replica: Sendable {
                 peer: $0.peer,
                 isVoter: $0.isVoter,
                 match: $0.match,
+                commitSent: $0.commitSent,
                 isDown: $0.isDown,
                 isRestoring: $0.state == .restoring,
                 isConfirmed: $0.isConfirmed,

@@ -3,15 +3,14 @@ import Primitives
 /// Decides when a partition's leader is busy enough to batch its messages.
 ///
 /// Batching leaves followers up to one tick behind, which eventually consistent reads can observe.
-/// It therefore needs sustained concurrent load: writes that overlap, or changes from other
-/// regions. A client that writes one item at a time does not start it in its own region.
+/// It therefore needs sustained pressure: entries that are proposed while an earlier one still
+/// waits for a majority. A batch from another region is one such entry.
 struct BatchingPolicy {
     private static let window: Nanoseconds = .milliseconds(250)
     /// The number of concurrent writes that makes a window busy.
     ///
-    /// A batch from another region counts when it is applied, and once more if it overlapped
-    /// another entry when it was proposed.
-    private static let busyWrites = 16
+    /// At 100 writes a second, a window stays below this even if every write overlaps another.
+    private static let busyWrites = 32
 
     private var windowEnd = Instant.zero
     private var writes = 0

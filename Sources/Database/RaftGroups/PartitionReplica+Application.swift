@@ -48,7 +48,7 @@ extension PartitionReplica {
                     at: entry.index.value,
                     turn.store
                 )
-                self.recordReplicationMetrics(applied, &turn)
+                self.recordReplicationMetrics(applied, at: entry.index, &turn)
             } catch {
                 turn.failure = error
                 return
@@ -61,17 +61,34 @@ extension PartitionReplica {
     }
 
     /// Updates the replication lag and backlog meters.
-    private func recordReplicationMetrics(_ applied: ApplyResult, _ turn: inout EventLoopContext) {
+    private func recordReplicationMetrics(
+        _ applied: ApplyResult,
+        at entry: LogIndex,
+        _ turn: inout EventLoopContext
+    ) {
         if let change = applied.change {
             for index in self.feed.regions.indices {
                 self.feed.regions[index].backlog.recordCommit(change.totals, at: turn.now)
             }
         }
         guard let inbound = applied.inbound, self.raft.isLeader, !self.isSealed else { return }
-        if turn.settings.batchesUnderLoad { self.batching.recordConcurrentWrite(now: turn.now) }
-        turn.inboundLag.recordApplied(inbound, of: self.tableOrIndex, at: turn.now)
+        if !inbound.committedAt.isEmpty {
+            self.visibility.recordApplied(inbound, at: entry, now: turn.now)
+        }
         for transaction in inbound.transactions {
             turn.arrivals.recordArrival(transaction, from: inbound.source, at: turn.now)
+        }
+    }
+
+    /// Records the lag of the batches that readers can now see; a former leader records all.
+    func recordLagOfVisibleBatches(_ turn: inout EventLoopContext) {
+        let batches = self.visibility.takeVisibleBatches(
+            peers: self.raft.isLeader && turn.settings.readsFromFollowers ? self.peers : [],
+            liveness: turn.peers.liveness,
+            now: turn.now
+        )
+        for batch in batches where !self.isSealed {
+            turn.inboundLag.recordVisible(batch, of: self.tableOrIndex, now: turn.now)
         }
     }
 

@@ -13,6 +13,8 @@ public final class PartitionReplica: RaftGroupReplica {
     @exclusivity(unchecked) var subscribers = ChangeFeedSubscribers()
     /// The open readers of the partition's changes, while this replica leads.
     @exclusivity(unchecked) var feed = ChangeFeed()
+    /// The batches of other regions that this leader has applied and a follower has not.
+    @exclusivity(unchecked) var visibility = BatchVisibilityTracker()
     @exclusivity(unchecked) public internal(set) var lineage = SplitMergeLineage()
     /// Whether the partition is a parent, or a child that does not serve yet.
     @exclusivity(unchecked) public internal(set) var isRepartitioning = false
@@ -125,6 +127,10 @@ public final class PartitionReplica: RaftGroupReplica {
     override func compactionLimit(_ settings: RaftGroupSettings) -> UInt64? {
         guard settings.bug != .logDroppedBeforeCursor else { return nil }
         return self.feed.lowestReaderCursor(self.partition, self.destinationRegions, self.lineage)
+    }
+
+    override func observeFollowers(_ turn: inout EventLoopContext) {
+        if !self.visibility.isEmpty { self.recordLagOfVisibleBatches(&turn) }
     }
 
     override func persistMetadata(_ turn: inout EventLoopContext) {

@@ -193,6 +193,7 @@ extension RaftGroupReplica {
 
     /// Finishes the flush: persists metadata, compacts the log and schedules remaining work.
     public func finishRaftFlush(_ turn: inout EventLoopContext) {
+        self.observeFollowers(&turn)
         self.persistMetadata(&turn)
         let applied = self.raft.appliedIndex
         if applied > self.recordedThrough {

@@ -101,6 +101,9 @@ public class RaftGroupReplica {
     /// The last entry that the state machine allows compaction to drop; nil for no limit.
     func compactionLimit(_ settings: RaftGroupSettings) -> UInt64? { nil }
 
+    /// Observes the followers' progress, after the turn's Raft messages are sent.
+    func observeFollowers(_ turn: inout EventLoopContext) {}
+
     /// Adds the state machine's metadata to the turn's batch.
     func persistMetadata(_ turn: inout EventLoopContext) {}
 

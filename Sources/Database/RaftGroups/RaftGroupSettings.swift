@@ -7,6 +7,8 @@ public struct RaftGroupSettings: Sendable {
     public var usesHybridClock = true
     /// Whether busy leaders batch their messages; see ``BatchingPolicy``.
     public var batchesUnderLoad = true
+    /// Whether followers serve eventually consistent reads, so that their delay is part of the lag.
+    public var readsFromFollowers = true
     /// Entries kept in a log for followers that lag a little.
     public var logRetained = RaftGroupLimits.logRetained
     /// Records that one part of an index's backfill reads.

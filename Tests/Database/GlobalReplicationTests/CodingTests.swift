@@ -88,6 +88,24 @@ struct CodingTests {
         }
     }
 
+    @Test("coalesced writes follow the bytes that earlier releases read")
+    func coalescedWrites() throws {
+        var batch = Self.batch(.following(previous: 1, upTo: 5))
+        let released = batch.encoded
+        // After a reboot, an earlier write can have a later commit time.
+        batch.changes[0].coalescedWrites = [
+            CoalescedWrite(ordinal: 2, committedAt: Instant(nanoseconds: 7)),
+            CoalescedWrite(ordinal: 3, committedAt: Instant(nanoseconds: 900)),
+        ]
+        #expect(batch.encoded.starts(with: released + [2, 2, 3]))
+        var reader = ByteReader(batch.encoded)
+        #expect(try ChangeBatch(from: &reader) == batch)
+        for trailer in [[1], [1, 0, 0, 0], [1, 4, 0, 0], [100, 1, 1]] as [[UInt8]] {
+            var corrupt = ByteReader(released + trailer)
+            #expect(throws: DecodingError.self) { try ChangeBatch(from: &corrupt) }
+        }
+    }
+
     @Test("cursors survive")
     func cursors() throws {
         let cursor = ReplicationCursor(index: 900, totals: LocalWriteTotals(changes: 5, bytes: 300))

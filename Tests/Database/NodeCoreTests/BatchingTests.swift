@@ -88,6 +88,17 @@ private final class WriteLoad {
         #expect(try WriteLoad().measureHundredWrites(overlaps: false).raft >= 400)
     }
 
+    @Test("100 writes a second start batching in no region") func loneWriter() throws {
+        let load = try WriteLoad(regions: 2)
+        for count in 1...150 {
+            load.write(count: 1)
+            load.cluster.run(for: .milliseconds(8))
+            // Without batching, a write takes at most 21 ms to reach the last replica.
+            let held = (0..<6).map { Int(load.cluster.held(of: "music", at: $0)) }
+            try #require(held.allSatisfy { $0 >= count - 2 }, "\(held) of \(count)")
+        }
+    }
+
     @Test("immediate mode does not batch") func immediateMode() throws {
         let messages = try WriteLoad(regions: 2, isImmediate: true).measureHundredWrites()
         #expect(messages.raft >= 400)

@@ -34,6 +34,47 @@ struct RemoteTests {
         #expect(batch.changes.map { Int($0.ordinal) } == Array(keys + 1...2 * keys))
     }
 
+    @Test(
+        "each write is measured once, with its item, however batches are cut and resent",
+        arguments: 1...40 as ClosedRange<UInt64>
+    )
+    func coalescedWritesAreMeasured(seed: UInt64) throws {
+        var random = SplitMix64(seed: seed)
+        var (source, target) = (Rig(region: 1, id: 50), Rig(region: 0, id: 60))
+        var cursors = [Self.start]
+        var unmeasured: [(key: Int, at: Instant)] = []
+        var keys: [Int] = []
+        var received: UInt64 = 0
+        while keys.count < 30 || received < keys.count {
+            for _ in 0...random.next(below: 8) where keys.count < 30 {
+                let key = Int(random.next(below: 4))
+                source.clocks.now = source.clocks.now + 1_000
+                try source.run(Rig.put("a", key, keys.count))
+                keys.append(key)
+                unmeasured.append((key, source.clocks.now))
+                cursors.append(try source.collect(after: Self.start).cursor)
+            }
+            let start = cursors[Int(received - min(received, random.next(below: 3)))]
+            var reader = ByteReader(try #require(try source.batch(after: start)).encoded)
+            let batch = try ChangeBatch(from: &reader)
+            let evaluation = try target.partition.evaluateRemoteBatch(
+                batch,
+                unitsMax: 1 + Int(random.next(below: 3)),
+                clocks: &target.clocks,
+                store: target.store
+            )
+            if case .proposal(let proposal, _) = evaluation { target.append(proposal) }
+            let applied = try #require(try target.apply().last?.inbound)
+            received = applied.ordinal
+            let outdated = Set(keys.dropFirst(Int(received)))
+            #expect(
+                applied.committedAt.sorted()
+                    == unmeasured.filter { !outdated.contains($0.key) }.map(\.at)
+            )
+            unmeasured.removeAll { !outdated.contains($0.key) }
+        }
+    }
+
     @Test("a batch is cut at its limit and continues behind it; other entries are passed")
     func cutting() throws {
         var rig = try Self.source()
@@ -75,7 +116,7 @@ struct RemoteTests {
         }
         let applied = try target.apply()
         #expect(applied.last?.inbound?.ordinal == 3)
-        #expect(applied.last?.inbound?.committedAt.map(\.nanoseconds) == [2_001, 3_001])
+        #expect(applied.last?.inbound?.committedAt.map(\.nanoseconds) == [2_001, 3_001, 1_001])
         #expect(try target.receive(second) == .duplicate(have: 3))
         try target.commitTurn()
         try target.restart()

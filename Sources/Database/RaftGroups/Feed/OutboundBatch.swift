@@ -36,14 +36,8 @@ final class OutboundBatch {
         self.bytes = collector.bytes
         self.heldUntil = collector.heldUntil
         self.isBlocked = collector.isBlocked
-        guard let batch else {
-            self.encoded = nil
-            self.oldest = nil
-            return
-        }
-        self.encoded = batch.encoded
-        self.oldest =
-            batch.changes.isEmpty ? nil : (batch.changes[0].ordinal, batch.changes[0].committedAt)
+        self.encoded = batch?.encoded
+        self.oldest = collector.oldest
     }
 
     /// The encoded batch with its changes removed, for ``InjectedBug/replicatorSkips``.

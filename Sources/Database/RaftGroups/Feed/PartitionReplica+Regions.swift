@@ -82,14 +82,9 @@ extension PartitionReplica {
             )
         }
         if partition.totals > reader.backlog.acknowledged {
-            // Use now as an upper bound on the oldest commit time, then refine it from the log.
-            reader.backlog.recordCommit(partition.totals, at: turn.now)
-            if let first = self.firstChangeToReplicate(after: start) {
-                reader.backlog.correctOldestCommitTime(
-                    ordinal: first.ordinal,
-                    committedAt: first.committedAt
-                )
-            }
+            // If the search finds no change, the first batch that is read corrects the time.
+            let oldest = self.firstChangeToReplicate(after: start)?.committedAt ?? turn.now
+            reader.backlog.recordCommit(partition.totals, at: min(oldest, turn.now))
         }
         reader.stream.isPaused = turn.peers.isReplicationPaused(
             of: self.subscribers.table,

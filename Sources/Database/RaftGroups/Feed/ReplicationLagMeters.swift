@@ -15,28 +15,26 @@ public struct ReplicationLagMeters {
     /// The recent arrivals from each region, across all tables.
     public private(set) var recent: [(source: RegionID, arrivals: RecentReplicationLag)] = []
 
-    /// Records the lag of an applied replication batch.
-    mutating func recordApplied(
-        _ batch: ApplyResult.RemoteBatchInfo,
+    /// Records the lag of each write of a batch that readers can see.
+    mutating func recordVisible(
+        _ visible: BatchVisibilityTracker.Batch,
         of table: TableID,
-        at now: Instant
+        now: Instant
     ) {
-        guard !batch.committedAt.isEmpty else { return }
+        let batch = visible.info
         let known = self.entries.firstIndex { $0.source == batch.source && $0.table == table }
         let index = known ?? self.entries.count
         if known == nil { self.entries.append(Entry(table: table, source: batch.source)) }
         let region = self.findOrAddRegion(batch.source)
         for instant in batch.committedAt {
-            self.entries[index].meter.record(
+            let lag = self.entries[index].meter.record(
                 committedAt: instant,
                 sentAt: batch.sentAt,
-                appliedAt: now
+                appliedAt: visible.visibleAt,
+                now: now
             )
-            self.recent[region].arrivals.record(lag: now.since(instant), at: now)
-            // The lag of a change committed before the machine rebooted is unknown.
-            if instant.since(now) < .seconds(1) {
-                self.entries[index].unreported.record(now.since(instant))
-            }
+            self.recent[region].arrivals.record(lag: lag ?? 0, at: now)
+            if let lag { self.entries[index].unreported.record(lag) }
         }
     }
 

@@ -42,6 +42,11 @@ public struct PeerLiveness {
         public var aliveSince: Instant = .distantFuture
         /// Whether the peer is joining or leaving, so that its silence is not a failure.
         var isTransient = false
+        /// The round trips of the last two heartbeats.
+        fileprivate(set) var roundTrips: (last: Nanoseconds, previous: Nanoseconds) = (0, 0)
+
+        /// The time that a message takes to reach the peer; one late heartbeat does not raise it.
+        var oneWayDelay: Nanoseconds { min(self.roundTrips.last, self.roundTrips.previous) / 2 }
     }
 
     /// How a node came back.
@@ -122,6 +127,7 @@ public struct PeerLiveness {
             peer.lastContact = now
             peer.acknowledgedAt = now
             peer.hasInboundConnection = true
+            peer.roundTrips = (now.since(sentAt), peer.roundTrips.last)
             guard isPromise else { return }
             let until = since + (FailoverTiming.lease - FailoverTiming.leaseMargin)
             peer.leaseUntil = max(peer.leaseUntil, until)
