@@ -130,6 +130,7 @@ class History:
         self.decided = collections.defaultdict(lambda: collections.defaultdict(dict))
         self.steps = collections.defaultdict(list)
         self.homes = collections.defaultdict(set)
+        self.copies: dict[tuple, dict[tuple, int]] = collections.defaultdict(dict)
         for event in self.of("apply"):
             item = (event["table"], event["key"])
             region, stamp = event["region"], tuple(event["stamp"])
@@ -137,6 +138,8 @@ class History:
                 self.decided[item][region][stamp] = event["at"]
                 self.steps[item].append((event["at"], region, stamp))
             self.homes[event["table"]].add(region)
+            if self.origin(stamp) != region:
+                self.copies[event["node"], region, event["partition"]].setdefault((item, stamp), event["at"])
 
     def read_faults(self):
         healed = {event["text"]: event["at"] for event in self.of("heal")}
@@ -146,12 +149,31 @@ class History:
     def origin(self, stamp):
         return self.regions[stamp[1]]
 
-    def arrival(self, write, region):
+    def visibility(self, faults: list[Fault]) -> dict[tuple, int]:
+        """By item, region and version: when the last replica that was in service applied it."""
+        visible: dict[tuple, int] = {}
+        for (node, region, _), copies in self.copies.items():
+            waits = sorted((at, self.decided[item][region][stamp], item, stamp) for (item, stamp), at in copies.items())
+            ends = [wait[0] for wait in waits]
+            silences = [(max(previous, first), at) for previous, (at, first, *_) in zip([0, *ends], waits)]
+            absences = [(start, end) for start, end in silences if end - start > 0.7 * SECOND]
+            for text, start, end in faults:
+                kind, *targets = text.split(": ", 1)[-1].split()
+                stops = kind in ("kill", "restart", "freeze", "region-down")
+                if (stops or kind == "partition") and node in targets or stops and region in targets:
+                    absences.append((start, next((at for at in ends if at >= end), NEVER)))
+            for at, first, item, stamp in waits:
+                if not any(first < end and start < at for start, end in absences):
+                    visible[item, region, stamp] = max(at, visible.get((item, region, stamp), 0))
+        return visible
+
+    def arrival(self, write, region, visible):
         """When a region had it or a newer one from there; or, if another region's version
         replaced it before it was sent, when both had something newer."""
         def first(place, is_wanted):
             times = self.decided[write.item][place].items()
-            return min((at for stamp, at in times if is_wanted(stamp)), default=NEVER)
+            return next((visible.get((write.item, place, stamp), at) for stamp, at in sorted(times, key=lambda t: t[1])
+                         if is_wanted(stamp)), NEVER)
 
         def is_rival(stamp):
             return stamp > write.stamp and self.origin(stamp) != write.region
@@ -160,14 +182,14 @@ class History:
         replaced = max(first(write.region, is_rival), first(region, is_rival))
         return max(write.at, min(direct, replaced))
 
-    def journeys(self):
+    def journeys(self, visible=None):
         """By (from, to): every write with its arrival."""
         found = collections.defaultdict(list)
         for write in self.writes:
             if not write.is_acknowledged:
                 continue
             for region in self.homes[write.item[0]] - {write.region}:
-                found[write.region, region].append((write, self.arrival(write, region)))
+                found[write.region, region].append((write, self.arrival(write, region, visible or {})))
         return found
 
     def versions(self, item):
@@ -362,8 +384,9 @@ class Run:
         return Figure(length, all(is_over for other, is_over, _ in spans if other == length))
 
     def lag(self, thousandths=990):
+        journeys = self.history.journeys(self.history.visibility(self.faults))
         ways = [[(min(at, self.end) - write.at, at != NEVER) for write, at in way
-                 if at >= self.start] for way in self.journeys.values()]
+                 if at >= self.start] for way in journeys.values()]
         return worst(bounded(spans, thousandths) for spans in ways if spans)
 
     def behind(self, way, moment):

@@ -157,7 +157,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
                 + "and the versions that they had replaced on the losing side"
         case .overwritten: "lost writes that were overwritten by another region's version"
         case .lag:
-            "replication lag: time from a write's acknowledgement until another region applies it"
+            "replication lag: time from a write's acknowledgement until another region can read it"
         case .converged:
             "time from the last heal until every region had all writes acknowledged before it"
         case .conflicts:

@@ -18,6 +18,8 @@ public struct ExperimentRunMetadata: Sendable {
     public var probe: [ServiceProbeResult]?
     /// The regions that never come back.
     public var lostRegions: [String] = []
+    /// Whether followers serve eventually consistent reads, so that their delay is part of the lag.
+    public var readsFromFollowers = true
 
     public init() {}
 }

@@ -20,6 +20,8 @@ struct WriteReplicationTiming {
     /// When the destination applied this or a newer version from the source, or `.max` if it has
     /// not.
     var arrived: HistoryTime
+    /// When every replica that served reads there had done so; replication lag ends then.
+    var visible: HistoryTime
 
     var hasArrived: Bool { self.arrived != .max }
 }
@@ -39,13 +41,20 @@ struct ReplicationArrivalTimes: Sendable {
     /// Traces the writes acknowledged from `since` on, and earlier ones that arrived after it.
     ///
     /// An earlier write that never arrives may belong to a table deleted long before.
-    init(_ history: HistoryIndex, since: HistoryTime) {
+    /// `visibility` is nil if only leaders serve reads.
+    init(_ history: HistoryIndex, since: HistoryTime, visibility: VersionVisibilityTimes?) {
         let regionCount = history.names.regions.count
         let homes = ReplicaCreationTimes(history, regionCount)
         for key in 0..<history.keyCount {
             let writes = AcknowledgedWrites(key, history)
             self.unmatchedWrites += writes.unmatched.map { history.operationAtRow($0).returnedAt }
             let keyArrivals = VersionArrivalTimes(key, history, regionCount)
+            let keyVisibility = VersionArrivalTimes(
+                key,
+                history,
+                regionCount,
+                visibility: visibility
+            )
             let groups = history.replicationGroups(of: key)
             for (row, timestamp) in writes.known where !history.operationAtRow(row).isUnacknowledged
             {
@@ -63,6 +72,10 @@ struct ReplicationArrivalTimes: Sendable {
                         // A replica may apply the write before the client gets its response.
                         arrived: max(
                             keyArrivals.arrivalTime(of: timestamp, route: route),
+                            operation.returnedAt
+                        ),
+                        visible: max(
+                            keyVisibility.arrivalTime(of: timestamp, route: route),
                             operation.returnedAt
                         )
                     )
@@ -86,15 +99,17 @@ struct ReplicationArrivalTimes: Sendable {
 
     subscript(route: ReplicationRoute) -> [WriteReplicationTiming] { self.traces[route] ?? [] }
 
+    /// Replaces both end times of each write; `arrival` receives the time to replace.
     mutating func replaceArrivalTimes(
-        _ arrival: (ReplicationRoute, WriteReplicationTiming) -> HistoryTime
+        _ arrival: (ReplicationRoute, WriteReplicationTiming, HistoryTime) -> HistoryTime
     ) {
         for route in self.routes {
             self.traces[route] = self[route].map {
                 WriteReplicationTiming(
                     row: $0.row,
                     acknowledged: $0.acknowledged,
-                    arrived: arrival(route, $0)
+                    arrived: arrival(route, $0, $0.arrived),
+                    visible: arrival(route, $0, $0.visible)
                 )
             }
         }
@@ -123,7 +138,13 @@ private struct VersionArrivalTimes {
     /// For each destination and origin, the arrivals that were newer than all earlier ones.
     private var arrivals: [[Arrival]]
 
-    init(_ key: Int, _ history: HistoryIndex, _ regionCount: Int) {
+    /// With `visibility`, a version arrives when readers can see it, not at its first replica.
+    init(
+        _ key: Int,
+        _ history: HistoryIndex,
+        _ regionCount: Int,
+        visibility: VersionVisibilityTimes? = nil
+    ) {
         self.regionCount = regionCount
         self.arrivals = [[Arrival]](repeating: [], count: regionCount * regionCount)
         for row in history.applied[key] {
@@ -131,7 +152,7 @@ private struct VersionArrivalTimes {
             guard let time = record.time else { continue }
             let index = Int(record.region) * regionCount + Int(record.timestamp.region)
             if let last = self.arrivals[index].last, last.timestamp >= record.timestamp { continue }
-            self.arrivals[index].append((record.timestamp, time))
+            self.arrivals[index].append((record.timestamp, max(time, visibility?[row] ?? 0)))
         }
     }
 

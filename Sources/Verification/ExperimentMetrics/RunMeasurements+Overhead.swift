@@ -3,7 +3,7 @@ public import History
 
 /// The data that separates Atoll's overhead from the configured replication lag.
 extension RunMeasurements {
-    /// For each route, the span from each write's acknowledgement to its arrival, or to `.max`.
+    /// For each route, the span from each write's acknowledgement until it is visible, or to `.max`.
     ///
     /// The spans are in acknowledgement order, and exclude strongly consistent (MRSC) tables.
     public var replicationSpans: [(route: ReplicationRoute, spans: [ClosedRange<HistoryTime>])] {
@@ -11,7 +11,7 @@ extension RunMeasurements {
             (
                 route,
                 self.arrivals[route].filter(self.isEventuallyConsistent).map {
-                    $0.acknowledged...$0.arrived
+                    $0.acknowledged...$0.visible
                 }
             )
         }
@@ -23,9 +23,9 @@ extension RunMeasurements {
         _ arrival: (ReplicationRoute, ClosedRange<HistoryTime>) -> HistoryTime
     ) -> RunMeasurements {
         var copy = self
-        copy.arrivals.replaceArrivalTimes { route, trace in
+        copy.arrivals.replaceArrivalTimes { route, trace, end in
             self.isEventuallyConsistent(trace)
-                ? arrival(route, trace.acknowledged...trace.arrived) : trace.arrived
+                ? arrival(route, trace.acknowledged...end) : end
         }
         return copy
     }

@@ -32,10 +32,10 @@ extension RunMeasurements {
         let routes = self.selectedRoutes(subject)
         if let lack = self.unknownMetricIfNoData(on: routes) { return lack }
         let waits = routes.compactMap { route in
-            let spans = self.arrivals[route].filter { $0.arrived >= self.span.from }
+            let spans = self.arrivals[route].filter { $0.visible >= self.span.from }
                 .map {
                     (
-                        length: min($0.arrived, self.span.until) - $0.acknowledged,
+                        length: min($0.visible, self.span.until) - $0.acknowledged,
                         isOver: $0.hasArrived
                     )
                 }
@@ -71,7 +71,7 @@ extension RunMeasurements {
             let key = self.history.operationAtRow(trace.row).key
             return trace.hasArrived && (name == nil || name == self.names.tableNameBytes(of: key))
         }
-        .map { (at: $0.arrived, took: $0.arrived - $0.acknowledged) }.sorted { $0.at < $1.at }
+        .map { (at: $0.visible, took: $0.visible - $0.acknowledged) }.sorted { $0.at < $1.at }
     }
 
     /// Returns the worst route's backlog when its source region failed, as an age or a count.

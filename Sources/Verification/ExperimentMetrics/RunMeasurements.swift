@@ -96,7 +96,12 @@ public struct RunMeasurements: Sendable {
         self.requests = log.requests
         self.rejections = log.rejections.count { $0 >= since }
         // Writes delayed by a fault count, however long ago the fault began.
-        self.arrivals = ReplicationArrivalTimes(history, since: min(start, self.faultSpan.from))
+        self.arrivals = ReplicationArrivalTimes(
+            history,
+            since: min(start, self.faultSpan.from),
+            visibility: observation.readsFromFollowers
+                ? VersionVisibilityTimes(history, outages: outages) : nil
+        )
         let losses = history.findLostWrites(after: self.wipes)
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
         let left = tableStepResults.tableSwitch.map {

@@ -82,13 +82,15 @@ struct ReportCommand {
             )
             return (cluster, status?.replication, loop.now)
         }
+        let plan = try self.makePlanForRunningCluster(for: cluster.state, period: text)
+        var settings = ExperimentRunEvents()
+        settings.topology = plan.topology
         let measures = try RealClusterRun.computeMetricsFromHistory(
             files: cluster.records,
-            events: ExperimentRunEvents(),
+            events: settings,
             since: now - min(now, span),
             now: now
         )
-        let plan = try self.makePlanForRunningCluster(for: cluster.state, period: text)
         var events = Self.makeRunEvents(from: measures)
         events.recordClusterSettings(
             topology: plan.topology,

@@ -119,7 +119,9 @@ struct RealClusterRun {
     }
 
     @MainLoop private func topology(of cluster: TestClusterHandle) -> Topology? {
-        guard !cluster.isOwn else { return self.plan.topology }
+        guard !cluster.isOwn else {
+            return self.plan.topology.withoutControlPlaneDelay(if: self.plan.isImmediate)
+        }
         let path = ClusterDirectory(path: cluster.state.directory).topologyFile
         return try? Topology.load(nameOrPath: path, defaultName: cluster.state.name)
     }
@@ -204,6 +206,10 @@ struct RealClusterRun {
         for index in attempts.indices where isLive && attempts[index].end == .max {
             attempts[index].end = now
         }
+        var observation = events.observation
+        if let tables = events.topology?.tables {
+            observation.readsFromFollowers = tables.eventualReads != .leader && !tables.isImmediate
+        }
         return RunMeasurements(
             log,
             names,
@@ -213,7 +219,7 @@ struct RealClusterRun {
             tableStepResults: events.findings,
             caches: events.caches,
             routes: events.routes,
-            observation: events.observation,
+            observation: observation,
             since: max(since, events.firstRequest ?? 0)
         )
     }

@@ -243,6 +243,7 @@ struct SimulatedRun {
         }
         var events = ExperimentRunEvents()
         events.firstRequest = began
+        events.observation.readsFromFollowers = !self.cluster.isImmediate
         if let loss {
             events.observation.lostRegions = self.plan.lostRegions
             (events.observation.ending, events.observation.until) = (.complete, loss.trafficEnd)
