@@ -284,7 +284,7 @@ def check_counts(cluster, items):
 
 def check_lag(cluster):
     """Each lag lies between the acknowledgement and the first copy there, and between the
-    request and the last copy."""
+    request and the last copy, whose time the leader estimates from its followers' responses."""
     history = cluster.history()
     asked = {event["write"]: event["at"] for event in history.of("invoke") if "write" in event}
     copies = [event for event in history.of("apply") if event["region"] == EU]
@@ -293,11 +293,14 @@ def check_lag(cluster):
         times = [copy["at"] for copy in copies if tuple(copy["stamp"]) == write.stamp]
         least.append(min(times) - write.at)
         most.append(max(times) - asked[write.name])
+    eventually(lambda: cluster.lag(US)["count"], len(history.writes))
     shown = cluster.lag(US)
     assert (shown["count"], shown["isWhole"]) == (len(history.writes), True)
     for name, thousandths in (("p50Us", 500), ("p90Us", 900), ("p99Us", 990), ("maxUs", 1000)):
         low, high = (truth.percentile(spans, thousandths) / 1000 for spans in (least, most))
-        assert 0.99 * low <= shown[name] <= 1.01 * high, name
+        # A leader that is descheduled reads those responses late. LagOracleTests has exact bounds.
+        assert 0.99 * low <= shown[name], name
+        assert name != "p50Us" or shown[name] <= 1.5 * high
     assert cluster.lag(EU, "--indexes")["backlogBytes"] is None, "nobody counts them"
     # The six items of transactions are in no index.
     eventually(lambda: cluster.lag(EU, "--indexes")["count"], len(history.writes) - 6)
@@ -353,7 +356,7 @@ def test_commands_tell_what_clients_did(recorded):
     for text in (f"4 pending from {EU} since ", f"9 pending from {US} since ",
                  f"9 of {len(items)} items differ"):
         assert text in compared
-    assert cluster.lag(EU)["isWhole"] is False, "what the dead node had measured is gone"
+    assert cluster.lag(EU)["isWhole"] is False, "the dead node's last samples may be missing"
 
     cluster.heal()
     check_counts(cluster, items)
@@ -379,6 +382,26 @@ def test_commands_tell_what_clients_did(recorded):
     check_counts(cluster, items)
     eventually(lambda: cluster.moments()[-1]["conflicts"], 4)
     assert cluster.trigger()["taken"] != 0 and cluster.lag(US)["isWhole"] is False
+
+
+def test_lag_counts_overwritten_writes_and_survives_restarts(recorded) -> None:
+    cluster = recorded()
+    cluster.make_table()
+    cluster.fault("partition", US, EU)
+    acknowledged = [cluster.write(US, "hot", g=str(n))[1] for n in range(20)]
+    healed = time.monotonic_ns()
+    cluster.heal()
+    eventually(lambda: cluster.lag(US)["count"], 20)
+    before = cluster.lag(US)
+    assert before["maxUs"] * 1000 >= healed - acknowledged[0]
+    assert before["p50Us"] * 1010 >= healed - acknowledged[10]
+
+    cluster.fault("kill", f"{EU}-a")
+    cluster.heal()
+    names = ("count", "p50Us", "p99Us", "maxUs")
+    eventually(lambda: [cluster.lag(US)[name] for name in names], [before[name] for name in names])
+    cluster.write(US, "hot", g="later")
+    eventually(lambda: cluster.lag(US)["count"], 21)
 
 
 def test_what_nobody_can_tell_is_not_zero(recorded):

@@ -34,9 +34,12 @@ extension FaultController: FaultExecutor {
 
     func collectProcessMetrics(before fault: Fault) async {
         guard fault.stopsProcesses else { return }
+        // Poll concurrently: a hung process delays each poll, and with it the fault.
+        let isRestart = !fault.hasDuration
+        async let usage: Void = self.telemetry.usage.collectUsageNow(includingHotKeys: isRestart)
         await self.telemetry.replication.poll()
         await self.processes.dax.pollNodes(of: self.processes.dax.clusters)
-        if !fault.hasDuration { await self.telemetry.usage.collectUsageNow() }
+        await usage
     }
 
     public func makeProbes(for fault: Fault, change: FaultStartOrEnd) -> [FaultEffectProbe] {

@@ -11,7 +11,7 @@ import Topology
 /// Reports replication lag and digests.
 extension NodeHost {
     /// Windows of lag that are reported, in seconds.
-    static let lagWindows = [10, 60]
+    static let lagWindows = NodeAPI.ReplicationLagReport.windows
 
     func reportReplicationLag(_: NoParameters) -> NodeAPI.ReplicationLagReport {
         let (now, own) = (self.now, self.region.name)

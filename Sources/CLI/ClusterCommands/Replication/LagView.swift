@@ -56,7 +56,7 @@ public struct LagView {
             table.addRow(Self.makeLagRow(entry, window: window) + clocks)
             if case .atLeast = Self.replicatedChangeCount(entry) {
                 note = self.style.dim(
-                    "≥ arrived: samples from a stopped or unresponsive node are missing\n"
+                    "≥ arrived: the last samples of a stopped or unresponsive node may be missing\n"
                 )
             }
         }

@@ -19,6 +19,9 @@ extension NodeAPI {
     )
 
     public struct ReplicationLagReport: ControlAPIMessage {
+        /// The lengths of the reported windows, in seconds.
+        public static let windows: [Int] = [10, 60]
+
         public var inbound: [InboundLagStats] = []
         public var outbound: [OutboundBacklog] = []
         /// The lag of global secondary indexes, whose `table` is `TABLE/INDEX`.

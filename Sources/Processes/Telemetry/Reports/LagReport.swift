@@ -70,15 +70,36 @@ public struct LagReport: Equatable, Sendable {
                 source: entry.source,
                 destination: entry.destination
             )
-            var windows = self.windows[route] ?? []
-            let index = windows.firstIndex { $0.seconds == entry.window } ?? windows.count
-            if index == windows.count { windows.append(SlidingWindowStats(seconds: entry.window)) }
-            windows[index].count += entry.count
-            windows[index].max = max(windows[index].max, entry.maxUs)
-            windows[index].histogram.merge(LagHistogram(entry.histogram))
-            windows[index].untilSent.merge(LagHistogram(entry.untilSent ?? []))
-            self.windows[route] = windows.sorted { $0.seconds < $1.seconds }
+            self.updateWindow(of: route, seconds: entry.window) {
+                $0.count += entry.count
+                $0.max = max($0.max, entry.maxUs)
+                $0.histogram.merge(LagHistogram(entry.histogram))
+                $0.untilSent.merge(LagHistogram(entry.untilSent ?? []))
+            }
         }
+    }
+
+    /// Merges samples that were collected from a node earlier.
+    mutating func addLags(_ lags: DurationStats, to route: TableRegionPair, seconds: Int) {
+        // The lag into a region that is down is unknown, whatever it was before.
+        guard !self.silent.contains(route.destination) else { return }
+        self.updateWindow(of: route, seconds: seconds) {
+            $0.count += lags.tally.count
+            $0.max = max($0.max, lags.tally.max / 1_000)
+            $0.histogram.merge(lags.histogram)
+        }
+    }
+
+    private mutating func updateWindow(
+        of route: TableRegionPair,
+        seconds: Int,
+        _ change: (inout SlidingWindowStats) -> Void
+    ) {
+        var windows = self.windows.removeValue(forKey: route) ?? []
+        let index = windows.firstIndex { $0.seconds == seconds } ?? windows.count
+        if index == windows.count { windows.append(SlidingWindowStats(seconds: seconds)) }
+        change(&windows[index])
+        self.windows[route] = windows.sorted { $0.seconds < $1.seconds }
     }
 
     /// Adds the unsent changes that one node reports.
@@ -108,7 +129,7 @@ public struct LagReport: Equatable, Sendable {
     }
 
     /// The window, in seconds, that a route without arrivals stands for.
-    private static let longestSeconds = 60
+    static let longestSeconds = 60
 
     /// Whether all that arrived within a window is counted.
     private func hasAllSamples(in window: SlidingWindowStats, route: TableRegionPair, now: UInt64)

@@ -17,6 +17,10 @@ extension Telemetry {
         )
         let responses = await self.processes.pollNodes(NodeAPI.lag)
         for case let response? in responses { report.addInboundLag(response.inbound) }
+        let reported = zip(self.processes.nodes, responses).filter { $1 != nil }.map { node, _ in
+            CollectedLagLog.ProcessID(node: node.index, startedAt: node.startedAt)
+        }
+        self.usage.lags.addSamples(to: &report, except: Set(reported), now: now)
         report.incompleteUntil = self.lagSamplesMissingUntil(responses)
         let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
         var entries = report.makeEntries(now: now)

@@ -37,6 +37,7 @@ public final class UsageCollector {
 
     public private(set) var log: UsageLog
     public private(set) var totals = UsageTotals()
+    private(set) var lags = CollectedLagLog()
     /// The nodes that did not respond in the last round.
     public private(set) var unresponsiveNodes: [String] = []
     /// The regions in which some node responded in the last round.
@@ -208,9 +209,11 @@ public final class UsageCollector {
         }
         round.respondingRegions.insert(node.region)
         round.add(backfills: response.backfills, of: node.region)
+        let process = CollectedLagLog.ProcessID(node: node.index, startedAt: cursor?.startedAt ?? 0)
         for page in response.pages where page.number > cursor?.through ?? 0 {
             cursor?.through = page.number
             round.add(page: page, of: node.region)
+            self.lags.add(page, from: process, in: node.region, now: self.loop.now)
             if page.hasGap { hasLost = true }
         }
     }
@@ -251,6 +254,7 @@ public final class UsageCollector {
                 positions: Dictionary(zip(resources.map(\.subject), 0...)) { first, _ in first },
                 nextRefreshAt: self.loop.now + UInt64(resources.count) * 2_000_000
             )
+            self.lags.removeTables(in: node.region, except: Set(resources.map(\.subject.table)))
             changed.insert(node.region)
         }
         return changed
