@@ -96,14 +96,12 @@ extension Partition {
         guard
             try self.resolveBatchConflicts(batch, builder: &builder, clocks: &clocks, store: store)
         else { return .malformed }
-        if !builder.isBackfill {
-            builder.command.committedAt += self.pending.coalesced.takeCommitTimes(
-                of: batch,
-                in: self.range,
-                after: self.pending.inbound[batch.source, batch.epoch],
-                cutAt: builder.counts.cutAt
-            )
-        }
+        builder.command.committedAt += self.pending.coalesced.takeCommitTimes(
+            of: batch,
+            in: self.range,
+            after: self.pending.inbound[batch.source, batch.epoch],
+            cutAt: builder.counts.cutAt
+        )
         try self.dropRepeatedConflicts(from: &builder, store: store)
         precondition(builder.command.ordinal <= ordinal, "the cursor stays within the batch")
         precondition(builder.counts.won == builder.changes.count, "every winner is proposed")

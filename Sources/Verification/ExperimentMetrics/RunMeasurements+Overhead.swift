@@ -3,7 +3,7 @@ public import History
 
 /// The data that separates Atoll's overhead from the configured replication lag.
 extension RunMeasurements {
-    /// For each route, the span from each write's acknowledgement until it is visible, or to `.max`.
+    /// For each route, the span from each write's acknowledgement to its visibility, or to `.max`.
     ///
     /// The spans are in acknowledgement order, and exclude strongly consistent (MRSC) tables.
     public var replicationSpans: [(route: ReplicationRoute, spans: [ClosedRange<HistoryTime>])] {

@@ -99,8 +99,7 @@ public struct RunMeasurements: Sendable {
         self.arrivals = ReplicationArrivalTimes(
             history,
             since: min(start, self.faultSpan.from),
-            visibility: observation.readsFromFollowers
-                ? VersionVisibilityTimes(history, outages: outages) : nil
+            visibility: observation.readsFromFollowers ? .init(history, outages: outages) : nil
         )
         let losses = history.findLostWrites(after: self.wipes)
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
