@@ -10,6 +10,7 @@ struct RecordedWriteDetails: Equatable {
     var condition: String?
     private var effect: IncrementOrAppend?
     private var digest: UInt64?
+    private var attributes: UInt64?
     private var value: String?
 
     /// Longer expressions are cut.
@@ -17,7 +18,9 @@ struct RecordedWriteDetails: Equatable {
 
     mutating func setItem(_ item: Item) {
         self.digest = XXHash64.hash(item.bytes)
-        self.value = Self.truncateText(HistoryValueFormatter.format(.map(item.unpacked())))
+        let map = item.unpacked()
+        self.attributes = map.entries.reduce(0) { $0 &+ XXHash64.hash($1.name) }
+        self.value = Self.truncateText(HistoryValueFormatter.format(.map(map)))
     }
 
     mutating func setUpdateExpression(_ expression: TokenizedExpression) {
@@ -77,6 +80,7 @@ struct RecordedWriteDetails: Equatable {
         request.effect = self.effect
         // Every JSON reader represents 53 bits exactly.
         request.digest = self.digest.map { $0 >> 11 }
+        request.attributes = self.attributes.map { $0 >> 11 }
         request.value = self.value.map { names.internString($0) }
         return request
     }

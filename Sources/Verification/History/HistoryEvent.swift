@@ -106,6 +106,8 @@ public struct WriteRequest: Equatable, Sendable {
     public var effect: IncrementOrAppend?
     /// A hash of the written values; nil if repeating the write would change the item again.
     public var digest: UInt64?
+    /// A hash of the attribute names of a put's item, which distinguishes kinds of item.
+    public var attributes: UInt64?
     /// The item of a put, or the expression of an update with its values, shortened for people.
     public var value: InternedString?
 

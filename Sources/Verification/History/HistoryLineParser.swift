@@ -9,7 +9,7 @@ enum HistoryField: UInt8, CaseIterable {
     case after, last, place
     case monotonic, virtual
     case transaction, loaded, strong, hit
-    case api, updateExpression, conditionExpression, effect, digest, value
+    case api, updateExpression, conditionExpression, effect, digest, value, attributes
 
     /// The JSON field names, which are the case names.
     private static let names = Self.allCases.map { Array("\($0)".utf8) }
@@ -21,7 +21,7 @@ enum HistoryField: UInt8, CaseIterable {
     var valueType: ValueType {
         switch self {
         case .format, .id, .client, .partition, .sequence, .segment, .segments, .limit, .monotonic,
-            .virtual, .transaction, .digest:
+            .virtual, .transaction, .digest, .attributes:
             .number
         case .consistent, .delete, .partial, .backward, .loaded, .strong, .hit: .flag
         case .stamp, .against: .timestamp

@@ -329,6 +329,7 @@ public struct HistoryReader {
             )
         }
         if case .number(let digest) = self.parser[.digest] { request.digest = digest }
+        if case .number(let hash) = self.parser[.attributes] { request.attributes = hash }
         request.value = self.internOptionalField(.value)
         return request
     }
