@@ -64,8 +64,10 @@ def test_the_probe_sees_what_the_service_recorded(tmp_path, port, browser):  # n
 def test_a_command_stands_in_for_a_url_and_the_faults_wait_for_it(tmp_path):
     # It succeeds from its third call on, whatever happens to DynamoDB.
     options = ["--probe", "test {n} -ge 3", "--probe-timeout", "5s"]
-    status, report = experiment(tmp_path, "no_failover", *options, fault=f"{OUTAGE} --for 3s")
-    assert (status, figure(report, "rto"), report["probe"]["failures"]) == (0, 0, [])
+    keys = {"fault": f"{OUTAGE} --for 3s", "expect": ["rto < 1s", "rto of probe < 1s"]}
+    status, report = experiment(tmp_path, "no_failover", *options, **keys)
+    assert (status, report["probe"]["failures"]) == (1, [])
+    assert [line["result"] for line in report["expectations"]] == ["broken", "held"]
     assert "Check that the probe depends on them" in report["notes"][0]
 
 

@@ -31,7 +31,7 @@ def test_the_rto_is_what_the_client_recorded(tmp_path, style):
 def test_a_writer_that_never_recovers_fails_although_reads_go_on(tmp_path):
     status, report = experiment(tmp_path, "dead_writer", expect=["rto < 10s"])
     (rto,) = report["expectations"]
-    assert (status, rto["reason"]) == (1, "writes never recovered")
+    assert (status, rto["reason"]) == (1, "writes to shop never recovered")
     assert rto["measured"].startswith("≥") and rto["value"] == own_rto(tmp_path)
 
 

@@ -4,8 +4,10 @@ public import History
 public struct ClientAttempt: Equatable, Sendable {
     /// The outcomes, ordered from best to worst.
     public enum Outcome: UInt8, Sendable {
-        /// The service executed the request, which includes reporting a failed condition.
+        /// The request took effect.
         case served
+        /// The service responded without an effect, such as for a failed condition or a conflict.
+        case rejected
         /// The request was malformed, so a healthy service rejects it too.
         case invalid
         /// The table exists in no region, which is a client error.
@@ -16,6 +18,9 @@ public struct ClientAttempt: Equatable, Sendable {
         case none
 
         public var isServed: Bool { self != .failed && self != .none }
+
+        /// Whether the request had no effect, although a healthy service can respond in this way.
+        var isRejection: Bool { self.isServed && self != .served }
     }
 
     /// When it began, or should have begun.
@@ -23,12 +28,15 @@ public struct ClientAttempt: Equatable, Sendable {
     /// The time of the response or of giving up, or `.max` while the request is in flight.
     public var end: HistoryTime
     public var region: RegionRank
-    public var kind: RequestKind
     public var outcome: Outcome
-    /// Identifies what a read of at most one item asked for; nil for any other request.
-    var target: UInt64?
-    /// Whether it changes nothing; unlike its kind, this tells the two transactions apart.
-    public var isRead: Bool
+    var work: WorkKind
+    /// Nil if the request was not read from a history.
+    var target: RequestTarget?
+    /// Whether the request reads at most one item.
+    var readsOneItem = false
+
+    public var kind: RequestKind { self.work.request }
+    public var isRead: Bool { self.work.isRead }
 
     public init(
         start: HistoryTime,
@@ -40,9 +48,8 @@ public struct ClientAttempt: Equatable, Sendable {
         self.start = start
         self.end = end
         self.region = region
-        self.kind = kind
         self.outcome = outcome
-        self.isRead = kind.isRead
+        self.work = WorkKind(request: kind, isRead: kind.isRead)
     }
 
     /// How long a client waits before it counts a request as lost.

@@ -12,22 +12,25 @@ extension Downtime {
         faults: FaultPeriods
     ) {
         self.init(source: source)
+        defer { self.certain = IntervalSet(self.periods) }
         guard let first = calls.first?.start, let last = calls.last?.start else { return }
         let threshold = Self.minimumSuccessRatio(affectedShare: part)
         let rate = Double(calls.count) * Double(Self.second) / Double(max(last - first, 1))
         // The second term keeps a random run of successes in other regions from ending a dip.
         let recovery = max((1 - threshold) * rate, 2 + 8 * (1 - part))
-        var curve = ThroughputDipDetector(start: first, noise: 0, recovery: recovery)
+        var curve = ThroughputDipDetector(start: first, recovery: recovery)
         var level = 0.0
         for call in calls {
             curve.addPoint(level, at: call.start)
             level += (call.isSuccess ? 1 : 0) - threshold
         }
         curve.addPoint(level, at: last)
-        for dip in curve.finishedDips.compactMap(faults.intervalAfterFirstFault) {
+        for dip in curve.finishedDips.map(\.span).compactMap(faults.intervalAfterFirstFault) {
             self.addPeriod(dip)
         }
-        guard let dip = curve.openDip.flatMap(faults.intervalAfterFirstFault) else { return }
+        guard let dip = (curve.openDip?.span).flatMap(faults.intervalAfterFirstFault) else {
+            return
+        }
         self.addPeriod(dip)
         // If errors come at a low rate, one of the last requests can be one by chance.
         guard dip.length >= Self.periodMin, last - dip.until < Self.second else { return }
@@ -63,6 +66,7 @@ extension Downtime {
             self.periods.removeAll { stall.from <= $0.from && $0.until <= stall.until }
             self.addPeriod(stall)
         }
+        self.certain = IntervalSet(self.periods)
         let partial = Downtime(.probe, scheduled: calls, part: Self.sensitivePart, faults: faults)
         self.raiseDowntimeUpperBound(
             to: partial.upperBound,

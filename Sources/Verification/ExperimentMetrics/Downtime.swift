@@ -5,7 +5,12 @@ public struct Downtime: Sendable {
     public enum TrafficSource: String, Sendable { case reads, writes, probe }
 
     public var source: TrafficSource
+    /// The table of the requests; nil for a probe and for generated load.
+    public var table: String?
+    /// The periods in which the service may have been down.
     public var periods: [HistoryInterval] = []
+    /// The parts of ``periods`` in which it certainly was.
+    var certain = IntervalSet()
     /// The service was certainly down for this long at a time.
     var lowerBound: HistoryTime = 0
     /// The service was down for at most this long at a time, unless ``unfinished`` is set.
@@ -32,11 +37,18 @@ public struct Downtime: Sendable {
         1 - part + self.threshold * part
     }
 
-    /// Adds a period of which `slack` may have been an ordinary pause.
-    mutating func addPeriod(_ period: HistoryInterval, slack: HistoryTime = 0) {
+    /// The name of the requests in messages, such as `writes to orders`.
+    var noun: String {
+        guard self.source != .probe else { return "the probe's calls" }
+        return self.source.rawValue
+            + (self.table.map { (self.source == .reads ? " of " : " to ") + $0 } ?? "")
+    }
+
+    /// Adds a period that was certainly downtime.
+    mutating func addPeriod(_ period: HistoryInterval) {
         guard period.length >= Self.periodMin else { return }
         self.periods.append(period)
-        self.lowerBound = max(self.lowerBound, period.length - min(slack, period.length))
+        self.lowerBound = max(self.lowerBound, period.length)
         self.upperBound = max(self.upperBound, period.length)
     }
 
@@ -53,12 +65,21 @@ struct FaultPeriods {
     /// The starts of the first and of the last fault.
     let start: HistoryTime
     let lastStart: HistoryTime
+    /// The times at which any fault was active.
+    let active: IntervalSet
+    /// The times from the start of each interval of ``active`` to the start of the next.
+    let episodes: IntervalSet
 
     /// Silence that starts later than this after a heal is a pause.
     private static let aftermath: HistoryTime = 15_000_000_000
 
     init(_ outages: [Outage]) {
         self.outages = outages
+        self.active = IntervalSet(outages.map { HistoryInterval($0.from, $0.until ?? .max) })
+        let starts = self.active.intervals.map(\.from)
+        self.episodes = IntervalSet(
+            zip(starts, starts.dropFirst() + [.max]).map { HistoryInterval($0, $1) }
+        )
         self.start = outages.map(\.from).min() ?? 0
         self.lastStart = outages.map(\.from).max() ?? 0
     }
@@ -76,14 +97,16 @@ struct FaultPeriods {
         }
     }
 
-    /// Returns the part of a period from its first to its last moment with an active fault.
-    func intervalWithActiveFaults(_ period: HistoryInterval) -> HistoryInterval? {
-        let parts = self.outages
-            .map { HistoryInterval(max($0.from, period.from), min($0.until ?? .max, period.until)) }
-            .filter { $0.length > 0 }
-        guard let from = parts.map(\.from).min(), let until = parts.map(\.until).max() else {
-            return nil
+    /// Whether any fault acts on the requests of clients, rather than inside the cluster.
+    var affectsClients: Bool {
+        self.outages.contains {
+            ["region-down ", "endpoint ", "request ", "empty-dns "].contains(
+                where: $0.text.hasPrefix
+            )
         }
-        return HistoryInterval(from, until)
+    }
+
+    func hasStart(near time: HistoryTime, within distance: HistoryTime) -> Bool {
+        self.outages.contains { max($0.from, time) - min($0.from, time) <= distance }
     }
 }

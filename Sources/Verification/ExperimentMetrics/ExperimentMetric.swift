@@ -31,6 +31,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     case errorWindow = "error window"
     /// The lost writes, and the versions that they had replaced on the losing side.
     case discarded
+    /// The most data that was unreplicated at any moment.
+    case exposure
 
     /// The name in printed reports and the manual.
     ///
@@ -66,7 +68,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .failover, .failoverDetection, .failoverDecision: [.time]
         case .failoverRedirection, .failoverRecovery, .rto, .degraded, .disassociation: [.time]
         case .errorWindow: [.time]
-        case .late, .rpo: [.time, .count]
+        case .late, .rpo, .exposure: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
         case .discarded: [.count]
@@ -126,7 +128,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .availability, .late, .lag, .latency, .partialVisibility, .alarm, .spread,
             .corruptItems, .hits:
             false
-        case .rpo: false
+        case .rpo, .exposure: false
         // A later failure can turn degraded time into downtime.
         case .degraded: false
         }
@@ -136,8 +138,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     public var definition: String {
         switch self {
         case .availability:
-            "share of requests served within 1 s, during faults and for 2 s afterwards, "
-                + "corrected for coordinated omission"
+            "share of the work that took effect within 1 s, during faults and for 2 s afterwards, "
+                + "for the worst kind of request"
         case .unavailable:
             "total downtime of the worst region: time in which most reads or most writes "
                 + "failed, counted from the start of each failed request"
@@ -203,9 +205,12 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .rpo:
             "recovery point: the acknowledged writes not yet replicated when their region failed, "
                 + "as the age of the oldest or as a count"
+        case .exposure:
+            "the most acknowledged writes that were unreplicated at any moment, as the age of the "
+                + "oldest or as a count"
         case .rto:
-            "recovery time: the longest period in which reads or writes succeeded at no more than "
-                + "half their rate before the fault, over all regions"
+            "recovery time: the longest period in which one kind of request took effect at no more "
+                + "than half its rate before the fault, over all regions"
         case .errorWindow:
             "longest period in which a region failed most reads or most writes, and more than "
                 + "1 % of all requests failed; a program that stops sending ends it"
@@ -229,6 +234,10 @@ public struct MetricSelector: Equatable, Sendable {
     public var isOverall: Bool
     /// The alarm's name, for ``ExperimentMetric/alarm``.
     public var alarm: String?
+    /// The table whose requests count, or nil for all tables.
+    public var table: String?
+    /// Whether only the probe's calls count, whatever the DynamoDB requests show.
+    public var isProbeOnly = false
 
     public init(
         _ metric: ExperimentMetric,
@@ -260,7 +269,7 @@ public enum MetricReading: Equatable, Sendable {
     case never(UInt64, String)
     case unknown(String)
 
-    /// The number to report; the upper of two bounds.
+    /// The value, or the upper of two bounds.
     public var value: UInt64? {
         switch self {
         case .known(let value), .atLeast(let value, _), .between(_, let value, _),
@@ -268,6 +277,11 @@ public enum MetricReading: Equatable, Sendable {
             value
         case .unknown: nil
         }
+    }
+
+    /// Returns the number to report: the worse of two bounds, which for a share is the lower.
+    public func worstValue(in unit: ExperimentMetric.Unit) -> UInt64? {
+        unit == .share ? self.lowerBound : self.value
     }
 
     var lowerBound: UInt64? { if case .between(let low, _, _) = self { low } else { self.value } }

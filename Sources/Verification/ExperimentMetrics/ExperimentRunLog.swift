@@ -63,16 +63,17 @@ public struct ExperimentRunLog: Sendable {
         switch event {
         case .invoke(let invocation):
             self.end = max(self.end, invocation.time)
-            if invocation.id < Self.firstInternalID { self.beginAttempt(invocation) }
+            if invocation.id < Self.firstInternalID {
+                self.beginAttempt(invocation, table: names.tableNumber(of: invocation.key))
+            }
             if let request = invocation.request { self.requests[invocation.id] = request }
         case .pageRequest(let request):
             self.open[request.id] = self.attempts.count
             let kind: RequestKind = request.prefix == nil ? .scan : .page
             var attempt = ClientAttempt(start: request.time, region: request.region, kind: kind)
-            if request.limit == 1, request.after == nil {
-                // The top bit separates these numbers from those of keys.
-                attempt.target = 1 << 63 | UInt64(request.prefix?.number ?? request.table.number)
-            }
+            (attempt.work.tables, attempt.work.index) = ([request.table.number], request.index)
+            attempt.target = .partition(request.prefix)
+            attempt.readsOneItem = request.limit == 1 && request.after == nil
             self.attempts.append(attempt)
         case .ok(let completion):
             self.completeAttempt(completion.id, outcome: response, at: completion.time)
@@ -110,13 +111,17 @@ public struct ExperimentRunLog: Sendable {
     }
 
     /// The operations of a batch, or of a transaction, are one request.
-    private mutating func beginAttempt(_ invocation: OperationInvocation) {
+    private mutating func beginAttempt(_ invocation: OperationInvocation, table: UInt32) {
         if let known = self.latest[invocation.client], self.attempts[known].end == .max,
             self.attempts[known].start == invocation.time
         {
             self.open[invocation.id] = known
-            self.attempts[known].target = nil
-            if invocation.operation != .get { self.attempts[known].isRead = false }
+            self.attempts[known].readsOneItem = false
+            let tables = self.attempts[known].work.tables
+            if !tables.contains(table) {
+                self.attempts[known].work.tables = (tables + [table]).sorted()
+            }
+            if invocation.operation != .get { self.attempts[known].work.isRead = false }
             return
         }
         let isPart = invocation.transaction != nil
@@ -127,8 +132,12 @@ public struct ExperimentRunLog: Sendable {
             region: invocation.region,
             kind: isPart ? .transaction : RequestKind(invocation.operation)
         )
-        attempt.isRead = invocation.operation == .get
-        if attempt.kind == .getItem { attempt.target = UInt64(invocation.key.number) }
+        (attempt.work.tables, attempt.work.isRead) = ([table], invocation.operation == .get)
+        (attempt.target, attempt.readsOneItem) = (.item(invocation.key), attempt.kind == .getItem)
+        if let call = invocation.request {
+            (attempt.work.api, attempt.work.update) = (call.api, call.update)
+            (attempt.work.condition, attempt.work.attributes) = (call.condition, call.attributes)
+        }
         self.attempts.append(attempt)
     }
 

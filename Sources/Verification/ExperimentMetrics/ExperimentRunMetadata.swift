@@ -20,6 +20,8 @@ public struct ExperimentRunMetadata: Sendable {
     public var lostRegions: [String] = []
     /// Whether followers serve eventually consistent reads, so that their delay is part of the lag.
     public var readsFromFollowers = true
+    /// Only tests set this.
+    public var bug: MeterBug?
 
     public init() {}
 }

@@ -42,7 +42,12 @@ struct ReplicationArrivalTimes: Sendable {
     ///
     /// An earlier write that never arrives may belong to a table deleted long before.
     /// `visibility` is nil if only leaders serve reads.
-    init(_ history: HistoryIndex, since: HistoryTime, visibility: VersionVisibilityTimes?) {
+    init(
+        _ history: HistoryIndex,
+        since: HistoryTime,
+        visibility: VersionVisibilityTimes?,
+        bug: MeterBug?
+    ) {
         let regionCount = history.names.regions.count
         let homes = ReplicaCreationTimes(history, regionCount)
         for key in 0..<history.keyCount {
@@ -58,6 +63,13 @@ struct ReplicationArrivalTimes: Sendable {
             let groups = history.replicationGroups(of: key)
             for (row, timestamp) in writes.known where !history.operationAtRow(row).isUnacknowledged
             {
+                if bug == .coalescedVersionsDropped,
+                    history.applied[key].count(where: {
+                        history.replicaApplyRecord(at: $0).timestamp == timestamp
+                    }) == 1
+                {
+                    continue
+                }
                 let operation = history.operationAtRow(row)
                 let from = operation.region
                 for to in 0..<regionCount where to != Int(from) {

@@ -2,7 +2,7 @@ public import History
 
 /// Classifies each response in a history by whether its client was served.
 ///
-/// A client error counts as served, because a healthy service returns it too. A missing table is a
+/// A client error is no failure, because a healthy service returns it too. A missing table is a
 /// client error unless the table was last seen in another region: a client that fails over to a
 /// region without its table is not served.
 public struct ResponseClassifier: Sendable {
@@ -52,9 +52,10 @@ public struct ResponseClassifier: Sendable {
         names: HistoryStringTable
     ) -> ClientAttempt.Outcome {
         let text = names.displayName(error)
+        if Self.successesWithoutDetail.contains(text) { return self.recordSuccess(id) }
         if Self.clientErrors.contains(text) || Self.malformed.contains(text) {
             self.open[id] = nil
-            return Self.malformed.contains(text) ? .invalid : .served
+            return Self.malformed.contains(text) ? .invalid : .rejected
         }
         let query = self.open.removeValue(forKey: id)
         guard Self.notFoundErrors.contains(text) else {
@@ -77,8 +78,12 @@ public struct ResponseClassifier: Sendable {
         // The error codes of batch statements.
         "ConditionalCheckFailed", "TransactionConflict", "DuplicateItem",
         "ItemCollectionSizeLimitExceeded",
-        // The client received HTTP 200, but the history does not show the effect on the items.
-        "Unprocessed", "Repeated", "rows without their keys",
+        "Unprocessed",
+    ]
+
+    /// The client received HTTP 200, but the history does not show the effect on the items.
+    private static let successesWithoutDetail: Set<String> = [
+        "Repeated", "rows without their keys",
     ]
 
     private static let malformed: Set<String> = [

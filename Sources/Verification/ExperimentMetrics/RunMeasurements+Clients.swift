@@ -31,23 +31,74 @@ extension RunMeasurements {
         return zip(attempts, weights).map { ($0, $1) }
     }
 
-    func measureAvailability(_ subject: MetricSelector) -> MetricReading {
-        if let calls = self.probeCalls(for: subject) { return self.availability(of: calls) }
-        let periods = self.outages.map {
+    /// The times for which availability counts.
+    var availabilityPeriods: [HistoryInterval] {
+        self.outages.map {
             HistoryInterval($0.from, $0.until.map { $0 + Self.recoveryGrace } ?? .max)
         }
+    }
+
+    /// Returns the availability of the probe or of the worst kind of work, whichever is lower.
+    func measureAvailability(_ subject: MetricSelector) -> MetricReading {
+        let probe = self.probeCalls(for: subject).map(self.availability)
+        if let probe,
+            probe.value == nil || subject.isProbeOnly || self.observation.bug == .probeTrusted
+        {
+            return probe
+        }
+        guard subject.region == nil, let service = self.analyzeService(subject) else {
+            return self.requestAvailability(subject)
+        }
+        guard let unserved = service.unservedShare else {
+            return probe
+                ?? .unknown(
+                    self.selectedAttempts(subject).isEmpty
+                        ? self.noRequestsReason(subject) : "no request took effect during a fault"
+                )
+        }
+        let served = { (share: Double) in
+            min(probe?.value ?? .max, 1_000_000 - UInt64((share * 1_000_000).rounded(.up)))
+        }
+        let (low, high) = (served(unserved.upperBound), served(unserved.lowerBound))
+        guard (high - low) * 10 > 1_000_000 - high else {
+            return .known(probe?.value == high ? high : (low + high) / 2)
+        }
+        return .between(
+            low,
+            high,
+            "the requests do not show how much of the work waited, was retried or was never sent; "
+                + "add --probe URL and expect availability of probe"
+        )
+    }
+
+    /// Returns the share of requests that were served, for generated load or for one region.
+    private func requestAvailability(_ subject: MetricSelector) -> MetricReading {
         var (all, failed) = (0.0, 0.0)
-        for (attempt, weight) in self.weightedAttempts(subject, during: periods)
-        where self.overlapsFault(attempt, andAfter: Self.recoveryGrace) {
+        for (attempt, weight) in self.weightedAttempts(subject, during: self.availabilityPeriods)
+        where self.overlapsFault(attempt, andAfter: Self.recoveryGrace)
+            && self.isWork(attempt, selectedBy: subject)
+        {
             all += weight
             if !attempt.isGood { failed += weight }
         }
         guard all > 0 else { return .unknown(self.noRequestsReason(subject)) }
-        return .known(1_000_000 - min(1_000_000, UInt64((failed * 1_000_000 / all).rounded(.up))))
+        let share = 1_000_000 - min(1_000_000, UInt64((failed * 1_000_000 / all).rounded(.up)))
+        // A program that stops with its region sends no request that could fail.
+        let window = IntervalSet(self.availabilityPeriods).intersection(
+            IntervalSet([self.watchedSpan])
+        )
+        let down = Double(self.programDowntime(subject).certain.intersection(window).length)
+        return .known(
+            min(share, 1_000_000 - UInt64(down * 1_000_000 / Double(max(window.length, 1))))
+        )
     }
 
     func noRequestsReason(_ subject: MetricSelector) -> String {
-        "no request was made \(subject.region.map { "in \($0) " } ?? "")during a fault"
+        guard !subject.isProbeOnly else { return "the probe made no call during a fault" }
+        let scope =
+            (subject.table.map { "on \($0) " } ?? "") + (subject.region.map { "in \($0) " } ?? "")
+        return
+            "no \(subject.kind.map { $0.name + " " } ?? "")request was made \(scope)during a fault"
     }
 
     func outageDetectionTime(_ subject: MetricSelector) -> MetricReading {

@@ -30,8 +30,52 @@ extension RunMeasurements {
         )
     }
 
-    /// Returns the total of `.unavailable` or `.degraded`; a lower bound if failures continue.
+    /// Returns the total of `.unavailable` or `.degraded`.
+    ///
+    /// A program is also unavailable while it is down without a failing request.
     func totalImpairedTime(_ subject: MetricSelector) -> MetricReading {
+        let failing = self.timeWithFailingRequests(subject)
+        guard subject.metric == .unavailable, !self.isOpenLoop, let length = failing.value else {
+            return failing
+        }
+        let downtimes = self.measureDowntimes()
+        let (certain, possible) = self.programDowntime(subject)
+        let low = certain.length > length + Downtime.precision ? certain.length : length
+        if let open = downtimes.first(where: { $0.unfinished.map(possible.overlaps) == true }) {
+            return .atLeast(
+                low,
+                failing.caveat ?? "\(open.noun) had not recovered when the run ended"
+            )
+        }
+        guard failing.caveat == nil, possible.length > low + max(Downtime.precision, low / 10),
+            let reason = downtimes.max(by: { $0.upperBound < $1.upperBound })?.inconclusiveReason
+        else { return failing.replacingValue(low) }
+        return .between(low, possible.length, reason)
+    }
+
+    /// Returns when a program was down for a second or more; with a region, also down there.
+    func programDowntime(_ subject: MetricSelector) -> (certain: IntervalSet, possible: IntervalSet)
+    {
+        // A region is not to blame for the silence of a program that waits for another one.
+        guard !self.isOpenLoop,
+            self.selectedRegions(subject).contains(where: { !self.failureTimes(of: $0).isEmpty })
+        else { return (IntervalSet(), IntervalSet()) }
+        var everywhere = subject
+        everywhere.region = nil
+        let downtimes = self.measureDowntimes(everywhere)
+        let probed =
+            subject.region == nil ? downtimes.filter { $0.source == .probe }.flatMap(\.periods) : []
+        let own = IntervalSet(probed + (self.analyzeService(subject)?.unservedPeriods ?? []))
+        let select = { (periods: [HistoryInterval]) in
+            IntervalSet(periods.filter { $0.length >= Downtime.second }).intersection(own)
+        }
+        return (
+            select(downtimes.flatMap(\.certain.intervals)), select(downtimes.flatMap(\.periods))
+        )
+    }
+
+    /// Returns the time in which requests failed; a lower bound if failures continue.
+    func timeWithFailingRequests(_ subject: MetricSelector) -> MetricReading {
         guard !subject.isOverall else { return self.overallImpairedTime(subject.metric) }
         var worst: HistoryTime?
         var isOver = true

@@ -83,7 +83,11 @@ extension RunMeasurements {
     /// The phases that the run reached, in order; none without a fault.
     public func splitIntoPhases() -> [ExperimentPhase] {
         guard !self.outages.isEmpty else { return [] }
-        let downtime = self.measureDowntimes().flatMap(\.periods)
+        // Unless the RTO is exact, a phase's downtime is a lower bound.
+        let isExact = self.measureMetric(MetricSelector(.rto)).caveat == nil
+        let downtime = self.measureDowntimes().flatMap {
+            isExact ? $0.periods : $0.certain.intervals
+        }
         var starts: [(name: ExperimentPhase.Name, time: HistoryTime)] = [
             (.before, self.span.from), (.outage, max(self.span.from, self.faultSpan.from)),
         ]
@@ -130,7 +134,10 @@ extension RunMeasurements {
         }
         let end = self.watchedSpan.until
         return self.attempts.filter { range.contains($0.start) }.map {
-            ((min($0.end, end) - $0.start, $0.outcome != .none), $0.outcome == .served)
+            (
+                (min($0.end, end) - $0.start, $0.outcome != .none),
+                [.served, .rejected].contains($0.outcome)
+            )
         }
     }
 

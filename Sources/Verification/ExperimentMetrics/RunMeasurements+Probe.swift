@@ -4,7 +4,8 @@ import History
 extension RunMeasurements {
     /// Returns the probe's calls, unless the subject selects DynamoDB requests.
     func probeCalls(for subject: MetricSelector) -> [ServiceProbeResult]? {
-        subject.region == nil && subject.kind == nil ? self.observation.probe : nil
+        guard !subject.isProbeOnly else { return self.observation.probe ?? [] }
+        return subject.selectsRequests ? nil : self.observation.probe
     }
 
     /// Whether a metric comes from the probe rather than from DynamoDB requests.

@@ -1,25 +1,10 @@
-import Checkers
 import History
 
-/// The recovery point and recovery time that a run achieved.
+/// The recovery time that a run achieved.
 ///
-/// AWS defines RPO as the maximum acceptable time since the last data recovery point, and RTO as
-/// the maximum acceptable delay between the interruption of service and its restoration. An
-/// expectation states the objective; these are the measured values that it is compared with.
+/// AWS defines RTO as the maximum acceptable delay between the interruption of service and its
+/// restoration. An expectation states that objective, and this is the measured value.
 extension RunMeasurements {
-    /// The age, or the number, of the acknowledged writes that only the failed region had.
-    ///
-    /// An MRSC write is durable in a second region before it is acknowledged, even if no other
-    /// replica has applied it yet, so it counts only if it was in fact lost.
-    func recoveryPoint(_ subject: MetricSelector) -> MetricReading {
-        let lost = Set(self.lost.map(\.write))
-        return self.backlogAtRegionFailure(subject) { trace in
-            let operation = self.history.operationAtRow(trace.row)
-            return !self.history.isInMRSCTable(key: Int(operation.key.number))
-                || operation.write.map(lost.contains) == true
-        }
-    }
-
     /// The longest period with failing requests; a lower bound if they are still failing.
     func longestErrorWindow(_ subject: MetricSelector) -> MetricReading {
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
@@ -29,7 +14,7 @@ extension RunMeasurements {
             region: subject.region,
             isOverall: subject.region == nil
         )
-        return self.totalImpairedTime(total).replacingValue(longest)
+        return self.timeWithFailingRequests(total).replacingValue(longest)
     }
 
     /// The periods that end after the first fault, in the subject's region or over all requests.
@@ -52,13 +37,13 @@ extension RunMeasurements {
         if let down = downtimes.first(where: \.isCertainlyDown) {
             // A client that has left a region does not show when that region recovered.
             guard subject.region == nil, self.observation.ending != .open else {
-                return .atLeast(low, "\(down.source.noun) had not recovered when the run ended")
+                return .atLeast(low, "\(down.noun) had not recovered when the run ended")
             }
             let length = max(low, down.unfinished?.length ?? 0)
-            return .never(length, "\(down.source.noun) never recovered")
+            return .never(length, "\(down.noun) never recovered")
         }
         if let open = downtimes.first(where: { $0.unfinished != nil }) {
-            let why = "\(open.source.noun) were not seen to recover before the run ended"
+            let why = "\(open.noun) were not seen to recover before the run ended"
             return .atLeast(low, open.inconclusiveReason.map { "\(why); \($0)" } ?? why)
         }
         guard worst.upperBound - low > max(Downtime.precision, worst.upperBound / 10),
@@ -67,44 +52,78 @@ extension RunMeasurements {
         return .between(low, worst.upperBound, reason)
     }
 
-    /// The downtime that decides the RTO: the probe's, or else that of the reads and the writes.
+    /// The downtime that decides the RTO: that of the probe, and of each kind of request.
     public func measureDowntimes(_ subject: MetricSelector = MetricSelector(.rto)) -> [Downtime] {
         guard !self.outages.isEmpty else { return [] }
-        guard let probe = self.probeCalls(for: subject) else {
-            return self.readAndWriteDowntimes(subject)
+        guard let calls = self.probeCalls(for: subject) else {
+            return self.requestDowntimes(subject)
         }
-        guard probe.contains(where: { self.overlapsFault($0.span, andAfter: 0) }) else { return [] }
-        return [Downtime(probe: probe, faults: FaultPeriods(self.outages))]
+        guard calls.contains(where: { self.overlapsFault($0.span, andAfter: 0) }) else { return [] }
+        let probe = Downtime(probe: calls, faults: FaultPeriods(self.outages))
+        guard !subject.isProbeOnly, self.observation.bug != .probeTrusted else { return [probe] }
+        // A service may hide the failure of its requests, so the worse source counts.
+        return [probe]
+            + self.requestDowntimes(subject).filter {
+                $0.upperBound > probe.upperBound + max(Downtime.precision, probe.upperBound / 10)
+            }
     }
 
-    private func readAndWriteDowntimes(_ subject: MetricSelector) -> [Downtime] {
-        let (regions, faults) = (self.selectedRegions(subject), FaultPeriods(self.outages))
-        let attempts = self.attempts.filter {
-            regions.contains($0.region) && $0.start <= self.observedUntil
+    /// Returns the requests that a subject selects, until the run stopped watching.
+    func selectedAttempts(_ subject: MetricSelector) -> [ClientAttempt] {
+        let regions = self.selectedRegions(subject)
+        return self.attempts.filter { attempt in
+            regions.contains(attempt.region) && attempt.start <= self.observedUntil
+                && self.isWork(attempt, selectedBy: subject)
         }
+    }
+
+    func isWork(_ attempt: ClientAttempt, selectedBy subject: MetricSelector) -> Bool {
+        subject.kind ?? attempt.kind == attempt.kind
+            && (subject.table == nil
+                || attempt.work.tables.contains {
+                    self.names.displayName(InternedTable($0)) == subject.table
+                })
+    }
+
+    /// Returns nil for generated load, whose demand is known.
+    func analyzeService(_ subject: MetricSelector) -> ServiceAnalysis? {
+        guard !self.isOpenLoop else { return nil }
+        if !subject.selectsRequests, let service = self.service { return service }
+        var attempts = self.selectedAttempts(subject)
+        if self.observation.bug == .rejectionCountsAsSuccess {
+            for index in attempts.indices where attempts[index].outcome == .rejected {
+                attempts[index].outcome = .served
+            }
+        }
+        let context = ServiceContext(
+            attempts,
+            faults: FaultPeriods(self.outages),
+            end: self.observedUntil,
+            observation: self.observation
+        )
+        // A run that stops its program cuts off the retries of the last requests.
+        let cutOff =
+            self.observation.ending == .programExited || self.observation.until == nil
+            ? 0 : min(Downtime.second, context.span.length / 10)
+        let watched = IntervalSet([
+            HistoryInterval(context.span.from, context.span.until + 1 - cutOff)
+        ])
+        let window =
+            self.outages.isEmpty
+            ? watched : watched.intersection(IntervalSet(self.availabilityPeriods))
+        return ServiceAnalysis(attempts, context, window: window, names: self.names)
+    }
+
+    private func requestDowntimes(_ subject: MetricSelector) -> [Downtime] {
+        let attempts = self.selectedAttempts(subject)
         let isMet = attempts.contains { self.overlapsFault($0, andAfter: 0) }
         guard isMet || subject.region == nil else { return [] }
+        if let service = self.analyzeService(subject) { return service.downtimes }
         return [Downtime.TrafficSource.reads, .writes].compactMap { source in
             let own = attempts.filter { $0.isRead == (source == .reads) }
-            guard !own.isEmpty, self.rtoExclusionReason(of: source) == nil else { return nil }
-            guard !self.isOpenLoop else {
-                return Self.openLoopDowntime(source, scheduled: own, faults: faults)
-            }
-            let program = ClientDowntimeEstimator(
-                source,
-                own,
-                faults: faults,
-                end: self.observedUntil,
-                ending: self.observation.ending
-            )
-            return program.measure {
-                let windows = Set(own.map(\.region)).flatMap { region in
-                    self.availabilityAnalyzer.mergeFlaggedTimeBuckets(
-                        self.availabilityAnalyzer.downIntervals(own.filter { $0.region == region })
-                    )
-                }
-                return windows.compactMap(faults.intervalAfterFirstFault).map(\.length).max() ?? 0
-            }
+            return own.isEmpty
+                ? nil
+                : Self.openLoopDowntime(source, scheduled: own, faults: FaultPeriods(self.outages))
         }
     }
 
@@ -130,24 +149,33 @@ extension RunMeasurements {
         )
     }
 
-    /// Sentences about what the RTO leaves out, or what contradicts it.
+    /// Sentences about what decided the RPO and the RTO, and about what they leave out.
     public var recoveryNotes: [String] {
         guard !self.outages.isEmpty else { return [] }
-        guard self.observation.probe != nil else {
-            return [Downtime.TrafficSource.reads, .writes].compactMap(self.rtoExclusionReason)
+        let downtimes = self.measureDowntimes()
+        var notes = (self.service?.notes ?? []) + self.missingReplicaNotes
+        if let worst = downtimes.max(by: { $0.lowerBound < $1.lowerBound }), worst.table != nil,
+            worst.lowerBound >= Downtime.second
+        {
+            if self.observation.probe != nil {
+                notes.insert(
+                    "DynamoDB \(worst.noun) were down for longer than the probe. Check that the "
+                        + "probe depends on them. If customers do not, expect rto of probe.",
+                    at: 0
+                )
+            } else if downtimes.contains(where: {
+                $0.table != nil && 2 * $0.upperBound < worst.lowerBound
+            }) {
+                notes.insert("The longest downtime was that of \(worst.noun).", at: 0)
+            }
         }
-        let probed = self.measureDowntimes().map(\.upperBound).max() ?? 0
-        return self.readAndWriteDowntimes(MetricSelector(.rto)).filter {
-            $0.lowerBound > 2 * probed + Downtime.second
-        }
-        .map {
-            "DynamoDB \($0.source.rawValue) were down for at least "
-                + "\($0.lowerBound / Downtime.second) s, much longer than the probe. "
-                + "Check that the probe depends on them."
-        }
+        return Array(notes.prefix(Self.notesMax))
     }
+
+    private static let notesMax = 20
 }
 
-extension Downtime.TrafficSource {
-    fileprivate var noun: String { self == .probe ? "the probe's calls" : self.rawValue }
+extension MetricSelector {
+    /// Whether the subject is about only some of the DynamoDB requests.
+    public var selectsRequests: Bool { self.region != nil || self.kind != nil || self.table != nil }
 }

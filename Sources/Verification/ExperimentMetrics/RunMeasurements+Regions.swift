@@ -3,9 +3,9 @@ public import History
 
 /// Replication metrics.
 extension RunMeasurements {
-    private static let unreplicatedReason =
+    static let unreplicatedReason =
         "writes were still unreplicated when the recording ended"
-    private static let noGlobalTableReason =
+    static let noGlobalTableReason =
         "no write went to a global table; add replicas with UpdateTable"
     private static let unusedRouteReason = "no write was replicated between those regions"
 
@@ -75,16 +75,13 @@ extension RunMeasurements {
     }
 
     /// Returns the worst route's backlog when its source region failed, as an age or a count.
-    func backlogAtRegionFailure(
-        _ subject: MetricSelector,
-        counting counts: (WriteReplicationTiming) -> Bool = { _ in true }
-    ) -> MetricReading {
+    func backlogAtRegionFailure(_ subject: MetricSelector) -> MetricReading {
         let routes = self.selectedRoutes(subject)
         if let lack = self.unknownMetricIfNoData(on: routes) { return lack }
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
         var worst: UInt64 = 0
         for route in routes {
-            var cursor = ReplicationBacklogCursor(self.arrivals[route].filter(counts))
+            var cursor = ReplicationBacklogCursor(self.arrivals[route])
             for time in self.failureTimes(of: route.from) {
                 let (age, count) = cursor.backlog(at: time)
                 worst = max(worst, subject.unit == .time ? age : UInt64(count))

@@ -42,6 +42,8 @@ public struct RunMeasurements: Sendable {
     let conflicts: [WriteConflict]
     private let rejections: Int
     private let deliveredTwice: MetricReading
+    /// The service that all of a program's requests show; nil for generated load.
+    private(set) var service: ServiceAnalysis?
     /// The reason why the entire experiment is inconclusive, if it is.
     public private(set) var inconclusiveReason: String?
     /// The time that each named alarm was raised, which the caller evaluates from the replication
@@ -99,7 +101,8 @@ public struct RunMeasurements: Sendable {
         self.arrivals = ReplicationArrivalTimes(
             history,
             since: min(start, self.faultSpan.from),
-            visibility: observation.readsFromFollowers ? .init(history, outages: outages) : nil
+            visibility: observation.readsFromFollowers ? .init(history, outages: outages) : nil,
+            bug: observation.bug
         )
         let losses = history.findLostWrites(after: self.wipes)
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
@@ -118,7 +121,8 @@ public struct RunMeasurements: Sendable {
         self.unattributedLosses = losses.unattributed.count { $0 >= since }
         self.conflicts = history.conflicts(since: since).filter { !$0.isSkew }
         self.deliveredTwice = log.countDuplicateDeliveries(since: since, undelivered: undelivered)
-        // Computed once, because every metric needs it.
+        // Computed once, because many metrics need them.
+        self.service = self.analyzeService(MetricSelector(.rto))
         self.inconclusiveReason = self.findInconclusiveReason(
             arrived: routes == nil ? [] : log.attempts
         )
@@ -135,6 +139,7 @@ public struct RunMeasurements: Sendable {
             let met = (self.attempts + arrived).filter {
                 $0.start <= outage.until ?? .max && $0.end >= outage.from
             }
+            if self.interruptsRequests(outage) { continue }
             guard !met.isEmpty else { return "no request was made during \(outage.text)" }
             // A client that uses only other regions does not test this region's failure.
             let named = self.affectedRegions(in: outage)
@@ -146,9 +151,23 @@ public struct RunMeasurements: Sendable {
         return nil
     }
 
+    /// Whether a program was using a region until that region went down, and stopped with it.
+    private func interruptsRequests(_ outage: Outage) -> Bool {
+        guard outage.text.hasPrefix("region-down "), self.observation.ending == .complete else {
+            return false
+        }
+        let regions = self.affectedRegions(in: outage)
+        let starts = self.attempts.filter { regions.contains($0.region) && $0.start < outage.from }
+            .suffix(20).map(\.start)
+        guard starts.count >= 5, let last = starts.last else { return false }
+        return zip(starts, starts.dropFirst()).contains { 2 * ($1 - $0) >= outage.from - last }
+    }
+
     /// Why no request succeeded, if that is the program's own doing.
     private var programError: String? {
-        guard !self.attempts.contains(where: { $0.outcome == .served }) else { return nil }
+        guard !self.attempts.contains(where: { [.served, .rejected].contains($0.outcome) }) else {
+            return nil
+        }
         if self.attempts.contains(where: { $0.outcome == .absent }) {
             return "no request succeeded, because of a table that does not exist; a run starts "
                 + "without tables, so the program must create its own"
@@ -208,6 +227,7 @@ public struct RunMeasurements: Sendable {
         case .latency: return self.measureLatency(subject)
         case .late: return self.backlogAtRegionFailure(subject)
         case .rpo: return self.recoveryPoint(subject)
+        case .exposure: return self.exposure(subject)
         case .rto: return self.recoveryTime(subject)
         case .errorWindow: return self.longestErrorWindow(subject)
         case .lag: return self.replicationLag(subject)

@@ -1,21 +1,34 @@
 import History
 
-/// The steady traffic of one kind of request before the first fault.
+/// The steady traffic of one kind of work before the first fault.
 struct TrafficBaseline {
+    let span: HistoryInterval
     /// The successes per nanosecond.
     let rate: Double
     /// The longest time without a success.
     let longestPause: HistoryTime
-    /// The variance of the pauses over their squared mean: 0 for a timer, 1 for random arrivals.
+    /// The variance of the number of successes over its mean: 0 for a timer, 1 for random arrivals.
     let dispersion: Double
+    /// Whether timers drive the traffic, so that its rate does not depend on the span's edges.
+    let isPeriodic: Bool
+    /// The number of requests that may wait for each other: those of one cycle, or four if random.
+    let cycleLength: Int
     /// The median duration of a success.
     let latency: HistoryTime
+    /// The mean number of requests that follow each other without a pause, from 1 to 4.
+    let requestsPerOperation: Double
     /// The successes that the baseline consists of, in the order of their ends.
     let successes: ArraySlice<ClientAttempt>
 
+    private typealias Spacing = (stride: Int, rate: Double, dispersion: Double)
+
     static let lengthMin: HistoryTime = 800_000_000
+    /// The share by which a healthy program's rate may change with the load of its machine.
+    static let drift = 0.05
     private static let lengthMax: HistoryTime = 20_000_000_000
+    private static let randomMin = 0.3
     private static let countMin = 5
+    private static let strideMax = 24
 
     /// Returns nil if the traffic was too short, sparse or irregular to have a normal rate.
     ///
@@ -34,15 +47,98 @@ struct TrafficBaseline {
         let kept = successes.drop { $0.end < fault - length }
         guard kept.count >= Self.countMin else { return nil }
         let times = kept.map(\.end)
-        let pauses = zip([fault - length] + times, times + [fault]).map { $1 - $0 }
-        self.longestPause = pauses.max() ?? 0
+        self.longestPause =
+            zip([fault - length] + times, times + [fault]).map { $1 - $0 }.max() ?? 0
         guard self.longestPause * 3 <= max(length, Self.lengthMin) else { return nil }
-        let inner = pauses.dropFirst().dropLast().map { Double($0) }
-        let mean = max(inner.reduce(0, +) / Double(inner.count), 1)
-        let squares = inner.map { ($0 - mean) * ($0 - mean) }.reduce(0, +)
-        self.dispersion = squares / Double(inner.count) / (mean * mean)
-        self.rate = Double(kept.count) / Double(length)
+        self.span = HistoryInterval(fault - length, fault)
+        let cycles = Array(kept).grouped(by: \.region).map { Self.cycle(of: $0.map(\.end)) }
+        let timers =
+            cycles.contains { $0 == nil }
+            ? [Self.cycle(of: times)].compactMap { $0 } : cycles.compactMap { $0 }
+        let (mean, sum) = (Double(kept.count) / Double(length), timers.reduce(0) { $0 + $1.rate })
+        self.isPeriodic = abs(sum - mean) < mean / 4
+        self.rate = self.isPeriodic ? sum : mean
+        self.dispersion =
+            self.isPeriodic
+            ? timers.reduce(0) { $0 + $1.dispersion * $1.rate } / sum
+            : Self.spacing(of: times, stride: min(max(times.count / 12, 1), Self.strideMax))
+                .dispersion
+        self.cycleLength =
+            self.isPeriodic
+            ? timers.map(\.stride).max() ?? 1 : self.dispersion > Self.randomMin ? 4 : 1
         self.latency = kept.map { $0.end - $0.start }.sorted()[kept.count / 2]
         self.successes = kept
+        let idle = zip(kept, kept.dropFirst()).map { HistoryInterval($0.end, $1.start).length }
+        let short = idle.reduce(0, +) / HistoryTime(idle.count * 5)
+        self.requestsPerOperation = min(
+            4,
+            Double(idle.count) / Double(max(1, idle.count { $0 >= short }))
+        )
+    }
+
+    /// Looks for a number of requests that always takes the same time, as that many timers do.
+    private static func cycle(of times: [HistoryTime]) -> Spacing? {
+        guard times.count >= self.countMin else { return nil }
+        let regular = (1...min(times.count / 3, self.strideMax)).map {
+            self.spacing(of: times, stride: $0)
+        }
+        .filter { $0.dispersion < 0.05 }
+        // Multiples of the cycle are regular too.
+        let least = regular.map(\.dispersion).min() ?? 0
+        return regular.first { $0.dispersion <= max(3 * least, 0.005) }
+    }
+
+    /// Measures the sums of `stride` consecutive pauses.
+    private static func spacing(of times: [HistoryTime], stride: Int) -> Spacing {
+        let sums = zip(times, times.dropFirst(stride)).map { Double($1 - $0) }
+        let mean = max(sums.reduce(0, +) / Double(sums.count), 1)
+        let variance = sums.map { ($0 - mean) * ($0 - mean) }.reduce(0, +) / Double(sums.count)
+        // A small sample of random arrivals often looks more regular than they are.
+        let estimate = variance * Double(stride) / (mean * mean)
+        let cautious = min(1, estimate * (1 + Double(12 * stride + 20) / Double(sums.count)))
+        return (stride, Double(stride) / mean, max(estimate, cautious))
+    }
+
+    var isRandom: Bool { self.dispersion > Self.randomMin }
+
+    /// The variance of the number of successes, per nanosecond.
+    var variance: Double { self.dispersion * self.rate }
+
+    /// Returns the error in the rate of a share of the traffic, from chance or from drift.
+    func rateError(ofShare share: Double = 1) -> Double {
+        let length = Double(self.span.length)
+        let sampling = 3 * (share * self.variance / length).squareRoot()
+        return max(
+            sampling,
+            share * self.rate
+                * max(Self.drift, self.isPeriodic ? 0 : Double(self.longestPause) / length)
+        )
+    }
+
+    /// Returns by how much the number of successes in a time can differ from normal by chance.
+    func countError(in time: HistoryTime) -> Double {
+        // The baseline is a sample too, and its error grows in proportion to the time.
+        let scale = 1 + Double(time) / Double(self.span.length)
+        return max(
+            3 * (self.variance * Double(time) * scale).squareRoot(),
+            self.rate * Double(self.longestPause) * (self.isPeriodic ? 1 : scale)
+        )
+    }
+
+    /// Returns the length of a pause that has the probability e to the minus `significance`.
+    func pause(significance: Double) -> HistoryTime {
+        max(
+            2 * self.longestPause,
+            HistoryTime(significance * min(self.dispersion, 1.5) / self.rate)
+        )
+    }
+
+    /// Returns the depth of a dip that has the probability e to the minus `significance`.
+    func dipDepth(below demand: Double, significance: Double) -> Double {
+        max(
+            significance * self.variance / (2 * (self.rate - demand)),
+            2 * demand * Double(self.longestPause),
+            1.5
+        )
     }
 }

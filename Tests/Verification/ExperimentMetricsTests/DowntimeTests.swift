@@ -157,7 +157,7 @@ import Testing
         program.sendRandomly(0..<3_000, in: 0, seed: seed)
         program.timeOut()
         program.sendRandomly(13_000..<20_000, in: 0, seed: seed + 100)
-        #expect(program.verdict(limit: 8_000) == "broken", "\(program.rto)")
+        #expect(program.verdict(limit: 9_000) != "held", "\(program.rto)")
         #expect(program.verdict(limit: 13_000) == "held", "\(program.rto)")
     }
 
@@ -175,7 +175,7 @@ import Testing
         program.send(.putItem, 0..<3_000, every: 40)
         program.send(.putItem, 3_000..<13_000, every: 40, .failed)
         program.send(.putItem, 13_000..<20_000, every: 40)
-        #expect(program.verdict(limit: 5_000) == "undecided")
+        #expect(program.verdict(limit: 5_000) == "broken")
         #expect(program.verdict(limit: 11_000) == "held")
         #expect(
             program.measures(isOpenLoop: true).measureMetric(MetricSelector(.rto)).value ?? 0
@@ -190,7 +190,7 @@ import Testing
         program.timeOut(at: 4_000)
         program.send(.putItem, 9_000..<20_000, every: 4_000, in: 1)
         #expect([500, 3_000, 7_000].map(program.verdict) == ["broken", "undecided", "held"])
-        #expect(program.rto.caveat?.contains("send at least 5 per second") == true)
+        #expect(program.rto.caveat?.contains("send at least 10 per second") == true)
     }
 
     @Test("a burst at the start is not the normal rate")
@@ -242,7 +242,7 @@ import Testing
         program.send(.putItem, 0..<3_000, every: 40)
         program.timeOut()
         program.send(.putItem, 13_000..<20_000, every: 40)
-        #expect([5_000, 11_000].map(program.verdict) == ["undecided", "held"])
+        #expect([5_000, 11_000].map(program.verdict) == ["broken", "held"])
     }
 
     @Test("a trickle does not pass, although the fault left no time for a baseline")

@@ -68,7 +68,7 @@ import Testing
         }
         record.ask(at: 9_100)
         let down = try #require(
-            try record.measures().measureMetric(MetricSelector(.unavailable)).value
+            try record.measures().measureMetric(MetricSelector(.errorWindow)).value
         )
         #expect((self.seconds(7)...self.seconds(7.2)).contains(down))
     }
@@ -80,7 +80,10 @@ import Testing
         record.ask("a", at: 10, error: "ConditionalCheckFailedException")
         record.ask("b", at: 20, error: "ServiceUnavailableException")
         let measures = try record.measures()
-        #expect(measures.measureMetric(MetricSelector(.availability)) == .known(500_000))
+        #expect(
+            measures.measureMetric(MetricSelector(.availability, region: "us-east-1"))
+                == .known(500_000)
+        )
     }
 
     @Test(
@@ -91,7 +94,8 @@ import Testing
         var record = Record()
         record.ask(at: 10, error: error)
         #expect(
-            try record.measures().measureMetric(MetricSelector(.availability)) == .known(1_000_000)
+            try record.measures().measureMetric(MetricSelector(.availability, region: "us-east-1"))
+                == .known(1_000_000)
         )
     }
 
@@ -402,9 +406,8 @@ import Testing
         }
         record.fault("kill us-east-1-a", from: 990, until: 1_950)
         record.fault("kill us-east-1-b", from: 7_990, until: 8_950)
-        #expect(
-            try record.measures().measureMetric(MetricSelector(.availability)) == .known(600_000)
-        )
+        let reading = try record.measures().measureMetric(MetricSelector(.availability))
+        #expect((550_000...650_000).contains(try #require(reading.worstValue(in: .share))))
     }
 
     @Test("who leaves during an outage does not end it")

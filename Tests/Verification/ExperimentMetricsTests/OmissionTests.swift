@@ -34,7 +34,8 @@ import Testing
             during: { (12_000 - $0, nil) },
             next: { $0 + $1.length + pause }
         )
-        #expect(abs(try self.value(.availability, measures) - 2.0 / 12) < 0.04)
+        let served = measures.measureMetric(MetricSelector(.availability)).worstValue(in: .share)
+        #expect(abs(Double(try #require(served)) / 1e6 - 2.0 / 12) < 0.04)
         #expect(try self.value(.latency, measures) == 10)
     }
 
@@ -62,18 +63,18 @@ import Testing
         #expect(try self.value(.availability, measures) == 1)
     }
 
-    @Test("idle time after a failure is no outage")
+    @Test("silence after a failure is an outage, but no latency")
     func idle() throws {
         let measures = try self.measures(
             during: { (2, $0 == 3_000 ? "InternalServerError" : nil) },
             next: { $0 + ($1.error == nil ? 10 : 8_000) }
         )
-        #expect(try self.value(.availability, measures) > 0.99)
-        #expect(try self.value(.unavailable, measures) == 0.1)
+        #expect(try self.value(.availability, measures) < 0.35)
+        #expect(abs(try self.value(.unavailable, measures) - 8) < 0.1)
         #expect(try self.value(.latency, measures) == 0.002)
     }
 
-    @Test("idle time between two faults is no outage")
+    @Test("idle time between two faults is not certainly an outage")
     func idleBetweenFaults() throws {
         var record = Record()
         for start in [0, 60_000] as [UInt64] {
@@ -81,10 +82,8 @@ import Testing
             record.ask(at: start + 100, error: "InternalServerError")
         }
         record.ask(at: 61_000)
-        #expect(
-            try record.measures().measureMetric(MetricSelector(.unavailable))
-                == .known(Record.ms(200))
-        )
+        let reading = try record.measures().measureMetric(MetricSelector(.unavailable))
+        #expect(reading == .between(Record.ms(200), Record.ms(60_902), reading.caveat ?? ""))
     }
 
     @Test("some errors are degraded time at any request rate", arguments: [2, 25] as [UInt64])
@@ -106,7 +105,12 @@ import Testing
         for time in stride(from: UInt64(0), to: 14_000, by: 10) {
             let isWrite = time % 2_000 == 0 || time == 13_990
             let fails = isWrite && Self.fault.contains(time)
-            record.ask(isWrite ? "w\(time)" : nil, at: time, error: fails ? "Unavailable" : nil)
+            record.ask(
+                isWrite ? "w\(time)" : nil,
+                key: "\(time)",
+                at: time,
+                error: fails ? "Unavailable" : nil
+            )
         }
         let measures = try record.measures()
         #expect(measures.measureMetric(MetricSelector(.errorWindow)) == .known(Record.ms(8_100)))

@@ -66,12 +66,16 @@ struct ExpectationParser {
                 continue
             }
             let value = words.first ?? ""
+            let isService = metric == .rto || metric == .availability
             switch word {
             case "in" where metric.isRegional && !subject.isOverall:
                 subject.region = try self.parseRegion(value)
             case "from" where metric == .lag: subject.region = try self.parseRegion(value)
             case "to" where metric == .lag: subject.destination = try self.parseRegion(value)
-            case "of" where metric == .latency: subject.kind = try Self.parseRequestKind(value)
+            case "of" where isService && value == "probe": subject.isProbeOnly = true
+            case "of" where isService || metric == .latency:
+                subject.kind = try Self.parseRequestKind(value)
+            case "on" where isService && !value.isEmpty: subject.table = value
             default:
                 throw ExperimentSyntaxError(
                     message: "\(metric.displayName) does not accept \(Self.quoted(word)); write "
@@ -79,6 +83,13 @@ struct ExpectationParser {
                 )
             }
             words.removeFirst()
+        }
+        guard !subject.isProbeOnly || !subject.selectsRequests else {
+            throw ExperimentSyntaxError(
+                message:
+                    "a probe has no region, table or operation; "
+                    + "write \(metric.displayName) of probe"
+            )
         }
         return subject
     }
@@ -103,6 +114,8 @@ struct ExpectationParser {
         case .latency: "latency p99 of GetItem in REGION < 50ms"
         case .unavailable: "unavailable in REGION, or unavailable overall"
         case .degraded: "degraded in REGION, or degraded overall"
+        case .rto, .availability:
+            "\(metric.displayName) in REGION, on TABLE, of OPERATION or of probe"
         case .alarm: "alarm NAME > 10s"
         case .lag: "lag p99 from REGION to REGION < 1s"
         default: metric.displayName + (metric.isRegional ? " in REGION" : " alone")

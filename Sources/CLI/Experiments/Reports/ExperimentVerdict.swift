@@ -155,7 +155,9 @@ struct ExperimentVerdict: Sendable {
             measured: measured,
             limit: limit,
             limitValue: RunMetricFormat.jsonNumber(expectation.limit, unit: subject.unit),
-            value: reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) }
+            value: reading.worstValue(in: subject.unit).map {
+                RunMetricFormat.jsonNumber($0, unit: subject.unit)
+            }
                 ?? .null,
             result: result,
             breachedAt: result == .failed ? measures.firstViolationTime(of: expectation) : nil,

@@ -94,7 +94,7 @@ public struct ReplicationLagBreakdown: Sendable {
     /// Returns why an expectation is inconclusive if only the overhead decides it, or else nil.
     public func inconclusiveReason(for expectation: Expectation) -> String? {
         let subject = expectation.subject
-        guard [.lag, .rpo, .late].contains(subject.metric) else { return nil }
+        guard [.lag, .rpo, .late, .exposure].contains(subject.metric) else { return nil }
         let result = expectation.evaluate(self.measures.measureMetric(subject))
         guard result == .passed || result == .failed else { return nil }
         let reading = self.measures.withReplicationArrivalTimes { route, span in

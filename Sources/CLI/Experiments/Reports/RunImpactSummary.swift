@@ -184,12 +184,14 @@ struct RunImpactSummary {
     /// The longest periods of downtime, in the order of their starts.
     private var downtime: [JSONValue] {
         let periods = self.measures.measureDowntimes().flatMap { downtime in
-            downtime.periods.map { (source: downtime.source, span: $0) }
+            downtime.periods.map { (downtime: downtime, span: $0) }
         }
         let longest = periods.sorted { $0.span.length > $1.span.length }.prefix(Self.periodsMax)
-        return longest.sorted { $0.span.from < $1.span.from }.map { source, span in
+        return longest.sorted { $0.span.from < $1.span.from }.map { downtime, span in
             [
-                "of": .string(source.rawValue), "from": self.report.encodeRelativeTime(span.from),
+                "of": .string(downtime.source.rawValue),
+                "table": downtime.table.map { .string($0) } ?? .null,
+                "from": self.report.encodeRelativeTime(span.from),
                 "until": self.report.encodeRelativeTime(span.until),
             ]
         }

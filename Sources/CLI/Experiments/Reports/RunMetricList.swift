@@ -23,7 +23,7 @@ struct RunMetricList {
     private var entries: [Entry] {
         var entries: [Entry] = []
         for metric in ExperimentMetric.allCases
-        where !([.latency, .alarm, .discarded] + Self.last).contains(metric) {
+        where !([.latency, .alarm, .discarded, .exposure] + Self.last).contains(metric) {
             if metric.isConsistencyMetric, !self.hasConsistency { continue }
             // Most experiments have no such steps, and no cache.
             let isRare = metric.isTableMetric || metric.isCacheMetric
@@ -52,7 +52,7 @@ struct RunMetricList {
         if self.measures.observation.probe != nil {
             entries.append(Entry(subject: MetricSelector(.latency), scope: "p99 probe"))
         }
-        return entries + Self.entries(of: .discarded)
+        return entries + [.discarded, .exposure].flatMap(Self.entries(of:))
     }
 
     private static func entries(of metric: ExperimentMetric) -> [Entry] {
@@ -71,9 +71,10 @@ struct RunMetricList {
         switch metric {
         case .rto:
             "recovery time: the longest period in which no more than half of the probe's calls "
-                + "succeeded"
+                + "succeeded, or the downtime of DynamoDB requests if that is longer"
         case .availability:
-            "share of the probe's calls that succeeded, during faults and for 2 s afterwards"
+            "share of the probe's calls that succeeded, during faults and for 2 s afterwards, "
+                + "or the share of DynamoDB work that took effect if that is lower"
         default: "time from the start of a probe's call until its response"
         }
     }
@@ -92,7 +93,9 @@ struct RunMetricList {
         return [
             "name": name, "scope": scope,
             "text": .string(RunMetricFormat.format(reading, unit: subject.unit)),
-            "value": reading.value.map { RunMetricFormat.jsonNumber($0, unit: subject.unit) }
+            "value": reading.worstValue(in: subject.unit).map {
+                RunMetricFormat.jsonNumber($0, unit: subject.unit)
+            }
                 ?? .null,
             "unit": .string(RunMetricFormat.unitName(subject.unit)),
             "why": reading.caveat.map { .string($0) } ?? .null,

@@ -1,0 +1,53 @@
+import Checkers
+import History
+
+/// A set of times, as sorted intervals that do not overlap.
+///
+/// Intervals that only touch stay separate: the success between two gaps ends the first one.
+struct IntervalSet: Sendable {
+    private(set) var intervals: [HistoryInterval] = []
+
+    init(_ intervals: [HistoryInterval] = []) {
+        for next in intervals.filter({ $0.length > 0 }).sorted(by: { $0.from < $1.from }) {
+            if let last = self.intervals.last, next.from < last.until {
+                self.intervals[self.intervals.count - 1].until = max(last.until, next.until)
+            } else {
+                self.intervals.append(next)
+            }
+        }
+    }
+
+    var length: HistoryTime { self.intervals.reduce(0) { $0 + $1.length } }
+    var longest: HistoryTime { self.intervals.map(\.length).max() ?? 0 }
+
+    /// Returns the parts of the set that lie within a period.
+    func parts(in period: HistoryInterval) -> [HistoryInterval] {
+        self.intervals[self.intervals.partitionPoint { $0.until <= period.from }...]
+            .prefix { $0.from < period.until }
+            .map { HistoryInterval(max($0.from, period.from), min($0.until, period.until)) }
+    }
+
+    func overlaps(_ period: HistoryInterval) -> Bool {
+        let index = self.intervals.partitionPoint { $0.until <= period.from }
+        return index < self.intervals.count && self.intervals[index].from < period.until
+    }
+
+    /// Returns the time from the set's first to its last moment within a period.
+    func extent(in period: HistoryInterval) -> HistoryInterval? {
+        let parts = self.parts(in: period)
+        return parts.last.map { HistoryInterval(parts[0].from, $0.until) }
+    }
+
+    func union(_ other: IntervalSet) -> IntervalSet {
+        IntervalSet(self.intervals + other.intervals)
+    }
+
+    func intersection(_ other: IntervalSet) -> IntervalSet {
+        IntervalSet(self.intervals.flatMap(other.parts))
+    }
+
+    func subtracting(_ other: IntervalSet) -> IntervalSet {
+        let gaps = zip([0] + other.intervals.map(\.until), other.intervals.map(\.from) + [.max])
+        return self.intersection(IntervalSet(gaps.map { HistoryInterval($0, $1) }))
+    }
+}

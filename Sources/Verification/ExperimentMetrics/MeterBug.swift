@@ -1,0 +1,12 @@
+/// A bug that tests inject into the meters, to prove that generated applications detect it.
+public enum MeterBug: CaseIterable, Sendable {
+    case tablesPooled
+    case regionsPooled
+    case rejectionCountsAsSuccess
+    case silenceIgnored
+    case queueIgnored
+    case probeTrusted
+    case healthChecksCounted
+    case coalescedVersionsDropped
+    case regionalTablesIgnored
+}

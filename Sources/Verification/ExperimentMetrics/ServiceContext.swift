@@ -1,0 +1,47 @@
+import History
+
+/// The facts about a run that the measurement of every stream needs.
+struct ServiceContext {
+    var faults: FaultPeriods
+    /// The time from the program's first request until the run stopped watching it.
+    var span: HistoryInterval
+    var observation: ExperimentRunMetadata
+    /// The time in which the program waited for unusually slow responses that succeeded in time.
+    var slowResponses: IntervalSet
+    /// Whether a fault was aimed at clients, or any later request had no timely effect.
+    private let isDisturbed: Bool
+
+    /// Whether the program ran for long enough before the first fault to show its normal rates.
+    var hasBaselineTime: Bool { self.faults.start >= self.span.from + TrafficBaseline.lengthMin }
+
+    init(
+        _ attempts: [ClientAttempt],
+        faults: FaultPeriods,
+        end: HistoryTime,
+        observation: ExperimentRunMetadata
+    ) {
+        (self.faults, self.observation) = (faults, observation)
+        self.span = HistoryInterval(attempts.first?.start ?? end, end)
+        self.isDisturbed =
+            faults.affectsClients
+            || attempts.contains { $0.end >= faults.start && (!$0.isGood || $0.outcome != .served) }
+        let good = attempts.filter(\.isGood)
+        let before = good.prefix { $0.start < faults.start }.map { $0.end - $0.start }.sorted()
+        let usual = before.isEmpty ? ClientAttempt.timeout : 2 * before[before.count * 9 / 10]
+        self.slowResponses = IntervalSet(
+            good.filter { $0.end - $0.start > usual }.map { HistoryInterval($0.start, $0.end) }
+        )
+    }
+
+    /// Returns the periods of downtime in which work may have been due.
+    ///
+    /// If nothing disturbed the requests, that takes a certain stall of a program that Atoll runs.
+    /// Any other client may be a test that pauses to inject its own fault.
+    func unservedPeriods(of downtime: Downtime) -> IntervalSet {
+        IntervalSet(
+            downtime.periods.filter {
+                self.isDisturbed || self.observation.until != nil && downtime.certain.overlaps($0)
+            }
+        )
+    }
+}

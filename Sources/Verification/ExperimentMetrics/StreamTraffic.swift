@@ -1,0 +1,117 @@
+import Checkers
+import History
+
+/// The successes and failures of one kind of work, and its normal rate.
+final class StreamTraffic {
+    let context: ServiceContext
+    /// The requests that had taken effect by the end, in the order of their ends.
+    let successes: [ClientAttempt]
+    let calls: [ClientCall]
+    let baseline: TrafficBaseline?
+    /// The times at which a call was failing or waiting for a retry.
+    let failures: IntervalSet
+    /// The part of ``failures`` that no behavior of the program can explain.
+    let certainFailures: IntervalSet
+    /// Whether the work was going on when the first fault started, rather than finished.
+    let isOngoing: Bool
+    /// The longest time between two successes before the first fault.
+    let longestPause: HistoryTime
+    /// The times at which the program was a second or more behind, and later caught up.
+    ///
+    /// Its requests then do not show how long their work waited in a queue.
+    private(set) var backlog = IntervalSet()
+
+    init(_ attempts: [ClientAttempt], _ context: ServiceContext) {
+        let (start, end) = (context.faults.start, context.span.until)
+        self.context = context
+        self.successes = attempts.filter { $0.outcome == .served && $0.end <= end }.sorted {
+            $0.end < $1.end
+        }
+        let before = self.successes.prefix { $0.end < start }
+        let pauses = zip(before, before.dropFirst()).map { $1.end - $0.end }
+        self.longestPause = pauses.max() ?? 0
+        let idleMax = max(
+            2 * self.longestPause,
+            12 * pauses.reduce(0, +) / HistoryTime(max(1, pauses.count))
+        )
+        self.isOngoing =
+            context.hasBaselineTime
+            && before.last.map { start - $0.end <= max(idleMax, Downtime.precision) } == true
+        self.baseline = self.isOngoing ? TrafficBaseline(before, fault: start) : nil
+
+        // A rejection, such as a failed condition, is a failure only if the fault made it common.
+        let rejections = attempts.filter(\.outcome.isRejection)
+        let earlier = rejections.count { $0.end < start }
+        let later = self.successes.count - before.count
+        let expected = earlier * (later + 1) / (before.count + 1)
+        let countsRejections = start > 0 && rejections.count - earlier > 2 * expected + 2
+        let counted = attempts.filter { countsRejections || !$0.outcome.isRejection || !$0.isGood }
+        self.calls = ClientCall.link(counted, faultStart: start, end: end)
+        let failing = self.calls.filter {
+            !$0.isServed || $0.wasRetried && $0.span.length >= Downtime.periodMin
+        }
+        self.failures = IntervalSet(failing.map { $0.span.extended(after: 1) })
+        let trustsRejections = earlier == 0 && self.baseline != nil
+        self.certainFailures = IntervalSet(
+            counted.filter { !$0.isGood || trustsRejections && $0.outcome.isRejection }
+                .map { HistoryInterval($0.start, max($0.start + 1, min($0.end, end))) }
+        )
+        if self.isOngoing, context.observation.bug != .queueIgnored {
+            self.backlog = self.findBacklog()
+        }
+    }
+
+    func calls(in period: HistoryInterval) -> ArraySlice<ClientCall> {
+        self.calls[self.calls.partitionPoint { $0.span.from < period.from }...].prefix {
+            $0.span.from < period.until
+        }
+    }
+
+    func successCount(in period: HistoryInterval) -> Double {
+        let first = self.successes.partitionPoint { $0.end <= period.from }
+        return Double(max(first, self.successes.partitionPoint { $0.end < period.until }) - first)
+    }
+
+    private func findBacklog() -> IntervalSet {
+        let start = self.context.faults.start
+        // A program that has caught up has its normal rate over the whole run.
+        let whole = HistoryInterval(
+            self.baseline?.span.from ?? self.context.span.from,
+            self.context.span.until
+        )
+        let mean = self.successCount(in: whole) / Double(max(whole.length, 1))
+        let rate =
+            self.baseline.map {
+                $0.isRandom
+                    ? min(max(mean, $0.rate - $0.rateError()), $0.rate + $0.rateError())
+                    : $0.rate + $0.rateError() / 3
+            } ?? mean
+        let times = [start] + self.successes.map(\.end).drop { $0 < start }
+        let levels = times.enumerated().map { Double($0) - rate * Double($1 - start) }
+        var laterPeaks = levels
+        for index in levels.indices.dropLast().reversed() {
+            laterPeaks[index] = max(levels[index], laterPeaks[index + 1])
+        }
+        let depth =
+            rate
+            * Double(
+                max(
+                    ClientAttempt.timeout * 9 / 10,
+                    (self.baseline?.longestPause ?? self.longestPause) * 2
+                )
+            )
+        var (peak, periods) = ((level: 0.0, time: start), [HistoryInterval]())
+        for index in levels.indices.dropFirst() {
+            if levels[index] >= peak.level { peak = (levels[index], times[index]) }
+            let since = HistoryInterval(peak.time, times[index])
+            guard min(peak.level, laterPeaks[index]) - levels[index] > depth,
+                peak.level - levels[index]
+                    > (self.baseline?.isRandom == false
+                        ? 0 : 2 * (rate * Double(since.length)).squareRoot()),
+                self.failures.overlaps(since) || self.context.slowResponses.overlaps(since)
+            else { continue }
+            periods.append(HistoryInterval(times[index - 1], times[index] + 1))
+        }
+        return IntervalSet(periods)
+    }
+}

@@ -1,0 +1,139 @@
+import Checkers
+import History
+
+/// Bounds on the share of one kind of work that was not served within a second.
+///
+/// Every moment weighs the same, however many requests the program sent in it. During downtime, the
+/// unserved share is the shortfall from the normal rate. At other times, it is the share of calls
+/// that failed or were late, retries included.
+struct UnservedShare: Sendable {
+    var low = 0.0
+    /// The upper bound is the sum of these two.
+    var inDowntime = 0.0
+    var inErrors = 0.0
+
+    /// Returns nil if the work had neither a call nor downtime within `window`.
+    init?(
+        _ traffic: StreamTraffic,
+        regions: [StreamTraffic],
+        certain: IntervalSet,
+        possible: IntervalSet,
+        window: IntervalSet
+    ) {
+        let possible = IntervalSet(possible.intervals.filter { $0.length >= Downtime.precision })
+        let backlog = regions.reduce(traffic.backlog) { $0.union($1.backlog) }
+        let (down, queued) = (window.intersection(possible), window.intersection(backlog))
+        guard
+            down.length > 0 || window.intervals.contains(where: { !traffic.calls(in: $0).isEmpty })
+        else { return nil }
+        let weigh = { (periods: IntervalSet, share: (HistoryInterval) -> Double) in
+            periods.intervals.reduce(0) { $0 + Double($1.length) * min(1, max(0, share($1))) }
+                / Double(window.length)
+        }
+        // Work that is due in a shorter period may still be served in time.
+        let certain = IntervalSet(certain.intervals.filter { $0.length >= ClientAttempt.timeout })
+        self.low =
+            weigh(window.intersection(certain), traffic.leastShortfall)
+            + weigh(window.subtracting(certain), traffic.leastErrorShare)
+        self.inDowntime =
+            weigh(queued) { traffic.queuedShare(in: $0, regions: regions) }
+            + weigh(down.subtracting(queued), traffic.greatestShortfall)
+        self.inErrors = weigh(window.subtracting(down.union(queued)), traffic.greatestErrorShare)
+        self.inDowntime = max(self.inDowntime, self.low - self.inErrors)
+    }
+}
+
+extension StreamTraffic {
+    /// Returns bounds on the share of the normal work that a number of successes lacks.
+    private func shortfall(of count: Double, in period: HistoryInterval) -> (
+        low: Double, high: Double
+    )? {
+        guard let baseline = self.baseline else { return nil }
+        let (normal, error) = (
+            baseline.rate * Double(period.length), baseline.countError(in: period.length)
+        )
+        let low = count == 0 ? 1 : normal > error ? 1 - count / (normal - error) : 0
+        return (low, 1 - count / (normal + error))
+    }
+
+    /// Work that was due in the last second of a period was served if the program caught up.
+    fileprivate func leastShortfall(in period: HistoryInterval) -> Double {
+        guard let baseline = self.baseline else {
+            return 1 - Double(ClientAttempt.timeout) / Double(period.length)
+        }
+        let after = HistoryInterval(period.until - 1, period.until + ClientAttempt.timeout)
+        let surplus = self.successCount(in: after) / baseline.rate - Double(after.length)
+        let caughtUp = min(max(0, surplus), Double(after.length)) / Double(period.length)
+        let missing = self.shortfall(of: self.successCount(in: period), in: period)?.low ?? 0
+        return max(missing, self.leastErrorShare(in: period)) - caughtUp
+    }
+
+    fileprivate func greatestShortfall(in period: HistoryInterval) -> Double {
+        let served = self.calls(in: period).count(where: \.isServed)
+        guard let baseline = self.baseline, baseline.isPeriodic else {
+            return max(
+                self.shortfall(of: Double(served), in: period)?.high ?? 1,
+                self.partlyFailedShare(in: period)
+            )
+        }
+        let missing = 1 - Double(served) / (baseline.rate * Double(period.length))
+        return max(missing, self.partlyFailedShare(in: period))
+    }
+
+    /// The successful requests of an operation serve no customer if a later one fails.
+    private func partlyFailedShare(in period: HistoryInterval) -> Double {
+        let calls = self.calls(in: period)
+        guard let count = self.baseline?.requestsPerOperation, count > 1.5, !calls.isEmpty else {
+            return 0
+        }
+        return count * Double(calls.count { !$0.isServed }) / Double(calls.count)
+    }
+
+    /// All the work of a region with a backlog may have been late.
+    fileprivate func queuedShare(in period: HistoryInterval, regions: [StreamTraffic]) -> Double {
+        guard let baseline = self.baseline, baseline.isPeriodic,
+            regions.contains(where: { $0.backlog.overlaps(period) })
+        else { return 1 }
+        let affected = regions.filter {
+            $0.backlog.overlaps(period) || $0.failures.overlaps(period)
+        }
+        let count = affected.reduce(0) { $0 + $1.successCount(in: baseline.span) + 1 }
+        return max(count / Double(baseline.successes.count), self.greatestShortfall(in: period))
+    }
+
+    fileprivate func leastErrorShare(in period: HistoryInterval) -> Double {
+        let calls = self.calls(in: period)
+        let served = Double(calls.count(where: \.isServed))
+        guard served < Double(calls.count) else { return 0 }
+        let lost = Double(calls.count { $0.isCertainlyUnserved && !$0.outcome.isRejection })
+        let normal = (self.baseline?.rate ?? 0) * Double(period.length)
+        let certain = lost / max(Double(calls.count), normal)
+        guard let shortfall = self.shortfall(of: served, in: period) else {
+            // Fast failures can outnumber the usual calls, so their share of the time is a limit.
+            return min(
+                certain,
+                Double(self.certainFailures.extent(in: period)?.length ?? 0) / Double(period.length)
+                    + lost / Double(self.calls.count)
+            )
+        }
+        let confirmed = min(
+            shortfall.low,
+            (Double(calls.count) - served) / max(Double(calls.count), normal)
+        )
+        // If the rate held despite the failures, the program retried them under other keys.
+        return certain > shortfall.high ? confirmed : max(certain, confirmed)
+    }
+
+    fileprivate func greatestErrorShare(in period: HistoryInterval) -> Double {
+        let calls = self.calls(in: period)
+        let served = Double(calls.count(where: \.isServed))
+        let failed = calls.isEmpty ? 0 : 1 - served / Double(calls.count)
+        let share = failed * (self.baseline?.requestsPerOperation ?? 1)
+        // After a failure, a rate that stays lower may mean that some workers have stopped.
+        guard self.failures.overlaps(HistoryInterval(self.context.faults.start, period.until)),
+            let shortfall = self.shortfall(of: served, in: period),
+            !calls.isEmpty, shortfall.low > failed + 2 * TrafficBaseline.drift
+        else { return share }
+        return max(share, shortfall.high)
+    }
+}
