@@ -324,7 +324,7 @@ let verification = folder(
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
         tests(
             "ExperimentMetricsTests",
-            ["Checkers", "ExperimentMetrics", "History", "Primitives"]
+            ["Checkers", "ExperimentMetrics", "GeneratedApplications", "History", "Primitives"]
         ),
         tests("HistoryTests", ["History", "Primitives"]),
         tests("SimulationTests", ["History", "JSON", "Primitives", "Simulation"]),
@@ -772,6 +772,18 @@ let sharedTests: [Target] = [
         swiftSettings: testSettings
     ),
     tests("FuzzingTests", ["DynamoAPI", "Fuzzing"]),
+    .target(
+        name: "GeneratedApplications",
+        dependencies: ["ExperimentMetrics", "History", "Primitives"],
+        path: "Tests/GeneratedApplications",
+        swiftSettings: compact
+    ),
+    .executableTarget(
+        name: "MeterCheck",
+        dependencies: ["ExperimentMetrics", "GeneratedApplications"],
+        path: "Tests/MeterCheck",
+        swiftSettings: testSettings
+    ),
     tests("TidyTests"),
 ]
 

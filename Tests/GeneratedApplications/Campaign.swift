@@ -1,0 +1,67 @@
+public import ExperimentMetrics
+
+/// The results of many trials.
+public struct Campaign: CustomStringConvertible {
+    private struct Counts {
+        var falsePasses = 0
+        var falseFailures = 0
+        var inconclusive = 0
+        var steadyInconclusive = 0
+    }
+
+    private var counts: [String: Counts] = [:]
+    private var runs = 0
+    /// The runs with steady traffic in which every fault met a request.
+    private var steadyRuns = 0
+    public private(set) var violations: [String] = []
+
+    public init(seeds: ClosedRange<UInt64>) throws {
+        for seed in seeds {
+            let trial = try Trial(Scenario(seed: seed))
+            let found = try trial.violations + trial.violationsAfterTransformations()
+            self.violations += found.map { "seed \(seed): \($0)" }
+            let isSteady = trial.scenario.isSteady && trial.measurements.inconclusiveReason == nil
+            self.runs += 1
+            if isSteady { self.steadyRuns += 1 }
+            for comparison in trial.comparisons {
+                self.count([comparison], as: comparison.metric, isSteady: isSteady)
+            }
+            self.count(trial.comparisons, as: "any metric", isSteady: isSteady)
+        }
+    }
+
+    public static func firstSeed(thatFinds bug: MeterBug, in seeds: ClosedRange<UInt64>) throws
+        -> UInt64?
+    {
+        try seeds.first {
+            try !Trial(Scenario(seed: $0), bug: bug).violations.isEmpty
+                && Trial(Scenario(seed: $0)).violations.isEmpty
+        }
+    }
+
+    private mutating func count(_ comparisons: [Comparison], as name: String, isSteady: Bool) {
+        var counts = self.counts[name] ?? Counts()
+        if comparisons.contains(where: \.isFalsePass) { counts.falsePasses += 1 }
+        if comparisons.contains(where: \.isFalseFail) { counts.falseFailures += 1 }
+        if comparisons.contains(where: \.isInconclusive) {
+            counts.inconclusive += 1
+            if isSteady { counts.steadyInconclusive += 1 }
+        }
+        self.counts[name] = counts
+    }
+
+    /// Whether a limit on any one metric is inconclusive in at most one steady run in 20.
+    public var isUseful: Bool {
+        self.counts.allSatisfy {
+            $0 == "any metric" || $1.steadyInconclusive * 20 <= self.steadyRuns
+        }
+    }
+
+    public var description: String {
+        self.counts.sorted { $0.key < $1.key }.map { name, counts in
+            "\(name): \(counts.falsePasses) false PASS, \(counts.falseFailures) false FAIL and "
+                + "\(counts.inconclusive) INCONCLUSIVE of \(self.runs) runs; "
+                + "\(counts.steadyInconclusive) INCONCLUSIVE of \(self.steadyRuns) steady runs"
+        }.joined(separator: "\n")
+    }
+}

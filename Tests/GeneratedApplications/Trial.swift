@@ -1,0 +1,170 @@
+public import ExperimentMetrics
+import History
+import Primitives
+
+/// A meter's reading of one metric, beside the oracle's.
+public struct Comparison: Sendable, CustomStringConvertible {
+    public var metric: String
+    /// The values that the meter does not rule out.
+    public var measured: Bounds
+    public var truth: Bounds
+    /// A limit that a user might set, drawn independently of the run.
+    public var limit: Double
+    public var caveat: String?
+
+    /// Whether any limit at all would pass falsely, or fail falsely.
+    public var isFalsePass: Bool { self.measured.high < self.truth.low }
+    public var isFalseFail: Bool { self.measured.low > self.truth.high }
+    public var isInconclusive: Bool {
+        self.measured.low < self.limit && self.limit <= self.measured.high
+    }
+
+    public var description: String {
+        let text = { (bounds: Bounds) in
+            [bounds.low, bounds.high].map { "\(($0 * 1_000).rounded() / 1_000)" }.joined(
+                separator: " to "
+            )
+        }
+        return "\(self.metric): measured \(text(self.measured)), oracle \(text(self.truth))"
+            + (self.caveat.map { " (\($0))" } ?? "")
+    }
+}
+
+/// Runs a scenario in virtual time, and compares the meters with the oracles.
+public struct Trial {
+    public let scenario: Scenario
+    public let measurements: RunMeasurements
+    public private(set) var comparisons: [Comparison] = []
+
+    /// Without `measuresData`, only the RTO and availability are compared, which is much faster.
+    public init(_ scenario: Scenario, bug: MeterBug? = nil, measuresData: Bool = true) throws {
+        let database = VirtualDatabase(scenario, storesItems: measuresData)
+        let applications = Application.start(scenario, in: database)
+        database.run()
+        let ledgers = applications.map(\.ledger)
+        var log = ExperimentRunLog(host: .gateway)
+        for event in database.history.events {
+            try log.addEvent(event, names: database.history.names)
+        }
+        var observation = ExperimentRunMetadata()
+        (observation.ending, observation.until) = (
+            .complete, VirtualDatabase.nanoseconds(scenario.end)
+        )
+        observation.lostRegions =
+            scenario.faults.contains { $0.until == nil } ? [Scenario.regions[0]] : []
+        observation.probe = Self.probeCalls(of: scenario, ledgers)
+        observation.bug = bug
+        self.scenario = scenario
+        self.measurements = RunMeasurements(
+            measuresData ? log : ExperimentRunLog(host: .gateway),
+            database.history.names,
+            attempts: log.attempts,
+            outages: log.outages,
+            observation: observation
+        )
+
+        let service = ServiceOracle(scenario, ledgers, end: scenario.end)
+        let data = DataOracle(scenario: scenario, database: database)
+        var random = SplitMix64(seed: scenario.seed &* 31)
+        self.compare("rto", MetricSelector(.rto), service.rto, limit: random.pick(1, 2, 3, 5, 10))
+        self.compare(
+            "unavailability",
+            MetricSelector(.availability),
+            service.unavailability,
+            limit: random.pick(0.001, 0.01, 0.05, 0.1, 0.5)
+        )
+        guard measuresData else { return }
+        self.compare("rpo", MetricSelector(.rpo), data.rpo, limit: 1)
+        self.compare("rpo in writes", MetricSelector(.rpo, unit: .count), data.rpoWrites, limit: 10)
+        self.compare(
+            "exposure",
+            MetricSelector(.exposure, unit: .count),
+            data.exposureWrites,
+            limit: 100
+        )
+        self.compare("lost", MetricSelector(.lost), data.lost, limit: 1)
+        guard database.writes.contains(where: { scenario.isGlobal[$0.item.table] }) else { return }
+        self.compare("lag", MetricSelector(.lag, percentile: 1_000), data.longestLag, limit: 2)
+    }
+
+    private static func probeCalls(of scenario: Scenario, _ ledgers: [Ledger])
+        -> [ServiceProbeResult]?
+    {
+        guard scenario.probe != .none else { return nil }
+        let operations = ledgers.filter { $0.flow == 0 }.flatMap(\.operations)
+        return operations.filter { $0.arrival < scenario.end - 1 }.sorted {
+            $0.arrival < $1.arrival
+        }.map {
+            let wait = ($0.end ?? .infinity) - $0.arrival
+            let span = HistoryInterval(
+                VirtualDatabase.nanoseconds($0.arrival),
+                VirtualDatabase.nanoseconds($0.arrival + min(wait, 1))
+            )
+            let isSuccess = $0.succeeded || scenario.probe == .hidesErrors
+            return ServiceProbeResult(span, wait > 1 ? .timedOut : isSuccess ? .succeeded : .failed)
+        }
+    }
+
+    private mutating func compare(
+        _ metric: String,
+        _ subject: MetricSelector,
+        _ truth: Bounds,
+        limit: Double
+    ) {
+        self.comparisons.append(
+            Comparison(
+                metric: metric,
+                measured: self.measure(subject),
+                truth: truth,
+                limit: limit,
+                caveat: self.measurements.measureMetric(subject).caveat
+            )
+        )
+    }
+
+    /// Returns a reading in seconds, as a count, or as the share that was not served.
+    private func measure(_ subject: MetricSelector) -> Bounds {
+        let scale = subject.unit == .time ? 1e9 : subject.unit == .share ? 1e6 : 1
+        let bounds: Bounds =
+            switch self.measurements.measureMetric(subject) {
+            case .known(let value): Bounds(Double(value) / scale, Double(value) / scale)
+            case .between(let low, let high, _): Bounds(Double(low) / scale, Double(high) / scale)
+            case .atLeast(let low, _): Bounds(Double(low) / scale, .infinity)
+            case .never: Bounds(.infinity, .infinity)
+            case .unknown: Bounds(0, .infinity)
+            }
+        return subject.unit == .share ? Bounds(max(0, 1 - bounds.high), 1 - bounds.low) : bounds
+    }
+
+    // MARK: Properties
+
+    /// The false verdicts of this run, and the figures that contradict each other.
+    public var violations: [String] {
+        var found = self.comparisons.filter(\.isFalsePass).map { "false PASS of \($0)" }
+        found += self.comparisons.filter(\.isFalseFail).map { "false FAIL of \($0)" }
+        let (rto, unavailability) = (self.comparisons[0], self.comparisons[1])
+        if rto.measured.low >= 2, unavailability.measured.high == 0 {
+            found.append("full availability despite \(rto)")
+        }
+        let total = self.measure(MetricSelector(.unavailable, isOverall: true))
+        if total.high < 0.9 * min(rto.measured.low, rto.truth.low) - 0.3 {
+            found.append("unavailable for only \(total.high) s despite \(rto)")
+        }
+        return found
+    }
+
+    /// Reruns the scenario with other names and with more traffic, and returns what changed.
+    public func violationsAfterTransformations() throws -> [String] {
+        let renamed = zip(
+            self.comparisons,
+            try Trial(self.scenario.renamed(), measuresData: false).comparisons
+        )
+        .filter { $0.measured.low != $1.measured.low || $0.measured.high != $1.measured.high }
+        let busier = try Trial(self.scenario.withHealthyBackground(), measuresData: false)
+        let hidden = zip(self.comparisons, busier.comparisons).filter {
+            $0.measured.low >= $0.limit && $1.measured.high < $1.limit || $1.isFalsePass
+        }
+        return renamed.map { "renaming changed \($0) into \($1)" }
+            + hidden.map { "background traffic changed \($0) into \($1)" }
+    }
+}

@@ -1,0 +1,246 @@
+import History
+import Primitives
+
+/// An acknowledged write, and the times at which the stored items show it as replicated.
+struct StoredWrite {
+    var item: Item
+    var region: Int
+    var time: Seconds
+    var isIncrement: Bool
+    /// The time at which the other region received this version or a later one.
+    var arrival = Seconds.infinity
+}
+
+/// A model of two regions in virtual time, which records a history as a real cluster does.
+final class VirtualDatabase: Environment {
+    struct Version {
+        var timestamp: HistoryTimestamp
+        var name: InternedWriteID
+        var counter: Int
+    }
+
+    private(set) var now: Seconds = 0
+    let timers = TimerQueue()
+    private(set) var history = History(
+        header: HistoryHeader(host: .gateway, regions: Scenario.regions)
+    )
+    private(set) var items: [[Item: Version]] = [[:], [:]]
+    private(set) var writes: [StoredWrite] = []
+    private let scenario: Scenario
+    private let storesItems: Bool
+    /// Each flow has its own generator, so that adding a flow does not change the others.
+    private var random: [SplitMix64]
+    private var unsent: [ArraySlice<(write: Int, version: Version)>] = [[], []]
+    private var lastID: UInt64 = 0
+
+    static func nanoseconds(_ time: Seconds) -> HistoryTime { HistoryTime((time * 1e9).rounded()) }
+    private var time: HistoryTime { Self.nanoseconds(self.now) }
+
+    init(_ scenario: Scenario, storesItems: Bool) {
+        (self.scenario, self.storesItems) = (scenario, storesItems)
+        self.random = scenario.flows.indices.map {
+            SplitMix64(seed: ~scenario.seed &* 16 &+ UInt64($0))
+        }
+        for (number, isGlobal) in scenario.isGlobal.enumerated() {
+            let table = self.history.names.internTable(scenario.tableName(number))
+            self.history.append(.table(TableCreationEvent(table, in: 0, time: 0)))
+            if isGlobal {
+                self.history.append(.table(TableCreationEvent(table, in: 1, from: 0, time: 0)))
+            }
+        }
+        for (number, fault) in scenario.faults.enumerated() {
+            let text = self.history.names.internString(
+                "f\(number + 1): " + fault.command(in: scenario)
+            )
+            self.after(fault.from) {
+                self.history.append(.fault(HistoryAnnotation(text, time: self.time)))
+            }
+            guard let until = fault.until else { continue }
+            self.after(until) {
+                self.history.append(.heal(HistoryAnnotation(text, time: self.time)))
+            }
+        }
+        if storesItems { self.replicate() }
+    }
+
+    /// Runs until the scenario's end, and then lets the last requests and writes finish.
+    func run() {
+        while let timer = self.timers.next(by: .infinity) {
+            guard timer.time <= self.scenario.end + 2.5 else { continue }
+            self.now = timer.time
+            timer.action()
+        }
+    }
+
+    // MARK: Requests
+
+    func send(_ request: Request, then completion: @escaping (Bool) -> Void) {
+        guard self.now < self.scenario.end else { return }
+        let (latency, error) = self.response(to: request)
+        let ids = request.items.indices.map { self.lastID + 1 + UInt64($0) }
+        self.lastID += UInt64(ids.count)
+        for (id, item) in zip(ids, request.items) {
+            self.invoke(request, item, id: id, first: ids[0])
+        }
+        self.after(latency) {
+            for (id, item) in zip(ids, request.items) {
+                self.complete(request, item, id: id, error: error)
+            }
+            completion(error == nil)
+        }
+    }
+
+    private func response(to request: Request) -> (latency: Seconds, error: String?) {
+        var latency = self.random[request.flow].between(0.001, 0.004)
+        var error: String?
+        for fault in self.scenario.faults
+        where fault.region == request.region && fault.isActive(at: self.now + latency)
+            && !self.scenario.flows[request.flow].ignoresFaults
+        {
+            switch fault.kind {
+            case .regionDown("slow"): latency += fault.latency
+            case .regionDown("silent"), .regionDown("cut"): return (request.timeout, "Timeout")
+            case .regionDown: error = "ServiceUnavailable"
+            case .tableErrors(let table) where request.items.contains { $0.table == table }:
+                error = "InternalServerError"
+            case .throttling(let share) where self.random[request.flow].chance(share):
+                error = request.kind == .batch ? "Unprocessed" : "ThrottlingException"
+            case .transactionConflicts where request.kind == .transaction:
+                error = "TransactionCanceledException"
+            default: break
+            }
+        }
+        if latency > request.timeout { return (request.timeout, "Timeout") }
+        if request.region == 1, request.items.contains(where: { !self.scenario.isGlobal[$0.table] })
+        {
+            error = error ?? "ResourceNotFoundException"
+        }
+        return (
+            latency,
+            error ?? (request.conditionHolds == false ? FailedOperation.conditionFailed : nil)
+        )
+    }
+
+    private func key(of item: Item) -> InternedKey {
+        self.history.names.internKey(item.key, table: self.scenario.tableName(item.table))
+    }
+
+    private func invoke(_ request: Request, _ item: Item, id: UInt64, first: UInt64) {
+        let region = RegionRank(request.region)
+        guard request.kind != .query else {
+            var page = PageRequest(
+                id: id,
+                client: UInt32(id),
+                region: region,
+                table: self.history.names.internTable(self.scenario.tableName(item.table)),
+                keyTypes: self.history.names.internString("S"),
+                time: self.time
+            )
+            page.prefix = self.history.names.internString(item.key)
+            return self.history.append(.pageRequest(page))
+        }
+        var invocation = OperationInvocation(
+            id: id,
+            client: UInt32(first),
+            region: region,
+            operation: request.kind == .get ? .get : request.kind == .counter ? .update : .put,
+            key: self.key(of: item),
+            transaction: request.kind == .transaction ? first : nil,
+            time: self.time
+        )
+        if request.kind != .get {
+            var call = WriteRequest(api: self.history.names.internString(request.operation))
+            let text = self.history.names.internString(request.attribute)
+            if request.kind == .counter {
+                call.update = text
+            } else {
+                call.attributes = UInt64(text.number)
+            }
+            if request.conditionHolds != nil {
+                call.condition = self.history.names.internString(":a = :b")
+            }
+            (invocation.write, invocation.request) = (
+                self.history.names.internWrite("w\(id)"), call
+            )
+        }
+        self.history.append(.invoke(invocation))
+    }
+
+    private func complete(_ request: Request, _ item: Item, id: UInt64, error: String?) {
+        if let error {
+            let text = self.history.names.internString(error)
+            return self.history.append(.fail(FailedOperation(id: id, error: text, time: self.time)))
+        }
+        guard request.kind != .query else {
+            return self.history.append(.page(PageCompletion(id: id, last: nil, time: self.time)))
+        }
+        var success = SuccessfulOperation(id: id, time: self.time)
+        if request.kind != .get, self.storesItems {
+            let version = Version(
+                timestamp: HistoryTimestamp(
+                    UInt64(self.writes.count + 1),
+                    RegionRank(request.region)
+                ),
+                name: self.history.names.internWrite("w\(id)"),
+                counter: (self.items[request.region][item]?.counter ?? 0) + 1
+            )
+            self.apply(version, to: item, in: request.region)
+            if self.scenario.isGlobal[item.table] {
+                self.unsent[request.region].append((self.writes.count, version))
+            }
+            self.writes.append(
+                StoredWrite(
+                    item: item,
+                    region: request.region,
+                    time: self.now,
+                    isIncrement: request.kind == .counter
+                )
+            )
+            success.timestamp = version.timestamp
+        }
+        self.history.append(.ok(success))
+    }
+
+    // MARK: Replication
+
+    private func apply(_ version: Version, to item: Item, in region: Int) {
+        let stored = self.items[region][item]?.timestamp
+        let isNewer = stored.map { $0 < version.timestamp } ?? true
+        if isNewer { self.items[region][item] = version }
+        let event = ReplicaApplyEvent(
+            node: self.history.names.internNode(Scenario.regions[region]),
+            region: RegionRank(region),
+            partition: UInt64(item.table),
+            sequence: UInt64(self.history.events.count),
+            key: self.key(of: item),
+            write: .write(version.name),
+            timestamp: version.timestamp,
+            decision: isNewer ? .applied : .older,
+            comparedWith: stored,
+            time: self.time
+        )
+        self.history.append(.apply(event))
+    }
+
+    /// Delivers the writes that are due.
+    ///
+    /// Only the last version of each item crosses the link.
+    private func replicate() {
+        self.after(0.05, self.replicate)
+        let isCut = self.scenario.faults.contains {
+            $0.isActive(at: self.now) && ($0.isolatesRegion || $0.kind == .partition)
+        }
+        for source in [0, 1] where !isCut {
+            let due = self.unsent[source].prefix {
+                self.writes[$0.write].time + self.scenario.replicationDelay <= self.now
+            }
+            self.unsent[source].removeFirst(due.count)
+            let last = Dictionary(due.map { (self.writes[$0.write].item, $0.write) }) { $1 }
+            for (write, version) in due {
+                let item = self.writes[write].item
+                self.writes[write].arrival = self.now
+                if last[item] == write { self.apply(version, to: item, in: 1 - source) }
+            }
+        }
+    }
+}

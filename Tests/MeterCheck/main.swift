@@ -1,0 +1,56 @@
+import ExperimentMetrics
+import Foundation
+import GeneratedApplications
+
+let usage = """
+    Compares the experiment meters with the ledgers of generated applications.
+
+      check FIRST LAST   run these seeds in virtual time, and check every property
+      show SEED          print one scenario and its readings
+      bugs               print the first seed that finds each injected bug
+      plan SEED          print the tables and faults of a real run, as JSON
+      run SEED           be the program of that run; SIGTERM writes oracle.json
+    """
+
+/// A real cluster shares its cores with other tests.
+let realRateMax = 60.0
+
+let arguments = CommandLine.arguments.dropFirst()
+let seeds = arguments.dropFirst().compactMap { UInt64($0) }
+switch (arguments.first, seeds.count) {
+case ("check", 2) where seeds[0] <= seeds[1]:
+    let campaign = try Campaign(seeds: seeds[0]...seeds[1])
+    print((campaign.violations + [campaign.description]).joined(separator: "\n"))
+    exit(campaign.violations.isEmpty && campaign.isUseful ? 0 : 1)
+case ("show", 1):
+    let trial = try Trial(Scenario(seed: seeds[0]))
+    let scenario = trial.scenario
+    var parts: [Any] = ["global tables: \(scenario.isGlobal), probe: \(scenario.probe)"]
+    parts += scenario.flows as [Any] + scenario.faults as [Any]
+    parts += trial.measurements.measureDowntimes() as [Any] + trial.comparisons as [Any]
+    for part in parts { print("\(part)".replacing(/([A-Z]\w+\.)+/, with: "")) }
+case ("bugs", 0):
+    let found = try MeterBug.allCases.map { try Campaign.firstSeed(thatFinds: $0, in: 1...300) }
+    for (bug, seed) in zip(MeterBug.allCases, found) {
+        print("\(bug): \(seed.map { "seed \($0)" } ?? "not found")")
+    }
+    exit(found.contains(nil) ? 1 : 0)
+case ("plan", 1):
+    let scenario = Scenario(seed: seeds[0], rateMax: realRateMax)
+    let tables = scenario.isGlobal.enumerated().map { (scenario.tableName($0), $1) }
+    let steps = scenario.faults.map { fault in
+        let length = fault.until.map { " --for \(Int(($0 - fault.from) * 1_000))ms" } ?? ""
+        return [
+            "at": "\(Int(fault.from * 1_000))ms", "fault": fault.command(in: scenario) + length,
+        ]
+    }
+    let plan: [String: Any] = [
+        "isGlobal": Dictionary(uniqueKeysWithValues: tables), "steps": steps,
+        "replication": "\(Int(scenario.replicationDelay * 1_000))ms",
+    ]
+    print(String(decoding: try JSONSerialization.data(withJSONObject: plan), as: UTF8.self))
+case ("run", 1): try RealDatabase(Scenario(seed: seeds[0], rateMax: realRateMax)).runApplication()
+default:
+    print(usage)
+    exit(2)
+}
