@@ -71,7 +71,11 @@ extension RunMeasurements {
     /// Returns the requests that a subject selects, until the run stopped watching.
     func selectedAttempts(_ subject: MetricSelector) -> [ClientAttempt] {
         let regions = self.selectedRegions(subject)
-        return self.attempts.filter { attempt in
+        let unrecorded = self.unrecordedWrites.map { $0.asAttempt(self.names) }
+        let all =
+            unrecorded.isEmpty
+            ? self.attempts : (self.attempts + unrecorded).sorted { $0.start < $1.start }
+        return all.filter { attempt in
             regions.contains(attempt.region) && attempt.start <= self.observedUntil
                 && self.isWork(attempt, selectedBy: subject)
         }

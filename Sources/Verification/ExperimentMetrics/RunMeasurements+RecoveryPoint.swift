@@ -37,15 +37,27 @@ extension RunMeasurements {
         at times: (RegionRank, [WriteReplicationTiming]) -> [HistoryTime]
     ) -> MetricReading {
         if let lack = self.noWritesReason { return .unknown(lack) }
-        let (lost, regional) = (Set(self.lost.map(\.write)), self.writesWithoutReplica)
-        var backlogs = regional.map { (region: $0.key, writes: $0.value) }
+        let lost = Set(self.lost.map(\.write))
+        var untraced = self.writesWithoutReplica
+        for write in self.unrecordedWrites {
+            // The backlog needs only the times, so the missing row is never read.
+            untraced[write.region, default: []].append(
+                WriteReplicationTiming(
+                    row: .max,
+                    acknowledged: write.time,
+                    arrived: write.replicatedAt,
+                    visible: write.replicatedAt
+                )
+            )
+        }
+        var backlogs = untraced.map { (region: $0.key, writes: $0.value) }
         for route in self.arrivals.routes {
             let writes = self.arrivals[route].filter { trace in
                 let operation = self.history.operationAtRow(trace.row)
                 return !self.history.isInMRSCTable(key: Int(operation.key.number))
                     || operation.write.map(lost.contains) == true
             }
-            backlogs.append((route.from, writes + (regional[route.from] ?? [])))
+            backlogs.append((route.from, writes + (untraced[route.from] ?? [])))
         }
         guard !backlogs.isEmpty else { return .unknown(Self.noGlobalTableReason) }
         var worst: UInt64 = 0

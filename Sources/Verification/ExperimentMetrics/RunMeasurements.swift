@@ -42,6 +42,7 @@ public struct RunMeasurements: Sendable {
     let conflicts: [WriteConflict]
     private let rejections: Int
     private let deliveredTwice: MetricReading
+    private(set) var unrecordedWrites: [UnrecordedWrite] = []
     /// The service that all of a program's requests show; nil for generated load.
     private(set) var service: ServiceAnalysis?
     /// The reason why the entire experiment is inconclusive, if it is.
@@ -121,11 +122,17 @@ public struct RunMeasurements: Sendable {
         self.unattributedLosses = losses.unattributed.count { $0 >= since }
         self.conflicts = history.conflicts(since: since).filter { !$0.isSkew }
         self.deliveredTwice = log.countDuplicateDeliveries(since: since, undelivered: undelivered)
-        // Computed once, because many metrics need them.
+        self.computeSharedResults(arrived: routes == nil ? [] : log.attempts)
+    }
+
+    /// Computes the results that many metrics need.
+    private mutating func computeSharedResults(arrived: [ClientAttempt]) {
+        if !self.isOpenLoop {
+            let watched = HistoryInterval(self.span.from, self.observedUntil)
+            self.unrecordedWrites = UnrecordedWrite.findAll(in: self.history, during: watched)
+        }
         self.service = self.analyzeService(MetricSelector(.rto))
-        self.inconclusiveReason = self.findInconclusiveReason(
-            arrived: routes == nil ? [] : log.attempts
-        )
+        self.inconclusiveReason = self.findInconclusiveReason(arrived: arrived)
     }
 
     /// Returns why the experiment is inconclusive, if it is.

@@ -79,8 +79,12 @@ struct WorkClassifier {
         }
         let polls = self.streams.indices.filter {
             self.streams[$0].role == .work && Self.isSlowPoll(self.streams[$0].attempts)
+                && self.streams[$0].attempts[0].end + TrafficBaseline.lengthMin < faultStart
         }
-        guard polls.count < self.streams.count else { return }
+        let hasOtherWork = self.streams.indices.contains {
+            !polls.contains($0) && self.streams[$0].attempts.last?.start ?? 0 >= faultStart
+        }
+        guard hasOtherWork else { return }
         for index in polls { self.streams[index].role = .possibleHeartbeat }
     }
 
@@ -155,6 +159,10 @@ struct WorkClassifier {
                 attempt.work != kind[0].work
                     || !repeated.contains { $0[0].target == attempt.target }
             }
+            // A read that blocks its program has no other work beside it.
+            let times = repeated.joined().map(\.start)
+            let (first, last) = (times.min() ?? 0, times.max() ?? 0)
+            guard others.contains(where: { first < $0.start && $0.start < last }) else { continue }
             let regionsWithWork = Set(others.filter { $0.outcome == .served }.map(\.region))
             guard regions.contains(where: regionsWithWork.contains) else { continue }
             rest = others
