@@ -169,13 +169,17 @@ struct ClusterStatusSummary {
     /// The number of writes that some region lacks.
     ///
     /// Destinations lack only a source's newest writes, so its longest queue contains them all.
+    /// As on the dashboard, a sum with any upper bound is approximate.
     private var unreplicated: ExactOrBoundedValue {
-        self.states.indices.map { region -> ExactOrBoundedValue in
-            let queues = self.timeline.links.indices.filter {
+        let queues = self.states.indices.map { region in
+            self.timeline.links.indices.filter {
                 self.timeline.links[$0].from == region && self.sample.links[$0].sharesTable
             }.map { ExactOrBoundedValue(timeline: self.sample.links[$0].behind) }
-            return queues.dropFirst().reduce(queues.first ?? .exact(0), ExactOrBoundedValue.maximum)
-        }.reduce(.exact(0), +)
+        }
+        let sum = queues.reduce(0) { $0 + ($1.compactMap(\.number).max() ?? 0) }
+        if queues.joined().allSatisfy({ $0 == .exact($0.number ?? 0) }) { return .exact(sum) }
+        let isApproximate = sum > 0 && queues.joined().contains { $0 == .atMost($0.number ?? 0) }
+        return isApproximate ? .atMost(sum) : .atLeast(sum)
     }
 
     /// A phrase for the replication lag, rounded up so that it is stable in a healthy cluster.
