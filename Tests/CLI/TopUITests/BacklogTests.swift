@@ -31,6 +31,13 @@ import TopUI
         #expect(self.lines(film)[1] == "3 regions up, \(sentence)")
     }
 
+    @Test("in both directions adds up as on the dashboard") func mixedBounds() {
+        var film = SampleTimeline(regions: ["us-east-1", "eu-west-1"])
+        film.changes = [("behind", 0, "≥79"), ("behind", 1, "≤480")]
+        film.changes += [("oldest", 0, 5_000_000), ("oldest", 1, 5_000_000)]
+        #expect(self.lines(film)[1].contains("about 560 writes waiting to replicate"))
+    }
+
     @Test("of zero tells an idle link from one whose lag is unknown") func idle() throws {
         var film = SampleTimeline()
         film.changes = [("lag", 0, .null)]
