@@ -30,7 +30,7 @@ case ("show", 1):
     parts += trial.measurements.measureDowntimes() as [Any] + trial.comparisons as [Any]
     for part in parts { print("\(part)".replacing(/([A-Z]\w+\.)+/, with: "")) }
 case ("bugs", 0):
-    let found = try MeterBug.allCases.map { try Campaign.firstSeed(thatFinds: $0, in: 1...300) }
+    let found = try MeterBug.allCases.map { try Campaign.firstSeed(thatFinds: $0, in: 1...10_000) }
     for (bug, seed) in zip(MeterBug.allCases, found) {
         print("\(bug): \(seed.map { "seed \($0)" } ?? "not found")")
     }

@@ -325,6 +325,12 @@ struct DowntimeEstimator {
             return isComplete ? nil : self.traffic.certainFailures.extent(in: silence)
         }
         if self.observation.ending == .programExited, !self.hasFailure(last) { return nil }
+        // Without a normal rate or a wait for recovery, only the last call can show one.
+        if !isComplete, self.traffic.baseline == nil, lastSuccess > last.from,
+            self.traffic.calls.last?.outcome == .served
+        {
+            return nil
+        }
         let hasResumed =
             lastSuccess >= last.until && self.traffic.successCount(in: last) == 0
             && !self.traffic.failures.overlaps(HistoryInterval(last.until + 1, .max))

@@ -105,9 +105,10 @@ extension RunMeasurements {
             end: self.observedUntil,
             observation: self.observation
         )
-        // A run that stops its program cuts off the retries of the last requests.
+        // A run that stops its program during a fault cuts off the retries of the last requests.
         let cutOff =
             self.observation.ending == .programExited || self.observation.until == nil
+                || self.healedAt != nil
             ? 0 : min(Downtime.second, context.span.length / 10)
         let watched = IntervalSet([
             HistoryInterval(context.span.from, context.span.until + 1 - cutOff)

@@ -79,7 +79,7 @@ struct WorkClassifier {
         }
         let polls = self.streams.indices.filter {
             self.streams[$0].role == .work && Self.isSlowPoll(self.streams[$0].attempts)
-                && self.streams[$0].attempts[0].end + TrafficBaseline.lengthMin < faultStart
+                && self.streams[$0].attempts[0].start + TrafficBaseline.lengthMin < faultStart
         }
         let hasOtherWork = self.streams.indices.contains {
             !polls.contains($0) && self.streams[$0].attempts.last?.start ?? 0 >= faultStart

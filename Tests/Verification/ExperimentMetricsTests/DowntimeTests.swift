@@ -94,6 +94,17 @@ import Testing
         #expect(program.rto == .known(Record.ms(9_002)))
     }
 
+    @Test("work that waits behind a backlog may be late", arguments: [nil, MeterBug.queueIgnored])
+    func slowCatchUp(bug: MeterBug?) throws {
+        var program = self.interrupted()
+        program.send(.putItem, 6_000..<18_000, every: 16, in: 1)
+        program.send(.putItem, 18_000..<20_000, in: 1)
+        program.observation.bug = bug
+        let reading = program.measures().measureMetric(MetricSelector(.availability))
+        let served = try #require(reading.worstValue(in: .share))
+        #expect((served < 500_000) == (bug == nil))
+    }
+
     @Test("a replayed queue does not hide a second outage")
     func replay() {
         var program = self.interrupted()

@@ -114,7 +114,7 @@ import UserText
     }
 
     /// The record may lack requests that are more recent than this.
-    private static let recordingDelay: Nanoseconds = .milliseconds(500)
+    nonisolated static let recordingDelay: Nanoseconds = .milliseconds(500)
 
     /// Measures the record as it is by now on another thread; nil if it cannot be read.
     func computeMetricsFromHistory<Value: Sendable>(

@@ -165,7 +165,8 @@ public import Topology
     func shutDown(firstStepAt: UInt64) async {
         let ownEnd = self.end
         if ownEnd == nil { self.exitState.wasSignalled = true }
-        self.channel?.send(.stop, Double(self.loop.now - min(self.loop.now, firstStepAt)) / 1e9)
+        let now = self.loop.now
+        self.channel?.send(.stop, Double(now - min(now, firstStepAt)) / 1e9)
         while self.channel != nil, !self.hasOutcome {
             await self.loop.sleep(milliseconds: 20)
             self.receiveReports()

@@ -21,7 +21,10 @@ struct RecoveryWaitPolicy: Sendable {
         self.subjects = subjects + (plan.probe == nil ? [] : [MetricSelector(.rto)])
         self.limit = plan.recoveryLimit ?? 0
         self.mayFailBack = !plan.hasLoad && plan.lostRegions.isEmpty
-        self.earliestEnd = start + (plan.lostRegions.isEmpty ? Self.least : Self.leastAfterLoss)
+        // A program's availability needs the whole 2 s after the heal in the record.
+        let delay = plan.hasLoad ? 0 : LiveVerdictPublisher.recordingDelay
+        self.earliestEnd =
+            start + (plan.lostRegions.isEmpty ? Self.least + delay : Self.leastAfterLoss)
     }
 
     /// Whether the run waits long enough to conclude that a recovery never came.
