@@ -50,11 +50,9 @@ public struct Campaign: CustomStringConvertible {
         self.counts[name] = counts
     }
 
-    /// Whether a limit on any one metric is inconclusive in at most one steady run in 20.
+    /// Whether at most one steady run in 20 has an inconclusive limit on any metric.
     public var isUseful: Bool {
-        self.counts.allSatisfy {
-            $0 == "any metric" || $1.steadyInconclusive * 20 <= self.steadyRuns
-        }
+        self.counts.values.allSatisfy { $0.steadyInconclusive * 20 <= self.steadyRuns }
     }
 
     public var description: String {

@@ -116,7 +116,7 @@ extension RunMeasurements {
                 span: phase.span,
                 requests: requests.count,
                 failed: requests.count { !$0.isSuccess },
-                downtime: Self.overlapDuration(of: phase.span, with: downtime),
+                downtime: IntervalSet(downtime).intersection(IntervalSet([phase.span])).length,
                 medianLatency: Self.latencyPercentile(500, of: requests.map(\.wait)),
                 latency99: Self.latencyPercentile(990, of: requests.map(\.wait)),
                 lost: totals.0.replacingValue(UInt64(losses.count { range.contains($0) })),
@@ -139,19 +139,6 @@ extension RunMeasurements {
                 [.served, .rejected].contains($0.outcome)
             )
         }
-    }
-
-    /// The time within a span that at least one of the periods covers.
-    private static func overlapDuration(of span: HistoryInterval, with periods: [HistoryInterval])
-        -> HistoryTime
-    {
-        var (total, covered): (HistoryTime, HistoryTime) = (0, span.from)
-        for period in periods.sorted(by: { $0.from < $1.from }) {
-            let part = HistoryInterval(max(period.from, covered), min(period.until, span.until))
-            total += part.length
-            covered = max(covered, part.until)
-        }
-        return total
     }
 
     // MARK: When writes were lost

@@ -62,9 +62,12 @@ extension RunMeasurements {
         let probe = Downtime(probe: calls, faults: FaultPeriods(self.outages))
         guard !subject.isProbeOnly, self.observation.bug != .probeTrusted else { return [probe] }
         // A service may hide the failure of its requests, so the worse source counts.
+        let margin = max(Downtime.precision, probe.upperBound / 10)
         return [probe]
             + self.requestDowntimes(subject).filter {
-                $0.upperBound > probe.upperBound + max(Downtime.precision, probe.upperBound / 10)
+                $0.upperBound > probe.upperBound + margin
+                    || $0.lowerBound > probe.lowerBound + margin
+                    || $0.isCertainlyDown && !probe.isCertainlyDown
             }
     }
 
@@ -159,6 +162,7 @@ extension RunMeasurements {
         guard !self.outages.isEmpty else { return [] }
         let downtimes = self.measureDowntimes()
         var notes = (self.service?.notes ?? []) + self.missingReplicaNotes
+        notes += self.blindSpotNotes(downtimes)
         if let worst = downtimes.max(by: { $0.lowerBound < $1.lowerBound }), worst.table != nil,
             worst.lowerBound >= Downtime.second
         {
@@ -175,6 +179,38 @@ extension RunMeasurements {
             }
         }
         return Array(notes.prefix(Self.notesMax))
+    }
+
+    /// Returns warnings about harm that a passing run of a program does not rule out.
+    private func blindSpotNotes(_ downtimes: [Downtime]) -> [String] {
+        guard let service = self.service, self.inconclusiveReason == nil else { return [] }
+        var notes: [String] = []
+        if !service.hasBaselineTime, self.observation.probe == nil {
+            notes.append(
+                "The fault began before the program's normal rate was known, so the RTO misses "
+                    + "workers that stopped while others went on. To count them, use an "
+                    + "experiment file whose first fault is at 3s or later."
+            )
+        }
+        if let share = service.unservedShare?.lowerBound, share >= 0.01,
+            downtimes.allSatisfy({ $0.upperBound < Downtime.second })
+        {
+            notes.append(
+                "At least \(Int(share * 100))% of the work was not served, but the RTO counts only "
+                    + "work at half its normal rate or less. Limit availability too."
+            )
+        }
+        if self.noWritesReason == nil,
+            !self.attempts.contains(where: {
+                !$0.isRead && self.overlapsFault($0, andAfter: 0)
+            })
+        {
+            notes.append(
+                "The program sent no write during a fault, so the run does not show whether its "
+                    + "writes survive a failover."
+            )
+        }
+        return notes
     }
 
     private static let notesMax = 20

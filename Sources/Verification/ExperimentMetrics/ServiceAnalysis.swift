@@ -9,6 +9,8 @@ struct ServiceAnalysis: Sendable {
     private(set) var notes: [String] = []
     /// The periods of downtime that count against availability.
     private(set) var unservedPeriods: [HistoryInterval] = []
+    /// Whether the program ran for long enough before the first fault to show its normal rates.
+    let hasBaselineTime: Bool
     private var shares: [UnservedShare] = []
 
     /// `window` is the time for which availability counts.
@@ -18,6 +20,7 @@ struct ServiceAnalysis: Sendable {
         window: IntervalSet,
         names: HistoryStringTable
     ) {
+        self.hasBaselineTime = context.hasBaselineTime
         let work = WorkClassifier(
             attempts,
             names: names,

@@ -21,6 +21,8 @@ struct UnservedShare: Sendable {
         window: IntervalSet
     ) {
         let possible = IntervalSet(possible.intervals.filter { $0.length >= Downtime.precision })
+        // If one region had all the work, a later fall in its own rate may be a failover.
+        let regions = regions.count(where: \.isOngoing) > 1 ? regions : []
         let backlog = regions.reduce(traffic.backlog) { $0.union($1.backlog) }
         let (down, queued) = (window.intersection(possible), window.intersection(backlog))
         guard
@@ -86,7 +88,14 @@ extension StreamTraffic {
         guard let count = self.baseline?.requestsPerOperation, count > 1.5, !calls.isEmpty else {
             return 0
         }
-        return count * Double(calls.count { !$0.isServed }) / Double(calls.count)
+        let failed = calls.filter { !$0.isServed }
+        // The operations of a region without a failed call were served completely.
+        let failing = Set(failed.map(\.region))
+        let intact = Double(calls.count { !failing.contains($0.region) })
+        return min(
+            count * Double(failed.count) / Double(calls.count),
+            self.shortfall(of: intact, in: period)?.high ?? 1
+        )
     }
 
     /// All the work of a region with a backlog may have been late.

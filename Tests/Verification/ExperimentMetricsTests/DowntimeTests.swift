@@ -299,6 +299,29 @@ import Testing
         #expect(program.verdict(limit: 5_000) == "undecided")
     }
 
+    @Test("requests that were certainly down settle a probe that is in doubt")
+    func doubtfulProbe() {
+        var program = self.interrupted()
+        program.send(.putItem, 12_000..<20_000, in: 1)
+        program.observation.probe = (0..<400 as Range<UInt64>).map { number in
+            let start = Record.ms(number * 50)
+            let fails = (60..<260).contains(number) && number % 3 == 0
+            return ServiceProbeResult(HistoryInterval(start, start), fails ? .failed : .succeeded)
+        }
+        #expect(program.verdict(limit: 5_000) == "broken")
+    }
+
+    @Test("a run names the harm that it cannot rule out")
+    func blindSpots() {
+        var (late, partial) = (Program(), Program())
+        late.send(.putItem, 2_900..<20_000)
+        #expect(late.measures().recoveryNotes.map { $0.contains("normal rate was") } == [true])
+        partial.send(.putItem, 0..<20_000)
+        #expect(partial.measures().recoveryNotes == [])
+        for index in stride(from: 150, to: 650, by: 5) { partial.requests[index].outcome = .none }
+        #expect(partial.measures().recoveryNotes.map { $0.contains("availability") } == [true])
+    }
+
     @Test("invalid requests are no successes")
     func invalid() {
         var program = Program()

@@ -10,9 +10,10 @@ import Testing
         #expect(campaign.isUseful, "\(campaign)")
     }
 
-    /// These seeds do not find `queueIgnored`; ``DowntimeTests`` has an example that does.
-    @Test(arguments: MeterBug.allCases.filter { $0 != .queueIgnored })
+    @Test(arguments: MeterBug.allCases)
     func aPropertyFindsTheInjectedBug(_ bug: MeterBug) throws {
-        #expect(try Campaign.firstSeed(thatFinds: bug, in: 1...300) != nil)
+        // About one seed in 2,000 has a queue that falls behind without a failing request.
+        let seeds: ClosedRange<UInt64> = bug == .queueIgnored ? 3_321...3_321 : 1...300
+        #expect(try Campaign.firstSeed(thatFinds: bug, in: seeds) != nil)
     }
 }
