@@ -102,6 +102,7 @@ public struct CloudWatch: Sendable {
                 let input = CloudWatchInput(json)
                 let alarm = try AlarmDefinition(input, isComposite: input.hasMember("AlarmRule"))
                 try self.registry.putAlarm(alarm, tags: try input.readTags(), at: time)
+                self.registry.markRestored(alarm.name, at: time)
             } catch {
                 failures.append(error.message)
             }

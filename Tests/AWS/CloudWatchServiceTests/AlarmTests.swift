@@ -210,6 +210,24 @@ import Testing
         #expect(try next.call("ListTagsForResource", ["ResourceARN": arn])["Tags"] == input["Tags"])
     }
 
+    @Test func metricsLostInARestartRaiseNoAlarm() throws {
+        var bench = Bench()
+        let alarms: [JSONValue] = [
+            ["AlarmName": "silent", "MetricName": "none", "TreatMissingData": "breaching"],
+            ["AlarmName": "low", "ComparisonOperator": "LessThanThreshold"],
+            ["AlarmName": "high", "Threshold": 1],
+        ]
+        for var alarm in alarms {
+            alarm["Period"] = 180
+            try bench.call("PutMetricAlarm", Bench.alarm(alarm))
+        }
+        var next = Bench()
+        #expect(next.watch.restoreAlarms(bench.watch.definitions, at: Bench.time(0)).isEmpty)
+        next.feed("m", [4, 4, 4])
+        let changes = [60, 120, 180].map { next.advance(to: $0).map { "\($0.name) \($0.to)" } }
+        #expect(changes == [["high alarm"], [], ["low ok", "silent alarm"]])
+    }
+
     @Test func aRestoredCompositeAlarmIsEvaluatedThoughNoChildChanges() throws {
         var bench = Bench()
         try bench.call("PutMetricAlarm", Bench.alarm())

@@ -22,6 +22,8 @@ public struct Alarm: Sendable {
     var tags: [String: String] = [:]
     /// The time of the next evaluation, in seconds since 1970.
     var dueAt = 0
+    /// The second at which a restart restored the alarm; the metrics from before it are lost.
+    var restoredAt: Int?
 }
 
 /// A state transition of an alarm.

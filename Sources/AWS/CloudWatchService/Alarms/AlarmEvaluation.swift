@@ -70,6 +70,18 @@ struct AlarmEvaluation {
         }
     }
 
+    /// Whether the alarm may be breaching only because the data from before `start` is lost.
+    ///
+    /// Lost data leaves periods empty, and lowers the sums and expressions of a partial period.
+    func needsData(before start: Int) -> Bool {
+        guard self.end - self.periods * self.definition.period < start else { return false }
+        let isUpperLimit = [.above, .atLeast].contains(self.definition.comparison)
+        let breaching = self.points.count {
+            self.definition.breachesThreshold($0.value) && (isUpperLimit || $0.second >= start)
+        }
+        return breaching < self.needed
+    }
+
     /// Whether percentile p has fewer than 10 / (1 − p) samples, or 10 / p below the median.
     private var hasTooFewSamples: Bool {
         guard self.definition.lowSampleCount == "ignore",

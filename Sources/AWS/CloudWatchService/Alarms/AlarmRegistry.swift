@@ -67,6 +67,10 @@ struct AlarmRegistry: Sendable {
         self.recordConfigurationChange(definition, known == nil ? "Create" : "Update", at: time)
     }
 
+    mutating func markRestored(_ name: String, at time: WallTime) {
+        self.alarms[name]?.restoredAt = time.epochSecond
+    }
+
     mutating func delete(_ names: [String], at time: WallTime) {
         for name in names {
             guard let alarm = self.alarms.removeValue(forKey: name) else { continue }
@@ -129,6 +133,9 @@ struct AlarmRegistry: Sendable {
             self.alarms[name]?.dueAt = end + interval
             self.alarms[name]?.recent = evaluation.points
             guard let state = evaluation.state, state != alarm.state else { continue }
+            if state == .alarm, let start = alarm.restoredAt, evaluation.needsData(before: start) {
+                continue
+            }
             let data = evaluation.stateReasonData(for: state, at: Double(time.nanoseconds) / 1e9)
             self.transition(
                 name,
