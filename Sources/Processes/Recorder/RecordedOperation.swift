@@ -172,6 +172,7 @@ private struct RecordedOperationBuilder {
         )
         made?.isConsistent = kind == .get
         made?.details.setLegacyParameters(write)
+        made?.details.returnsValues = write.options.returnValues != .none
         return made
     }
 }

@@ -66,6 +66,7 @@ extension RecordedOperation {
                 self.write = write
                 self.details.setUpdateExpression(update)
             }
+            self.details.returnsValues = change.returning != nil
             // A WHERE clause that only selects the item is not a condition.
             if target?.isConditional == true {
                 self.details.condition = change.condition.map {

@@ -8,6 +8,7 @@ import Primitives
 struct RecordedWriteDetails: Equatable {
     var update: String?
     var condition: String?
+    var returnsValues = false
     private var effect: IncrementOrAppend?
     private var digest: UInt64?
     private var attributes: UInt64?
@@ -78,6 +79,7 @@ struct RecordedWriteDetails: Equatable {
         request.update = self.update.map { names.internString($0) }
         request.condition = self.condition.map { names.internString($0) }
         request.effect = self.effect
+        request.returnsValues = self.returnsValues
         // Every JSON reader represents 53 bits exactly.
         request.digest = self.digest.map { $0 >> 11 }
         request.attributes = self.attributes.map { $0 >> 11 }

@@ -168,7 +168,7 @@ struct LostWriteExplainer {
                 known.allSatisfy({ self.conditionExpression(of: $0) == nil })
             else { return false }
             let readers = known.filter {
-                $0.followsRead
+                $0.followsRead || $0.request?.returnsValues == true
                     || firstQueries[$0.operation.region, default: .max] < $0.operation.invokedAt
             }
             guard Set(readers.map(\.timestamp.region)).count < 2 else { return false }

@@ -108,6 +108,8 @@ public struct WriteRequest: Equatable, Sendable {
     public var digest: UInt64?
     /// A hash of the attribute names of a put's item, which distinguishes kinds of item.
     public var attributes: UInt64?
+    /// Whether the response includes attributes of the item, so that the write is also a read.
+    public var returnsValues = false
     /// The item of a put, or the expression of an update with its values, shortened for people.
     public var value: InternedString?
 

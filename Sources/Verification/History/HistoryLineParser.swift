@@ -10,6 +10,7 @@ enum HistoryField: UInt8, CaseIterable {
     case monotonic, virtual
     case transaction, loaded, strong, hit
     case api, updateExpression, conditionExpression, effect, digest, value, attributes
+    case returnsValues
 
     /// The JSON field names, which are the case names.
     private static let names = Self.allCases.map { Array("\($0)".utf8) }
@@ -23,7 +24,8 @@ enum HistoryField: UInt8, CaseIterable {
         case .format, .id, .client, .partition, .sequence, .segment, .segments, .limit, .monotonic,
             .virtual, .transaction, .digest, .attributes:
             .number
-        case .consistent, .delete, .partial, .backward, .loaded, .strong, .hit: .flag
+        case .consistent, .delete, .partial, .backward, .loaded, .strong, .hit, .returnsValues:
+            .flag
         case .stamp, .against: .timestamp
         case .write, .previous: .nameOrNull
         case .regions: .names

@@ -330,6 +330,7 @@ public struct HistoryReader {
         }
         if case .number(let digest) = self.parser[.digest] { request.digest = digest }
         if case .number(let hash) = self.parser[.attributes] { request.attributes = hash }
+        if case .flag(let flag) = self.parser[.returnsValues] { request.returnsValues = flag }
         request.value = self.internOptionalField(.value)
         return request
     }

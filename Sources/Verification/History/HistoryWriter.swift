@@ -148,6 +148,7 @@ public struct HistoryWriter: Sendable {
         if let effect = request.effect { self.appendField("effect", word: effect.rawValue) }
         if let digest = request.digest { self.appendField("digest", digest) }
         if let hash = request.attributes { self.appendField("attributes", hash) }
+        if request.returnsValues { self.appendRaw(",\"returnsValues\":true") }
         if let text = request.value { self.appendField("value", text: names.byteSlice(text)) }
     }
 

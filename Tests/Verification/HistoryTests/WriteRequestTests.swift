@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "", #","api":"PutItem","digest":9007199254740991,"attributes":7"#,
+        "", #","api":"PutItem","digest":9007199254740991,"attributes":7,"returnsValues":true"#,
         #","api":"UpdateItem","updateExpression":"ADD \"q\" :n","conditionExpression":"q > :m""#
             + #","effect":"increment""#,
     ])
