@@ -8,7 +8,7 @@ import { explain } from "atoll/tips.js";
 import { amountText, backlog, isCounted } from "atoll/words.js";
 
 export function makeStrip(root, actions) {
-  const conflicts = makeFigure("Conflicts", "Recorded writes that lost a conflict to a write in another region");
+  const conflicts = makeFigure("Conflicts", "Writes that lost to a write in another region; counted only once both have replicated");
   const waiting = makeFigure("Writes waiting", "Writes that at least one other region lacks now");
   const comparison = makeComparison(actions);
   root.append(make("dl", {}, conflicts.box, waiting.box), comparison.box);
@@ -18,7 +18,7 @@ export function makeStrip(root, actions) {
   function draw(film, at, isLive) {
     const moment = film.momentAt(at);
     latest = film.eventsUntil(moment?.at ?? at).findLast(({ conflict }) => conflict);
-    const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "none so far" : "a region has not reported";
+    const none = moment?.conflicts ? "all of them earlier" : moment?.conflicts === 0 ? "none detected" : "a region has not reported";
     // Of tables that are gone the regions remember nothing.
     const isTold = latest && moment?.conflicts !== 0;
     const unlisted = moment ? film.unlistedConflicts(moment) : 0;
@@ -26,7 +26,7 @@ export function makeStrip(root, actions) {
     conflicts.show(moment?.conflicts, isTold ? `last ${film.timeText(latest.at)}${earlier}` : none);
     conflicts.note.disabled = !isTold;
     const oldest = oldestOf(moment);
-    const age = oldest ? `oldest ${lagText(oldest)}` : isUnlinked(film, moment) ? "no global tables" : "all regions agree";
+    const age = oldest ? `oldest ${lagText(oldest)}` : isUnlinked(film, moment) ? "no global tables" : "replication has caught up";
     const { count, explanation } = backlog(film, moment);
     waiting.show(count, isCounted(count) ? age : "a region has not reported", oldest > 2e6, explanation);
     comparison.draw(film, at, isLive);
