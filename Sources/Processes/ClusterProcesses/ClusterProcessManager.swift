@@ -79,6 +79,7 @@ import UserText
     private func makeDaxManager() -> DaxProcessManager {
         let dependencies = DaxProcessManager.Dependencies(
             folder: self.cluster.directory.dax,
+            gatewayPort: self.cluster.ports.gateway,
             isClosedInside: self.cluster.store.securitySetup.isClosedInside,
             program: { [unowned self] () throws(ClusterError) in
                 try self.cluster.store.restoreConfigFiles()

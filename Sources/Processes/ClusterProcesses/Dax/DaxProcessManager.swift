@@ -17,6 +17,7 @@ import Primitives
     public struct Dependencies {
         /// The directory for configuration files and logs.
         public let folder: String
+        let gatewayPort: UInt16
         public let isClosedInside: Bool
         /// Returns the binary to start; throws if the cluster's directory was deleted or replaced.
         public let program: () throws(ClusterError) -> String
@@ -156,7 +157,9 @@ import Primitives
     private func writeConfiguration(_ plan: DaxClusterLayout) throws(ClusterError) -> String {
         let lists = self.directoryPath(of: plan) + "/attribute-lists"
         let isClosed = self.dependencies.isClosedInside
-        let bytes = plan.nodeConfiguration(lists: lists, isClosedInside: isClosed).serialized()
+        var configuration = plan.nodeConfiguration(lists: lists, isClosedInside: isClosed)
+        configuration["gateway"] = .integer(self.dependencies.gatewayPort)
+        let bytes = configuration.serialized()
         let path = self.directoryPath(of: plan) + "/configuration.json"
         do throws(FileError) {
             try Files.createDirectory(self.directoryPath(of: plan))
