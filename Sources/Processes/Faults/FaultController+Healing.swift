@@ -4,7 +4,6 @@ public import ControlAPI
 import Dashboard
 import EventLoop
 import FaultModel
-import Glibc
 import HTTPClient
 import Telemetry
 import Topology
@@ -163,19 +162,10 @@ extension FaultController {
         let links = nodes.flatMap { source in
             nodes.filter { $0 != source }.map { DirectedLink(from: source, to: $0) }
         }
+        let note = ClusterProbes.describeOverload().map { "; " + $0 } ?? ""
         return await self.probes.verifyLinks(self.probes.sampleLinks(from: links)).filter { !$0.ok }
             .map {
-                "\($0.what): \($0.after), expected \($0.expected)" + Self.busyNote
+                "\($0.what): \($0.after), expected \($0.expected)" + note
             }
-    }
-
-    /// Explains that a healthy link measures as slow when processes wait for a CPU.
-    private static var busyNote: String {
-        var load = 0.0
-        let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
-        guard getloadavg(&load, 1) == 1, Int(load) > 2 * processors else { return "" }
-        return
-            "; the machine is busy: "
-            + "load \(Int(load)) on \(DisplayFormat.pluralize(processors, "processor"))"
     }
 }

@@ -212,6 +212,13 @@ public final class PeerNetwork {
         format > self.negotiator.own.written && self.lastKnownFormat(of: node) ?? format < format
     }
 
+    /// The longest emulated delay of a frame from `node`; nil if it has no bound.
+    func delayLimit(from node: NodeID) -> Nanoseconds? {
+        let link = self.links[Int(node.index)].settings
+        let isBounded = !link.isCut && link.lossPerMillion == 0 && link.bandwidth == nil
+        return isBounded ? link.latency + link.jitter : nil
+    }
+
     /// The round trip of the real network to a node on another host; nil without a stream.
     func roundTripTime(to node: NodeID) -> Nanoseconds? {
         self.outgoing[Int(node.index)].connection?.minRoundTrip

@@ -92,6 +92,7 @@ extension NodeHost {
             ($0.sent, $0.lost) = (run.count, run.count - run.roundTrips.count)
             $0.roundTripsUs = run.roundTrips.map { $0 / 1_000 }
             $0.oneWayUs = run.oneWays.map { $0 / 1_000 }
+            $0.delayLimitNs = self.network.delayLimit(from: run.node)
             $0.distanceUs = self.network.roundTripTime(to: run.node).map { $0 / 1_000 }
         }
         run.reply.send(probe)

@@ -120,6 +120,7 @@ extension NodeHost {
         )
         return .init {
             ($0.arrived, $0.lost, $0.among) = (meter.count, losses.lost, losses.among)
+            $0.delayLimitNs = self.network.delayLimit(from: other.id)
             $0.bytesPerSecond = meter.throughput
         }
     }

@@ -172,6 +172,8 @@ extension NodeAPI {
         public var run: UInt64 = 0
         /// The real network delay to a node on another host.
         public var distanceUs: UInt64?
+        /// The ``LinkProbeStats/delayLimitNs`` of the link on which the replies arrived.
+        @OmitIfNil public var delayLimitNs: UInt64?
         public init() {}
     }
 
@@ -201,6 +203,8 @@ extension NodeAPI {
         /// The frames that were retransmitted, of the ``among`` for which that can be determined.
         public var lost = 0
         public var among = 0
+        /// The longest delay that the receiver's settings add; nil if they set no bound.
+        @OmitIfNil public var delayLimitNs: UInt64?
         public var bytesPerSecond: UInt64?
         public init() {}
     }

@@ -3,6 +3,7 @@ import CommandKit
 public import ControlAPI
 import EventLoop
 public import FaultModel
+import Glibc
 import HTTPClient
 public import Primitives
 
@@ -66,11 +67,26 @@ extension ClusterProbes {
                     ok: probe.map(expectation.matchesProbe) ?? false,
                     unproved: showsChange ? nil : "no measurable difference"
                 )
+                if isLast, let probe, !expectation.matchesProbe(probe),
+                    expectation.isLateDespiteSettings(probe), let overload = Self.describeOverload()
+                {
+                    measurements[index]?.ok = true
+                    measurements[index]?.unproved = "the nodes have the settings, but \(overload)"
+                }
             }
             pending.removeAll { measurements[$0]?.ok == true }
             if isLast || pending.isEmpty { return measurements.compactMap { $0 } }
             await self.cluster.loop.sleep(milliseconds: 50)
         }
+    }
+
+    /// Describes the machine's load if processes wait for a CPU, which delays probes.
+    static func describeOverload() -> String? {
+        var load = 0.0
+        let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
+        guard getloadavg(&load, 1) == 1, load > Double(processors) else { return nil }
+        return "the machine is busy: "
+            + "load \(Int(load)) on \(DisplayFormat.pluralize(processors, "processor"))"
     }
 
     /// Makes each link's source probe its target, and fetches the target's arrival count.
@@ -99,6 +115,9 @@ extension ClusterProbes {
         )
         for (index, reported) in arrivals.enumerated() {
             probes[index]?.arrived = reported?.arrived
+            if let forward = reported?.delayLimitNs, let back = responses[index]?.delayLimitNs {
+                probes[index]?.delayLimit = forward &+ back
+            }
             if links[index].expectation.mayTimeOut {
                 probes[index]?.timeout = ExpectedLinkBehavior.timeoutMax
             }

@@ -28,6 +28,16 @@ public struct ExpectedLinkBehavior: Equatable, Sendable {
         return self.isCut || self.matchesLossRate(probe) && self.matchesThroughput(probe)
     }
 
+    /// Whether a probe was late although both nodes report the expected settings.
+    public func isLateDespiteSettings(_ probe: LinkProbeResult) -> Bool {
+        guard !self.isCut, !self.isUnbounded, probe.delayLimit == self.roundTrip + self.jitter,
+            let fastest = probe.roundTrips.min()
+        else { return false }
+        return Nanoseconds.microseconds(fastest)
+            > self.maxRoundTrip(realLatency: probe.realLatency ?? 0)
+            && self.matchesLossRate(probe) && self.matchesThroughput(probe)
+    }
+
     /// Whether an accepted probe differs from what the link would have shown as `former`.
     public func probeResultDiffers(_ probe: LinkProbeResult, from former: ExpectedLinkBehavior)
         -> Bool

@@ -19,6 +19,8 @@ public struct LinkProbeResult: Equatable, Sendable {
     public var timeout: Nanoseconds?
     /// The real network's share of a round trip; nil on a single machine.
     public var realLatency: Nanoseconds?
+    /// The longest round trip that the settings in the two nodes can cause; nil if unknown.
+    public var delayLimit: Nanoseconds?
 
     public init(roundTrips: [UInt64], lost: Int, arrived: Int?) {
         self.roundTrips = roundTrips
