@@ -22,7 +22,7 @@ struct CoalescedWriteTracker: Sendable {
     private static let countMax = 1 << 18
 
     private var waiting: [SourceItem: [CoalescedWrite]] = [:]
-    private var count = 0
+    fileprivate private(set) var count = 0
 
     /// Finds the uncounted writes that become visible with the resolved part of a batch.
     ///
@@ -62,4 +62,9 @@ struct CoalescedWriteTracker: Sendable {
         }
         return times
     }
+}
+
+extension Partition {
+    /// Whether this leader holds commit times that a change of leader would lose.
+    public var hasDeferredLagSamples: Bool { self.pending.coalesced.count > 0 }
 }

@@ -2,6 +2,7 @@ public import DataModel
 public import GlobalReplication
 public import PartitionStore
 import Primitives
+import Raft
 
 /// Reads the partition's items and evaluates writes against them.
 ///
@@ -68,7 +69,15 @@ extension PartitionReplica {
                 store: turn.store
             )
         }
-        return try evaluateInPlace(&self.partition)
+        let evaluation = try evaluateInPlace(&self.partition)
+        let (now, clock) = (turn.now, turn.clocks.hybrid)
+        turn.inboundLag.gaps.checkCommitTimes(of: batch, clock: clock, now: now)
+        turn.inboundLag.gaps.recordDeferral(
+            self.partition.hasDeferredLagSamples,
+            by: .init(partition: self.id, term: self.raft.term),
+            now: now
+        )
+        return evaluation
     }
 
     /// Evaluates a batch of restored or imported items, or returns nil if the load is already over.

@@ -16,6 +16,8 @@ extension NodeHost {
     func reportReplicationLag(_: NoParameters) -> NodeAPI.ReplicationLagReport {
         let (now, own) = (self.now, self.region.name)
         var report = NodeAPI.ReplicationLagReport()
+        report.gapAgeNs = self.core.node.latestLagGap.map { now.since($0) }
+        report.indexes.gapAgeNs = self.core.node.latestIndexLagGap.map { now.since($0) }
         for seconds in Self.lagWindows {
             for lag in self.core.node.reporter.inboundLag(lastSeconds: seconds, now: now) {
                 var entry = self.encodeInboundLag(

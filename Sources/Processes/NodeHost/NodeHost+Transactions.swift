@@ -14,6 +14,7 @@ extension NodeHost {
             SkewedClock.wallTimeAtMonotonicZero(origin: self.loop.origin) &+ self.startedAt
         return .init {
             ($0.region, $0.startedAtNs) = (self.region.name, startedAt)
+            $0.boot = self.startedAt
             $0.completeSinceNs = max(startedAt, report.completeSince)
             $0.tables = report.tables.map { table in
                 .init {

@@ -15,6 +15,7 @@ extension NodeHost {
         if self.usageBuffer.hasRoom {
             self.usageBuffer.appendUsageReport(
                 usage: self.core.node.takeUsageMetrics(withKeys: request.keys == true),
+                indexLags: self.core.node.takeIndexLags(),
                 requests: self.server.takeRequestCounts(),
                 regionName: { self.topology.region($0).name },
                 tableName: { self.core.node.reporter.tableName(of: $0) }
@@ -23,7 +24,8 @@ extension NodeHost {
         let response = self.usageBuffer.encodeResponse(
             boot: self.startedAt,
             catalogVersion: self.core.node.catalogVersion,
-            backfills: self.core.node.reporter.indexBackfillProgress(now: self.now)
+            backfills: self.core.node.reporter.indexBackfillProgress(now: self.now),
+            transactions: self.core.node.transactionCounts
         )
         reply.send(encoded: response)
     }

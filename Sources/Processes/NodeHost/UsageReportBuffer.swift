@@ -17,7 +17,12 @@ struct UsageReportBuffer {
     var hasRoom: Bool { self.unacknowledged.count < Self.keptMax }
 
     /// Serializes a `NodeAPI.UsageMetrics` directly, because it is large and is sent every second.
-    func encodeResponse(boot: UInt64, catalogVersion: UInt64, backfills: [IndexBackfillFraction])
+    func encodeResponse(
+        boot: UInt64,
+        catalogVersion: UInt64,
+        backfills: [IndexBackfillFraction],
+        transactions: [TransactionReport.Table]
+    )
         -> [UInt8]
     {
         var writer = JSONWriter()
@@ -33,6 +38,16 @@ struct UsageReportBuffer {
             writer.appendCommaIfNeeded()
             writer.writeRawBytes(page.text)
         }
+        writer.writeObjectArray("transactions", transactions) { writer, table in
+            writer.writeMember("id", table.id.number)
+            writer.beginObject("counts")
+            writer.writeMember("table", table.name)
+            writer.writeMember("committed", table.committed)
+            writer.writeMember("cancelled", table.cancelled)
+            writer.writeMember("conflicts", table.conflicts)
+            writer.writeMember("recovered", table.recovered)
+            writer.endObject()
+        }
         writer.endObject()
         return writer.bytes
     }
@@ -44,11 +59,12 @@ struct UsageReportBuffer {
     /// Adds a page, unless nothing was counted.
     mutating func appendUsageReport(
         usage: NodeUsageBatch,
+        indexLags: [(name: String, lags: Histogram)],
         requests: RequestMetricsRecorder,
         regionName: (RegionID) -> String,
         tableName: (PartitionID) -> String?
     ) {
-        guard !usage.isEmpty || !requests.isEmpty else { return }
+        guard !usage.isEmpty || !requests.isEmpty || !indexLags.isEmpty else { return }
         self.lastNumber += 1
         var writer = JSONWriter(reserving: 1_024)
         writer.beginObject()
@@ -65,6 +81,10 @@ struct UsageReportBuffer {
             $0.writeRequestCounts(of: $1.row, table: $1.table)
         }
         writer.writeObjectArray("rankings", usage.rankings) { $0.writeHotKeys(of: $1) }
+        writer.writeObjectArray("indexLags", indexLags) { writer, index in
+            writer.writeMember("name", index.name)
+            writer.writeDurations("lags", index.lags)
+        }
         writer.endObject()
         self.unacknowledged.append((self.lastNumber, writer.bytes))
     }
@@ -141,7 +161,7 @@ extension JSONWriter {
     }
 
     /// A tally of nanoseconds, and `[bucket, count]` of each bucket that is not empty.
-    private mutating func writeDurations(_ name: StaticString, _ values: Histogram) {
+    fileprivate mutating func writeDurations(_ name: StaticString, _ values: Histogram) {
         guard !values.isEmpty else { return }
         self.beginObject(name)
         self.writeArray("tally", [values.count, values.sum, values.min, values.max]) {

@@ -66,6 +66,7 @@ import Timeline
         cluster.logLine("stopping \(cluster.options.cluster) …")
         if cluster.runState.failure == nil {
             await HistoryFinalizer(telemetry: self.telemetry).endHistory()
+            await self.telemetry.saveTotals()
         }
         await self.stop(phase: .stopped)
         cluster.logLine("stopped")
@@ -92,6 +93,7 @@ import Timeline
         let snapshot =
             cluster.options.startupPlan.startsFresh
             ? nil : StartupAfterSnapshotLoad(in: cluster.directory)
+        self.telemetry.loadTotals(isAfterSnapshotLoad: snapshot != nil)
         for node in processes.members where processes.hosts == nil {
             try processes.startProcess(node, isTogether: snapshot != nil)
         }

@@ -3,6 +3,7 @@ public import ClusterProcesses
 public import CommandKit
 public import ControlAPI
 public import Dashboard
+import EventLoop
 import FaultModel
 import Primitives
 import Topology
@@ -15,6 +16,7 @@ import Topology
     public let conflicts: ConflictCollector
     public let replicas: ReplicaHealthMonitor
     public let usage: UsageCollector
+    let totals: TotalsStore
     public private(set) lazy var caches = self.makeCacheMonitor()
     private(set) lazy var trafficMonitor = self.makeTrafficMonitor()
     var configuredLags: [RegionPair: ConfiguredLagHistory] = [:]
@@ -41,6 +43,11 @@ import Topology
         self.usage = UsageCollector(cluster.http, on: loop, gatewayPort: cluster.ports.gateway) {
             processes.nodes
         }
+        let totals = TotalsStore(path: cluster.directory.totalsFile)
+        self.totals = totals
+        self.replication.onPoll = { totals.update(from: $0) }
+        self.usage.onResponse = { totals.record($0, of: $1.name, in: $1.region) }
+        self.usage.addObserver { _ in totals.saveIfChanged() }
     }
 
     public var cluster: ClusterContext { self.processes.cluster }
@@ -71,6 +78,28 @@ import Topology
         self.trafficMonitor.start()
         self.caches.run { self.cluster.isStopping }
         self.usage.run { self.cluster.isStopping }
+    }
+
+    /// Loads the totals of the cluster's earlier runs, unless a snapshot has replaced its data.
+    public func loadTotals(isAfterSnapshotLoad: Bool) {
+        guard let lags = self.totals.open(discarding: isAfterSnapshotLoad) else {
+            return self.cluster.logEvent(
+                "cannot read \(self.cluster.directory.totalsFile): the totals of transactions, "
+                    + "triggers and lag omit earlier runs"
+            )
+        }
+        // Nodes on other hosts outlive the supervisor, and still report their own samples.
+        guard self.processes.hosts == nil else { return }
+        self.usage.lags.restore(lags, now: self.cluster.loop.now, wallTime: LocalTimeFormat.now)
+    }
+
+    /// Collects the nodes' last counts before they stop, and saves the totals.
+    public func saveTotals() async {
+        await self.usage.collectUsageNow(includingHotKeys: false)
+        let now = self.cluster.loop.now
+        self.totals.close(
+            lags: self.usage.lags.savedEntries(now: now, wallTime: LocalTimeFormat.now)
+        )
     }
 
     /// Polls the current members from now on.

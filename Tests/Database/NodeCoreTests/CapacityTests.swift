@@ -288,6 +288,20 @@ import Throttling
 
     // MARK: Regions
 
+    @Test("lag has a gap while a throttled batch defers overwritten writes") func lagGap() {
+        let cluster = self.cluster(regions: 2) {
+            $0.onDemand = OnDemandThroughput(writeUnitsMax: 1_000)
+        }
+        let pause = cluster.injectFault(.pauseReplication(from: 0, to: 1))
+        _ = self.outcomes(cluster, 100, pause: .milliseconds(110)) { self.put($0 % 50) }
+        cluster.healFault(pause)
+        let hasGap = { cluster.machines.contains { $0.process?.loop.node.latestLagGap != nil } }
+        cluster.run(for: .seconds(2))
+        #expect(hasGap())
+        cluster.run(for: .seconds(10))
+        #expect(!hasGap())
+    }
+
     @Test("changes of another region take capacity here, and wait for it") func replicated() {
         let cluster = self.cluster(regions: 2) {
             $0.onDemand = OnDemandThroughput(writeUnitsMax: 1_000)

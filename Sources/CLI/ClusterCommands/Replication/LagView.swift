@@ -56,7 +56,8 @@ public struct LagView {
             table.addRow(Self.makeLagRow(entry, window: window) + clocks)
             if case .atLeast = Self.replicatedChangeCount(entry) {
                 note = self.style.dim(
-                    "≥ arrived: the last samples of a stopped or unresponsive node may be missing\n"
+                    "≥ arrived: samples may be missing or too low, because of a stopped or older\n"
+                        + "node, a new leader, throttling, or a reboot or sleep of the machine\n"
                 )
             }
         }

@@ -21,7 +21,7 @@ public struct TransactionView {
             ? "no transactions recorded\n" : self.renderOutcomeCounts(tables) + self.explanation
         if let since = self.report.countedSinceNs {
             text += self.style.dim(
-                "counts reset when a node starts; latest start: "
+                "a crash loses a node's last second of counts; latest node start: "
                     + "\(LocalTimeFormat.localTime(since))\n"
             )
         }
@@ -43,7 +43,7 @@ public struct TransactionView {
         if !silent.isEmpty {
             text +=
                 self.style.yellow("not every node of \(silent.joined(separator: ", ")) responds")
-                + ": the counts are incomplete\n"
+                + ": the counts may be incomplete\n"
         }
         return text
     }

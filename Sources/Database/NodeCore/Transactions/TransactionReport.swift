@@ -7,6 +7,7 @@ public import RaftGroups
 /// One node's transaction statistics, for operators.
 public struct TransactionReport: Sendable {
     public struct Table: Sendable {
+        public var id: TableID
         public var name: String
         public var committed: UInt64
         public var cancelled: UInt64
@@ -38,17 +39,7 @@ public struct TransactionReport: Sendable {
         _ stuckIntents: [StuckIntents],
         _ catalog: Catalog
     ) {
-        self.tables = counts.tables.compactMap { counts in
-            catalog.table(counts.id).map {
-                Table(
-                    name: $0.name,
-                    committed: counts.committed,
-                    cancelled: counts.cancelled,
-                    conflicts: counts.conflicts,
-                    recovered: counts.recovered
-                )
-            }
-        }
+        self.tables = Self.listTables(of: counts, in: catalog)
         self.stuckIntents = stuckIntents
         self.arrivals = arrivals
         // Items written before the replica's last change may have arrived in a backfill.
@@ -57,5 +48,20 @@ public struct TransactionReport: Sendable {
                 ? table.global?.lastChangeTimestamp(of: .replica(catalog.region)).time : nil
         }
         self.completeSince = max(arrivals.evictedUntil, joined.max() ?? 0)
+    }
+
+    static func listTables(of counts: TransactionCounts, in catalog: Catalog) -> [Table] {
+        counts.tables.compactMap { counts in
+            catalog.table(counts.id).map {
+                Table(
+                    id: $0.id,
+                    name: $0.name,
+                    committed: counts.committed,
+                    cancelled: counts.cancelled,
+                    conflicts: counts.conflicts,
+                    recovered: counts.recovered
+                )
+            }
+        }
     }
 }

@@ -28,6 +28,8 @@ struct GlobalIndexUpdater {
     var recorded: UInt64
     /// The last entry that was applied when this reader began to follow the log.
     var catchUpTarget: UInt64
+    /// The last entry that an earlier leader may have delivered, and whose lag is thus unknown.
+    let inheritedThrough: UInt64
     /// Batches sent since the last record.
     var unrecorded = 0
     var recordedAt: Instant
@@ -54,6 +56,8 @@ struct GlobalIndexUpdater {
         var next: ItemKey?
         var committedAt: [Instant]
         var parts: [PartitionBatch]
+        /// Whether `committedAt` omits inherited writes.
+        var hasInheritedWrites = false
         /// Whether the node's ``IndexUpdateLimiter`` has admitted the batch.
         var isAdmitted = false
         /// The time at which the parts that found no leader are resent.
@@ -73,6 +77,7 @@ struct GlobalIndexUpdater {
         self.read = index.cursor
         self.recorded = index.cursor
         self.catchUpTarget = applied
+        self.inheritedThrough = index.isBackfilled ? applied : 0
         self.recordedAt = now
     }
 

@@ -217,6 +217,7 @@ extension PartitionReplica {
         )
         collector.bug = turn.settings.bug
         collector.receivedAt = self.feed.indexes[slot].unread.oldest ?? turn.now
+        var inherited = 0
         var blockedAt: UInt64?
         try self.feed.readEntries(
             from: read + 1,
@@ -231,6 +232,9 @@ extension PartitionReplica {
                 return false
             }
             try collector.collectLogEntry(payload, at: index)
+            if index <= self.feed.indexes[slot].inheritedThrough {
+                inherited = collector.committedAt.count
+            }
             return !collector.isFull
         }
         precondition(
@@ -257,7 +261,8 @@ extension PartitionReplica {
             map,
             &turn
         )
-        self.feed.indexes[slot].inFlight?.committedAt = collector.committedAt
+        self.feed.indexes[slot].inFlight?.committedAt = Array(collector.committedAt[inherited...])
+        self.feed.indexes[slot].inFlight?.hasInheritedWrites = inherited > 0
     }
 
     /// Whether a paused index must wait before an entry.
@@ -348,6 +353,7 @@ extension PartitionReplica {
             self.feed.indexes[slot].unrecorded += 1
             let id = self.feed.indexes[slot].id
             turn.indexLag.recordApplied(to: id, committedAt: flight.committedAt, now: turn.now)
+            if flight.hasInheritedWrites { turn.indexLag.latestGap = turn.now }
         }
     }
 

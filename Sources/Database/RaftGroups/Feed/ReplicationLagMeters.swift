@@ -14,6 +14,7 @@ public struct ReplicationLagMeters {
     public private(set) var entries: [Entry] = []
     /// The recent arrivals from each region, across all tables.
     public private(set) var recent: [(source: RegionID, arrivals: RecentReplicationLag)] = []
+    public internal(set) var gaps = LagSampleGaps()
 
     /// Records the lag of each write of a batch that readers can see.
     mutating func recordVisible(
@@ -65,16 +66,29 @@ public struct IndexLagMeters {
     public struct Entry {
         public let id: TableID
         public fileprivate(set) var meter = LagMeter()
+        fileprivate var unreported = Histogram()
     }
 
     public private(set) var entries: [Entry] = []
+    /// When an index last applied writes whose lag is unknown.
+    public internal(set) var latestGap: Instant?
 
     mutating func recordApplied(to id: TableID, committedAt: [Instant], now: Instant) {
         guard !committedAt.isEmpty else { return }
         let index = self.entries.firstIndex { $0.id == id } ?? self.entries.count
         if index == self.entries.count { self.entries.append(Entry(id: id)) }
         for instant in committedAt {
-            self.entries[index].meter.record(committedAt: instant, appliedAt: now)
+            let lag = self.entries[index].meter.record(committedAt: instant, appliedAt: now)
+            if let lag { self.entries[index].unreported.record(lag) }
+        }
+    }
+
+    /// The lags of the changes that indexes have applied since the last call.
+    public mutating func takeUnreportedLags() -> [(index: TableID, lags: Histogram)] {
+        self.entries.indices.filter { !self.entries[$0].unreported.isEmpty }.map { index in
+            let entry = self.entries[index]
+            self.entries[index].unreported = Histogram()
+            return (entry.id, entry.unreported)
         }
     }
 

@@ -53,6 +53,7 @@ public struct ClusterDirectory: Equatable, Sendable {
     public var certificates: String { self.path + "/tls" }
     public var conflictNumbers: String { self.path + "/conflicts" }
     public var clockSkewFile: String { self.path + "/clocks" }
+    public var totalsFile: String { self.path + "/totals.json" }
     public var supervisorLog: String { self.path + "/supervisor.log" }
     public var gatewayLog: String { self.path + "/gateway.log" }
 
@@ -107,6 +108,7 @@ public struct ClusterDirectory: Equatable, Sendable {
         try Files.remove(self.membershipFile)
         try Files.remove(self.conflictNumbers)
         try Files.remove(self.clockSkewFile)
+        try Files.remove(self.totalsFile)
         // Triggers are deleted with their tables, so delete their functions too.
         try Files.remove(self.functions)
         if keepingBackups {

@@ -26,11 +26,15 @@ extension NodeAPI {
         public var outbound: [OutboundBacklog] = []
         /// The lag of global secondary indexes, whose `table` is `TABLE/INDEX`.
         public var indexes = GlobalIndexLag()
+        /// The time since writes arrived whose lag may be omitted or understated.
+        @OmitIfNil public var gapAgeNs: UInt64?
         public init() {}
 
         public struct GlobalIndexLag: ControlAPIMessage {
             public var inbound: [InboundLagStats] = []
             public var outbound: [OutboundBacklog] = []
+            /// The time since an index applied writes whose lag is unknown.
+            @OmitIfNil public var gapAgeNs: UInt64?
             public init() {}
         }
 

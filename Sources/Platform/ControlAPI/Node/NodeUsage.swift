@@ -28,7 +28,23 @@ extension NodeAPI {
         public var catalogVersion: UInt64 = 0
         public var backfills: [BackfillProgress] = []
         public var pages: [Page] = []
+        /// The totals since the node started; nil from an earlier release.
+        @OmitIfNil public var transactions: [TableTransactions]?
         public init() {}
+
+        public struct TableTransactions: ControlAPIMessage {
+            /// The ID of the table in its region.
+            public var id: UInt64 = 0
+            public var counts = NodeAPI.TransactionStats.Table()
+            public init() {}
+        }
+
+        public struct IndexLags: ControlAPIMessage {
+            /// `TABLE/INDEX`.
+            public var name = ""
+            public var lags = DurationHistogram()
+            public init() {}
+        }
 
         public struct BackfillProgress: ControlAPIMessage {
             public var table = ""
@@ -44,6 +60,7 @@ extension NodeAPI {
             public var cells: [PartitionMetrics] = []
             public var requests: [OperationMetrics] = []
             public var rankings: [TopKeysReport] = []
+            @OmitIfNil public var indexLags: [IndexLags]?
             public init() {}
         }
 

@@ -33,6 +33,7 @@ public enum ReplicationPollInterval {
     private var repartitionEvents = RepartitionEventDetector()
     /// Receives a description of each finished split and merge.
     public var onRepartition: (String) -> Void = { _ in }
+    var onPoll: (ClusterReplicationSummary) -> Void = { _ in }
 
     init(_ nodes: [NodeProcess], _ http: HTTPClient, on loop: EventLoop) {
         self.loop = loop
@@ -62,6 +63,7 @@ public enum ReplicationPollInterval {
             slowest = max(slowest, (try? result.get().elapsed) ?? 0)
         }
         self.summary.recordPoll(pages, polledAt: polledAt, receivedAt: self.loop.now)
+        self.onPoll(self.summary)
         for region in self.summary.regionStates where region.lastResponseAt != nil {
             for text in self.repartitionEvents.newEvents(in: region.repartitions, of: region.name) {
                 self.onRepartition(text)

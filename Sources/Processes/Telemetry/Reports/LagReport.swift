@@ -4,7 +4,7 @@ public import ControlAPI
 /// Replication lag of the whole cluster, merged from what its nodes measured.
 public struct LagReport: Equatable, Sendable {
     /// A table's replication path from one region to another.
-    public struct TableRegionPair: Hashable, Comparable, Sendable {
+    public struct TableRegionPair: Codable, Hashable, Comparable, Sendable {
         public var table: String
         public var source: String
         public var destination: String

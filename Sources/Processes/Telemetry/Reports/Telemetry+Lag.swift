@@ -17,11 +17,12 @@ extension Telemetry {
         )
         let responses = await self.processes.pollNodes(NodeAPI.lag)
         for case let response? in responses { report.addInboundLag(response.inbound) }
-        let reported = zip(self.processes.nodes, responses).filter { $1 != nil }.map { node, _ in
-            CollectedLagLog.ProcessID(node: node.index, startedAt: node.startedAt)
+        self.addCollectedSamples(to: &report, missingFrom: responses, now: now)
+        self.markGaps(in: &report, ages: responses.map { $0?.gapAgeNs })
+        if let seenAt = self.usage.olderNodeSeenAt {
+            let age = self.cluster.loop.now - seenAt
+            self.markGaps(in: &report, ages: responses.map { _ in age })
         }
-        self.usage.lags.addSamples(to: &report, except: Set(reported), now: now)
-        report.incompleteUntil = self.lagSamplesMissingUntil(responses)
         let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
         var entries = report.makeEntries(now: now)
         self.recordConfiguredLag()
@@ -35,6 +36,29 @@ extension Telemetry {
             ($0.lag, $0.stranded) = (entries, self.unreplicatedData())
             $0.hosts = hosts?.hostStatuses(of: nodes) ?? []
             $0.strong = Set(summary.strongTables.map(\.name)).sorted()
+        }
+    }
+
+    /// Adds the samples of the processes that have exited or do not respond.
+    private func addCollectedSamples(
+        to report: inout LagReport,
+        missingFrom responses: [NodeAPI.ReplicationLagReport?],
+        now: UInt64
+    ) {
+        let reported = zip(self.processes.nodes, responses).filter { $1 != nil }.map { node, _ in
+            CollectedLagLog.ProcessID(node: node.index, startedAt: node.startedAt)
+        }
+        self.usage.lags.addSamples(to: &report, except: Set(reported), now: now)
+        report.incompleteUntil = self.lagSamplesMissingUntil(responses)
+    }
+
+    /// Marks windows as incomplete, given the time since each node last omitted samples.
+    private func markGaps(in report: inout LagReport, ages: [UInt64?]) {
+        let now = self.cluster.loop.now
+        for (node, age) in zip(self.processes.nodes, ages) {
+            guard let age else { continue }
+            let known = report.incompleteUntil[node.region] ?? 0
+            report.incompleteUntil[node.region] = max(known, now - min(now, age))
         }
     }
 
@@ -66,11 +90,12 @@ extension Telemetry {
     public func indexLag() async -> SupervisorAPI.IndexLag {
         var report = LagReport()
         let responses = await self.processes.pollNodes(NodeAPI.lag)
-        report.incompleteUntil = self.lagSamplesMissingUntil(responses)
         for case let response? in responses {
             report.addInboundLag(response.indexes.inbound)
             report.addBacklogs(response.indexes.outbound)
         }
+        self.addCollectedSamples(to: &report, missingFrom: responses, now: self.cluster.loop.now)
+        self.markGaps(in: &report, ages: responses.map { $0?.indexes.gapAgeNs })
         return SupervisorAPI.IndexLag {
             ($0.lag, $0.silent) = (
                 report.makeEntries(now: self.cluster.loop.now),

@@ -77,14 +77,7 @@ public struct ClusterTransactionSummary: Sendable {
         }
         if response.forgotten { self.hasForgotten = true }
         if response.readsForgotten { self.hasForgottenReads.insert(region) }
-        for var entry in response.tables {
-            let known = self.tables[entry.table] ?? .init()
-            entry.committed += known.committed
-            entry.cancelled += known.cancelled
-            entry.conflicts += known.conflicts
-            entry.recovered += known.recovered
-            self.tables[entry.table] = entry
-        }
+        self.addCounts(response.tables)
         self.held += response.held.map { entry in
             Report.PendingIntents {
                 ($0.region, $0.partition, $0.waitsFor) = (region, entry.partition, entry.waitsFor)
@@ -101,6 +94,13 @@ public struct ClusterTransactionSummary: Sendable {
             arrival.last = [arrival.last, entry.lastNs].compactMap { $0 }.max()
             arrival.reads += entry.readsNs
             self.arrivals[pair, default: [:]][entry.id] = arrival
+        }
+    }
+
+    mutating func addCounts(_ tables: [NodeAPI.TransactionStats.Table]) {
+        for var entry in tables {
+            entry.add(self.tables[entry.table] ?? .init())
+            self.tables[entry.table] = entry
         }
     }
 
@@ -164,7 +164,9 @@ extension Telemetry {
             self.replication.summary.backlogs(now: self.cluster.loop.now),
             countedAt: countedAt
         )
+        var reported: [String: UInt64] = [:]
         for (node, response) in zip(self.processes.nodes, responses) {
+            reported[node.name] = response?.boot
             var page = response
             for (index, arrival) in (response?.arrivals ?? []).enumerated() {
                 page?.arrivals[index].firstNs = arrival.firstNs.map { node.toSupervisorClock($0) }
@@ -173,6 +175,9 @@ extension Telemetry {
             }
             summary.merge(page, of: node.region)
         }
+        summary.addCounts(
+            self.totals.transactions.counts(except: reported, in: self.replication.summary)
+        )
         return summary.report
     }
 }

@@ -36,7 +36,9 @@ public struct ClusterTriggerSummary {
                 .lastError
         }
 
-        fileprivate func makeReport(command: String?) -> SupervisorAPI.Trigger {
+        fileprivate func makeReport(command: String?, adding earlier: TriggerTotals.Counts)
+            -> SupervisorAPI.Trigger
+        {
             let (own, readers) = (self.definition, self.readers.values)
             var entry = SupervisorAPI.Trigger()
             (entry.id, entry.region, entry.table) = (own.id, self.region, own.table)
@@ -47,14 +49,14 @@ public struct ClusterTriggerSummary {
             (entry.oldestAgeNs, entry.failures) = (self.oldestAge, self.failures)
             entry.callingNs = readers.compactMap(\.callingNs).max()
             entry.behind = readers.contains(where: \.isBehind)
-            entry.missed = readers.contains(where: \.hasMissed)
+            entry.missed = earlier.hasMissed || readers.contains(where: \.hasMissed)
             entry.waiting = self.sumOverPartitions { UInt64(clamping: $0.waiting) }
-            (entry.taken, entry.abandoned) = (
-                self.sumOverPartitions(\.taken), self.sumOverPartitions(\.abandoned)
-            )
-            (entry.skipped, entry.failedCalls) = (
-                self.sumOverPartitions(\.skipped), self.sumOverPartitions(\.failedCalls)
-            )
+            entry.taken = self.sumOverPartitions(\.taken).map { $0 &+ earlier.taken }
+            entry.abandoned = self.sumOverPartitions(\.abandoned).map { $0 &+ earlier.abandoned }
+            entry.skipped = self.sumOverPartitions(\.skipped).map { $0 &+ earlier.skipped }
+            entry.failedCalls = self.sumOverPartitions(\.failedCalls).map {
+                $0 &+ earlier.failedCalls
+            }
             (entry.lastError, entry.warnings) = (self.lastError, own.warnings)
             entry.reportError = readers.compactMap(\.reportError).min()
             return entry
@@ -116,7 +118,10 @@ extension Telemetry {
         }
         let functions = TriggerFunctionStore(self.cluster.directory)
         report.triggers = summary.sorted.map {
-            $0.makeReport(command: functions.definition(of: $0.definition.function)?.text)
+            $0.makeReport(
+                command: functions.definition(of: $0.definition.function)?.text,
+                adding: self.totals.triggers.counts(missingFrom: $0)
+            )
         }
         report.calls.sort { $0.atNs < $1.atNs }
         return report

@@ -37,7 +37,10 @@ public final class UsageCollector {
 
     public private(set) var log: UsageLog
     public private(set) var totals = UsageTotals()
-    private(set) var lags = CollectedLagLog()
+    var lags = CollectedLagLog()
+    /// When a node of an earlier release last responded; it omits the lag of overwritten writes.
+    private(set) var olderNodeSeenAt: UInt64?
+    var onResponse: (NodeAPI.UsageMetrics, NodeProcess) -> Void = { _, _ in }
     /// The nodes that did not respond in the last round.
     public private(set) var unresponsiveNodes: [String] = []
     /// The regions in which some node responded in the last round.
@@ -207,6 +210,8 @@ public final class UsageCollector {
             hasLost = cursor?.hasEnded == false
             cursor = NodePollCursor(startedAt: node.startedAt, boot: boot)
         }
+        if response.transactions == nil { self.olderNodeSeenAt = self.loop.now }
+        self.onResponse(response, node)
         round.respondingRegions.insert(node.region)
         round.add(backfills: response.backfills, of: node.region)
         let process = CollectedLagLog.ProcessID(node: node.index, startedAt: cursor?.startedAt ?? 0)
@@ -254,7 +259,8 @@ public final class UsageCollector {
                 positions: Dictionary(zip(resources.map(\.subject), 0...)) { first, _ in first },
                 nextRefreshAt: self.loop.now + UInt64(resources.count) * 2_000_000
             )
-            self.lags.removeTables(in: node.region, except: Set(resources.map(\.subject.table)))
+            let names = list.resources.map { $0.table + ($0.index.map { "/" + $0 } ?? "") }
+            self.lags.removeTables(in: node.region, except: Set(names))
             changed.insert(node.region)
         }
         return changed
