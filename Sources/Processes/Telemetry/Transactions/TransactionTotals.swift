@@ -70,6 +70,7 @@ struct TransactionTotals: Codable {
     /// - Parameters:
     ///   - reported: The boot ID of each node that has reported its own counts.
     ///   - summary: The source of the tables that exist.
+    /// - Returns: One element for each node and table.
     func counts(except reported: [String: UInt64], in summary: ClusterReplicationSummary)
         -> [Counts]
     {
