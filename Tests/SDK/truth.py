@@ -409,6 +409,12 @@ class Run:
             (moment - min(w.at for w in writes) if by_time else len(writes)
              for moment, writes in self.at_stake() if writes), default=0))
 
+    def exposure(self, by_time):
+        return worst(
+            Figure(max(0, min(at, self.end) - write.at) if by_time
+                   else len(self.behind(way, write.at)), at != NEVER)
+            for way in list(self.journeys) for write, at in self.journeys[way] if at >= self.start)
+
     def converged(self):
         healed = max((fault.end for fault in self.faults), default=NEVER)
         if healed == NEVER:
@@ -452,6 +458,8 @@ class Run:
             ("fracture window", None): worst(
                 Figure(span) for way in list(self.journeys) for span in self.fractures(way)),
             ("rpo", "by time"): self.late(True), ("rpo", "writes"): self.late(False),
+            ("exposure", "by time"): self.exposure(True),
+            ("exposure", "writes"): self.exposure(False),
             ("error window", None): self.error_window(),
             ("delivered twice", None): self.delivered_twice(),
         }
