@@ -77,7 +77,9 @@ public struct ServiceOracle {
         self.worst(
             self.ledgers.map { ledger in
                 let times = self.endTimes(of: ledger.operations.filter(\.succeeded))
-                let low = max(self.longestStall(ledger, times), self.longestTrickle(ledger, times))
+                let low =
+                    self.isMinority(ledger)
+                    ? 0 : max(self.longestStall(ledger, times), self.longestTrickle(ledger, times))
                 let high = self.longestShortfall(of: self.ledgers.filter { $0.flow == ledger.flow })
                 let pauses = 2 * self.pause(of: ledger)
                 return (
@@ -86,6 +88,15 @@ public struct ServiceOracle {
                 )
             }
         )
+    }
+
+    /// Whether these customers do less than half of the work that their flow sends to a region.
+    ///
+    /// A flow with a regional table sends all its work to one region.
+    private func isMinority(_ ledger: Ledger) -> Bool {
+        let flow = self.scenario.flows[ledger.flow]
+        return flow.shares[ledger.region] < 0.5
+            && flow.steps.contains { !self.scenario.isGlobal[$0.table] }
     }
 
     private func endTimes(of operations: [Ledger.Operation]) -> [Seconds] {
@@ -110,11 +121,17 @@ public struct ServiceOracle {
         let rate = self.rate(of: ledger)
         let length = max(0.5, 10 / rate, 2 * self.pause(of: ledger))
         let late = ledger.operations.filter(self.wasLate)
+        // At a low rate, a period is long enough to contain a recovery between two outages.
+        let recoveries = ledger.operations.split { !self.wasPrompt($0) }.compactMap { served in
+            let (first, last) = (served.first?.arrival ?? 0, served.last?.arrival ?? 0)
+            return served.count >= 4 && last - first >= 1 ? first : nil
+        }
         var (run, longest) = (0.0, 0.0)
         for from in stride(from: self.start, to: self.end - length, by: length) {
             let done = times.count(below: from + length) - times.count(below: from)
             let missed = late.count { $0.arrival < from + length && $0.end ?? self.end > from }
             run = Double(done) <= 0.3 * rate * length && missed > 2 * done ? run + length : 0
+            if recoveries.contains(where: (from..<from + length).contains) { run = 0 }
             // The first and the last period may each have been healthy for 30 % of their length.
             longest = max(longest, run - 0.6 * length)
         }

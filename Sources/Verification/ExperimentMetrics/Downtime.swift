@@ -28,7 +28,7 @@ public struct Downtime: Sendable {
     private static let threshold = 0.55
     /// Shorter periods count as zero.
     static let periodMin: HistoryTime = 100_000_000
-    /// Bounds that are no further apart than this, or than a tenth, are one value.
+    /// Bounds that are no further apart than this are one value.
     static let precision: HistoryTime = 300_000_000
     static let second: HistoryTime = 1_000_000_000
 

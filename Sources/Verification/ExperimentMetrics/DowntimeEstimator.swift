@@ -37,15 +37,8 @@ struct DowntimeEstimator {
         if homes.count > 1, self.observation.bug != .regionsPooled {
             for region in homes { self.addShare(of: region) }
         }
-        // A region with too little traffic for a rate still shows its failures.
-        for region in regions
-        where !region.isOngoing && traffic.failures.length > 0
-            && !(traffic.baseline?.isPeriodic ?? false)
-        {
-            let failing = DowntimeEstimator(region).certain.intervals.compactMap(
-                traffic.failures.extent
-            )
-            self.possible = self.possible.union(IntervalSet(failing))
+        for region in regions where !region.isOngoing && traffic.failures.length > 0 {
+            self.addFailures(ofSparse: region, besideOthers: !homes.isEmpty)
         }
         let isLong = { (period: HistoryInterval) in period.length >= Downtime.periodMin }
         self.certain = IntervalSet(self.certain.intervals.filter(isLong))
@@ -78,6 +71,10 @@ struct DowntimeEstimator {
     /// Whether an unusual period cannot be the end of the program's work.
     private func isInterruption(_ period: HistoryInterval, pause: HistoryTime) -> Bool {
         guard self.partCausedByFault(period) == period else { return false }
+        // A few random arrivals overstate the normal rate too often to prove an outage alone.
+        if !self.traffic.context.isDisturbed, self.traffic.baseline?.isSmallSample == true {
+            return false
+        }
         if period.until < self.end || self.hasFailure(period) { return true }
         return self.observation.ending != .programExited
             && self.faults.hasStart(near: period.from, within: Downtime.second + pause)
@@ -254,6 +251,20 @@ struct DowntimeEstimator {
 
     // MARK: Regions
 
+    /// A region with too little traffic for a rate still shows its failures.
+    private mutating func addFailures(ofSparse region: StreamTraffic, besideOthers: Bool) {
+        let own = DowntimeEstimator(region)
+        var periods: [HistoryInterval] = []
+        if besideOthers, region.successes.prefix(2).count(where: { $0.end < self.faults.start }) > 1
+        {
+            // The total rate cannot show whether another region took over so little work.
+            periods = own.possible.intervals.filter(self.traffic.failures.overlaps)
+        } else if self.traffic.baseline?.isPeriodic != true {
+            periods = own.certain.intervals.compactMap(self.traffic.failures.extent)
+        }
+        self.possible = self.possible.union(IntervalSet(periods))
+    }
+
     private mutating func addShare(of region: StreamTraffic) {
         let own = DowntimeEstimator(region)
         guard own.possible.length > 0 else { return }
@@ -287,8 +298,10 @@ struct DowntimeEstimator {
             return dip.span.extended(before: margin, after: margin)
         }
         let unclear = demand < baseline.rate ? IntervalSet(notTakenOver) : own.possible
+        // Work on which the region later caught up was not taken over, whatever the total rate.
         let failing = own.possible.intervals.map {
-            self.failingStart(of: $0, in: region, rate: baseline.rate * share)
+            region.backlog.overlaps($0)
+                ? $0 : self.failingStart(of: $0, in: region, rate: baseline.rate * share)
         }
         self.possible = self.possible.union(own.possible.intersection(unclear)).union(
             IntervalSet(failing)

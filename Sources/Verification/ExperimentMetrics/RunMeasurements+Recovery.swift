@@ -46,7 +46,8 @@ extension RunMeasurements {
             let why = "\(open.noun) were not seen to recover before the run ended"
             return .atLeast(low, open.inconclusiveReason.map { "\(why); \($0)" } ?? why)
         }
-        guard worst.upperBound - low > max(Downtime.precision, worst.upperBound / 10),
+        let margin = min(max(Downtime.precision, worst.upperBound / 10), Downtime.second / 2)
+        guard worst.upperBound - low > margin,
             let reason = worst.inconclusiveReason
         else { return .known(downtimes.allSatisfy(\.periods.isEmpty) ? 0 : worst.upperBound) }
         return .between(low, worst.upperBound, reason)

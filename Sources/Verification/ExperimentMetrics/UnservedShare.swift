@@ -66,7 +66,13 @@ extension StreamTraffic {
         let after = HistoryInterval(period.until - 1, period.until + ClientAttempt.timeout)
         let surplus = self.successCount(in: after) / baseline.rate - Double(after.length)
         let caughtUp = min(max(0, surplus), Double(after.length)) / Double(period.length)
-        let missing = self.shortfall(of: self.successCount(in: period), in: period)?.low ?? 0
+        let count = self.successCount(in: period)
+        var missing = self.shortfall(of: count, in: period)?.low ?? 0
+        if count > 0 {
+            // Workers that wait for slower responses send less, but they are served.
+            let slow = self.context.slowResponses.intersection(IntervalSet([period]))
+            missing *= 1 - Double(slow.length) / Double(period.length)
+        }
         return max(missing, self.leastErrorShare(in: period)) - caughtUp
     }
 
@@ -133,11 +139,25 @@ extension StreamTraffic {
         return certain > shortfall.high ? confirmed : max(certain, confirmed)
     }
 
+    /// A worker that waits for a failing call sends none of its other work.
+    private func blockedShare(in period: HistoryInterval) -> Double {
+        self.failures.parts(in: period).reduce(0) { sum, wait in
+            guard wait.length >= Downtime.precision,
+                let missing = self.shortfall(of: self.successCount(in: wait), in: wait),
+                missing.low > TrafficBaseline.drift, missing.low < 1
+            else { return sum }
+            return sum + missing.high * Double(wait.length) / Double(period.length)
+        }
+    }
+
     fileprivate func greatestErrorShare(in period: HistoryInterval) -> Double {
         let calls = self.calls(in: period)
         let served = Double(calls.count(where: \.isServed))
         let failed = calls.isEmpty ? 0 : 1 - served / Double(calls.count)
-        let share = failed * (self.baseline?.requestsPerOperation ?? 1)
+        let share = max(
+            failed * (self.baseline?.requestsPerOperation ?? 1),
+            self.blockedShare(in: period)
+        )
         // After a failure, a rate that stays lower may mean that some workers have stopped.
         guard self.failures.overlaps(HistoryInterval(self.context.faults.start, period.until)),
             let shortfall = self.shortfall(of: served, in: period),

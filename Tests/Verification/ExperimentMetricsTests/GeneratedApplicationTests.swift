@@ -10,6 +10,12 @@ import Testing
         #expect(campaign.isUseful, "\(campaign)")
     }
 
+    /// Each of these seeds has a combination that fewer than one run in a thousand draws.
+    @Test(arguments: [10_774, 14_934, 15_607, 15_687, 17_972, 18_510, 19_396] as [UInt64])
+    func rareApplicationsGetNoFalseVerdict(seed: UInt64) throws {
+        #expect(try Campaign(seeds: seed...seed).violations == [])
+    }
+
     @Test(arguments: MeterBug.allCases)
     func aPropertyFindsTheInjectedBug(_ bug: MeterBug) throws {
         // About one seed in 2,000 has a queue that falls behind without a failing request.
