@@ -37,7 +37,7 @@ let cold: Set = [
     "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
     "ClusterCommands", "ClusterFiles", "ClusterProcesses", "ClusterReports", "ControlAPI",
     "Dashboard", "DaxControl", "Demos", "DeployManifests", "Experiments", "Explore", "FISService",
-    "FaultModel", "Faults", "KMSService", "Migration", "Pricing", "Replays", "SQLShell",
+    "FaultModel", "Faults", "KMSService", "Migration", "Pricing", "Replays", "SQLShell", "Salvage",
     "SecurityCommands", "SimCommands", "SnapshotCommands", "Supervisor", "TableTemplates",
     "TemporaryClusters", "TopUI", "Topology",
 ]
@@ -194,6 +194,13 @@ let database = folder(
             ]
         ),
         module("PITRArchive", ["DataModel", "PartitionStore", "Primitives"]),
+        module(
+            "Salvage",
+            [
+                "Catalog", "DataModel", "DynamoAPI", "GlobalReplication", "Journaling",
+                "PartitionStore", "Placement", "Primitives", "Raft", "RaftGroups",
+            ]
+        ),
         tests("DataModelTests", ["DataModel", "Primitives", "TestSupport"]),
         tests(
             "DynamoAPITests",
@@ -319,6 +326,7 @@ let verification = folder(
                 "Catalog", "Checkers", "DNSFailover", "DataModel", "DaxCore", "DynamoAPI",
                 "GlobalReplication", "History", "JSON", "Journaling", "NodeCore", "PITRArchive",
                 "PartitionStore", "Placement", "Primitives", "Raft", "RaftGroups", "RequestFaults",
+                "Salvage",
             ]
         ),
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
@@ -392,9 +400,9 @@ let platform = folder(
         module(
             "Migration",
             [
-                "Catalog", "CommandKit", "DataModel", "DynamoAPI", "EventLoop",
+                "Catalog", "Ciphers", "CommandKit", "DataModel", "DynamoAPI", "EventLoop",
                 "GlobalReplication", "Journaling", "PartitionStore", "Placement", "Primitives",
-                "Raft", "RocksStore", "Topology",
+                "RocksStore", "Salvage", "Topology",
             ]
         ),
         module(

@@ -57,6 +57,8 @@ extension InjectedBug {
         case .movedEntriesLost:
             "A journal segment is deleted before its live entries are copied."
         case .newSegmentUnsynced: "Writes are synced only once their journal segment is half full."
+        case .lostTailIgnored: "Nodes start after a power cut as if they had lost nothing."
+        case .repairIgnoresOtherRegions: "A repair restores each region from its own disks only."
         case .votesBeforeLearning:
             "A new replica becomes a voter before it has any data."
         case .oldCopyDroppedEarly:
@@ -232,6 +234,7 @@ extension InjectedBug {
         case .factsLeftBehind: "votes are durable, logs survive crashes; restarts"
         case .movedEntriesLost: "log entries are readable; long log retention"
         case .newSegmentUnsynced: "acknowledged entries are in the log; power that fails"
+        case .lostTailIgnored, .repairIgnoresOtherRegions: "convergence; a power cut"
         case .votesBeforeLearning: "in-sync replica count; membership changes"
         case .oldCopyDroppedEarly: "in-sync replica count; membership changes"
         case .demotedBeforePromoted: "in-sync replica count; membership changes"

@@ -44,6 +44,8 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case factsLeftBehind
     case movedEntriesLost
     case newSegmentUnsynced
+    case lostTailIgnored
+    case repairIgnoresOtherRegions
 
     // Replicas that move between nodes.
     case votesBeforeLearning

@@ -56,6 +56,7 @@ public enum CommandCatalog {
         --attach: use the nodes that agents run on the topology's hosts
         --fresh: delete the cluster's existing data first
         --fresh-region REGION: delete only this region's data; may be repeated
+        --repair: rebuild all nodes from what their disks hold, as after a power cut
         --snapshot SNAPSHOT: start from a snapshot's data and topology (a name or a file)
         --trust: with --snapshot: allow its triggers to run their commands
         --cluster NAME: name of the cluster (default: the topology's)

@@ -142,7 +142,8 @@ extension OfflineNodeReader {
                 throw ClusterError(error.description, hint: "")
             }
         },
-        migrate: DataMigration.run
+        migrate: DataMigration.run,
+        repair: DataRepair.run
     )
 }
 

@@ -55,6 +55,28 @@ struct JournalRecovery {
         try self.checkNoEntriesMissing()
     }
 
+    /// Replays the readable blocks up to the first missing turn that the item store lacks too.
+    ///
+    /// Logs may have gaps afterwards, and may end before the state of the items.
+    mutating func salvage(owner: UInt64) throws(StoreError) {
+        for number in try self.files.list().sorted() {
+            do throws(StoreError) {
+                let bytes = try self.files.read(number, at: 0, count: SegmentHeader.blocksStart)
+                if SegmentHeader.hasUnknownFormat(bytes) {
+                    throw .newerFormat("segment \(number) of the log")
+                }
+                guard let head = SegmentHeader(bytes), head.number == number, head.owner == owner
+                else { continue }
+                guard head.firstTurn <= max(self.turn, self.flushedTurn) + 1 else { return }
+                self.turn = head.firstTurn - 1
+                let segment = DiscoveredSegment(number: number, firstTurn: head.firstTurn)
+                try self.replaySegment(segment, listsAllGroups: true, isNewest: false)
+            } catch {
+                guard case .corrupt = error else { throw error }
+            }
+        }
+    }
+
     private func checkNoEntriesMissing() throws(StoreError) {
         guard self.flushedTurn <= self.turn else {
             throw .corrupt(

@@ -31,16 +31,22 @@ public final class NodeStorage {
     /// Recovers the storage of `owner`, or starts empty if there is none.
     ///
     /// Unusable data throws `corrupt` with advice on recovery. Only simulations inject a `bug`.
+    /// With `isSalvaging`, a damaged journal yields its readable part, and no node may run on it.
     public init(
         _ files: any SegmentFiles,
         _ items: any ItemStore,
         owner: String,
         _ settings: JournalSettings = JournalSettings(),
-        bug: InjectedBug? = nil
+        bug: InjectedBug? = nil,
+        isSalvaging: Bool = false
     ) throws(StoreError) {
         let owner = XXHash64.hash(Array(owner.utf8))
         var recovery = try JournalRecovery(files, items)
-        try recovery.recover(owner: owner)
+        if isSalvaging {
+            try recovery.salvage(owner: owner)
+        } else {
+            try recovery.recover(owner: owner)
+        }
         self.items = items
         self.journal = Journal(
             files,

@@ -32,6 +32,7 @@ public enum MultiHostRestrictions {
             "--immediate": "Set 'immediate: true' in the topology file on every host.",
             "--traces": "Tracing requires a cluster that runs on one machine.",
             "--snapshot": "Stop all agents and restore copies of their data directories.",
+            "--repair": "Rebuild each damaged node: atoll fault restart NODE --wipe",
             "--fresh-region": "You can only erase all regions together: --fresh",
         ]
         guard let (option, hint) = hints.first(where: { command.hasOption($0.key) }) else { return }

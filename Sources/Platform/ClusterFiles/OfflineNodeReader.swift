@@ -26,19 +26,26 @@ public struct OfflineNodeReader: Sendable {
 
     public typealias Migrator = @Sendable (ClusterDirectory, Topology) throws(ClusterError) -> Void
 
+    public typealias Repairer =
+        @Sendable (ClusterDirectory, _ onlyAfterPowerCut: Bool) throws(ClusterError) -> Void
+
     /// Returns the membership last stored in a data directory; nil if it has none.
     public var membership: @Sendable (_ directory: String) -> ClusterMembership?
     public var catalog: CatalogReader
     /// Converts data of an earlier release, and rejects unsupported formats.
     public var migrate: Migrator
+    /// Rebuilds the data of all nodes from what their disks still hold.
+    public var repair: Repairer
 
     public init(
         membership: @escaping @Sendable (_ directory: String) -> ClusterMembership?,
         catalog: @escaping CatalogReader,
-        migrate: @escaping Migrator = { _, _ in }
+        migrate: @escaping Migrator = { _, _ in },
+        repair: @escaping Repairer = { _, _ in }
     ) {
         self.membership = membership
         self.catalog = catalog
         self.migrate = migrate
+        self.repair = repair
     }
 }

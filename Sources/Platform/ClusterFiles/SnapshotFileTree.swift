@@ -60,6 +60,8 @@ public enum SnapshotFileTree {
             }
             let isOfNode = path.hasPrefix("nodes/")
             if isOfNode, name == "node.log" || name.hasPrefix("spare-") { continue }
+            // After a reboot, the watermark would make a snapshot look like a power cut.
+            if isOfNode, name == "watermark" { continue }
             if path.hasPrefix("functions/"), !name.hasSuffix(".json") { continue }
             if isOfNode || path.hasPrefix("vault/"), name.hasSuffix(".sst"),
                 !self.isEncrypted(source)

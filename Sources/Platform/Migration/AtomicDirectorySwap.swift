@@ -1,10 +1,10 @@
 import CommandKit
 import Glibc
 
-/// Replaces a cluster's `nodes` folder with the migrated copy, safely across a crash.
+/// Replaces a cluster's `nodes` folder with a migrated or repaired copy, safely across a crash.
 ///
 /// 1. The copy is written to `nodes.migrating`, synced, and renamed to `nodes.migrated`.
-/// 2. `nodes` is renamed to `nodes.format-1`. This is the commit point.
+/// 2. `nodes` is renamed to `nodes.format-1` or `nodes.before-repair`. This is the commit point.
 /// 3. `nodes.migrated` is renamed to `nodes`.
 ///
 /// Recovery discards a copy from before the commit point, even a complete one, because the older
@@ -26,23 +26,23 @@ struct AtomicDirectorySwap {
     }
 
     /// Switches to the copy and returns the new path of the original.
-    func commit() throws(FileError) -> String {
+    func commit(keepingOriginalAs suffix: String) throws(FileError) -> String {
         for node in Files.entryNames(in: self.staging) {
             try self.sync("\(self.staging)/\(node)/data")
             try self.sync("\(self.staging)/\(node)")
         }
         try self.sync(self.staging)
         try self.move(self.staging, to: self.complete)
-        // Format 1 has none of these files. They describe a migration that the user rolled back.
+        // These files describe other data than the copy, whose nodes store the membership.
         for file in [
             self.directory.membershipFile, self.directory.starts, self.directory.conflictNumbers,
         ] {
             try Files.remove(file)
         }
-        var (original, attempt) = (self.nodes + ".format-1", 1)
+        var (original, attempt) = (self.nodes + ".\(suffix)", 1)
         while Files.exists(original) {
             attempt += 1
-            original = self.nodes + ".format-1.\(attempt)"
+            original = self.nodes + ".\(suffix).\(attempt)"
         }
         try self.move(self.nodes, to: original)
         try self.move(self.complete, to: self.nodes)

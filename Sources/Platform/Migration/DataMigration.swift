@@ -108,7 +108,9 @@ public struct DataMigration {
             try writer.finish()
         }
         // The old stores stay locked until they are out of reach of the older release.
-        let original = try withExtendedLifetime(old) { try self.folders.commit() }
+        let original = try withExtendedLifetime(old) {
+            try self.folders.commit(keepingOriginalAs: "format-1")
+        }
         self.progress.print("Migration complete. The original data is kept in \(original)")
     }
 

@@ -1,18 +1,15 @@
 import Catalog
 import Journaling
-import PartitionStore
 import Placement
 import Primitives
-import Raft
-import RocksStore
+import Salvage
 import Topology
 
 /// Creates the data directories of one region's nodes in the current format.
 struct RegionWriter {
     let id: RegionID
     private(set) var catalog: Catalog
-    private var nodes:
-        [NodeID: (items: RocksStore, files: JournalDirectory, storage: NodeStorage)] = [:]
+    private var nodes: [NodeID: OfflineDisk] = [:]
 
     init(_ id: RegionID, _ membership: ClusterMembership, in folder: String) throws {
         let layout = membership.layout
@@ -24,18 +21,7 @@ struct RegionWriter {
         )
         for node in layout.nodes(in: id) {
             let name = layout.member(node).name
-            let path = "\(folder)/\(name)/data"
-            let identity = StoreIdentity(
-                cluster: membership.cluster,
-                node: name,
-                incarnation: 1,
-                membership: membership.text
-            )
-            let items = try RocksStore(path: path, identity: identity, create: true)
-            let files = try JournalDirectory(path, isSynced: true)
-            self.nodes[node] = (
-                items, files, try NodeStorage(files, items, owner: identity.description)
-            )
+            self.nodes[node] = try OfflineDisk(creating: name, of: membership, in: folder)
         }
     }
 
@@ -58,32 +44,9 @@ struct RegionWriter {
 
     /// Writes the catalog to every node, then syncs and closes the stores.
     func finish() throws {
-        var checkpoint = ByteWriter()
-        checkpoint.writeU64(self.catalog.version)
-        checkpoint.writeSizedBytes(self.catalog.encoded)
-        let voters = self.catalog.nodeList.voters.map(self.catalog.currentReplica)
-        let members = Configuration(
-            voters: voters,
-            learners: self.catalog.replicas.filter { !voters.contains($0) }
-        )
-        for (items, files, storage) in self.nodes.values {
-            storage.put(.meta, PartitionStoreKeys.raftGroupStateKey(.catalog), checkpoint.bytes)
-            storage.createRaftGroup(.catalog, members: members, applied: self.catalog.version)
-            try storage.commit(sync: true)
-            try items.flush(waits: true)
-            items.close()
-            files.close()
+        for disk in self.nodes.values {
+            try disk.storage.commitInitialCatalog(self.catalog)
+            try disk.flushAndClose()
         }
-    }
-}
-
-extension NodeStorage {
-    /// Creates a Raft replica whose state includes entries `1...applied` and whose log is empty.
-    func createRaftGroup(_ id: PartitionID, members: Configuration, applied: UInt64) {
-        let base = LogPosition(index: LogIndex(applied), term: applied == 0 ? .zero : Term(1))
-        self.journal.resetLog(id, after: base)
-        self.journal.setVote(term: base.term, candidate: nil, of: id)
-        self.journal.setMembers(members, at: .zero, of: id)
-        self.journal.setAppliedIndex(base.index, of: id)
     }
 }

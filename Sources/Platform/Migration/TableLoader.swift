@@ -6,11 +6,10 @@ import Glibc
 import GlobalReplication
 import PartitionStore
 import Primitives
+import Salvage
 
 /// Fills one table of one region, and its indexes, from the old stores.
 struct TableLoader {
-    private static let indexBatchBytes = 256 << 10
-
     private let table: TableRecord
     private let region: RegionWriter
     private let partitions: [PartitionWriter]
@@ -21,19 +20,14 @@ struct TableLoader {
     private var contenders: [ItemKey: [HybridTimestamp]] = [:]
 
     init(_ table: TableRecord, in region: RegionWriter, _ progress: MigrationProgress) {
-        let descriptor = TableDescriptor(
-            id: table.id,
-            name: table.name,
-            schema: table.schema,
-            isGlobal: table.isGlobal,
-            locals: table.options.locals
-        )
         self.table = table
         self.region = region
         self.progress = progress
-        self.partitions = region.catalog.partitions(of: table.id).map {
-            PartitionWriter($0, descriptor, in: region)
-        }
+        self.partitions = PartitionWriter.makeWriters(
+            for: table,
+            in: region.catalog,
+            on: region.storage
+        )
         self.clocks = NodeClocks(
             HybridClock(mode: .hybrid, region: region.id),
             now: Instant(nanoseconds: readClock(CLOCK_MONOTONIC)),
@@ -77,7 +71,16 @@ struct TableLoader {
             if source != self.region.id {
                 own = try own.filter { try self.isUnseenVersion($0, to: partition) }
             }
-            try partition.mergeVersions(own, from: source, clocks: &self.clocks)
+            let changes = own.map { key, record in
+                RemoteChange(
+                    ordinal: 0,
+                    key: key.bytes,
+                    version: record.version,
+                    image: record.image,
+                    committedAt: .zero
+                )
+            }
+            try partition.mergeChanges(changes, from: source, clocks: &self.clocks)
         }
         self.progress.advance(by: versions.count)
     }
@@ -102,34 +105,16 @@ struct TableLoader {
     }
 
     private func buildIndex(_ index: IndexRecord) throws {
-        let descriptor = TableDescriptor(
-            id: index.id,
-            name: self.table.name,
-            schema: self.table.schema,
-            isGlobal: false,
-            entriesOf: index.definition
+        let targets = PartitionWriter.makeWriters(
+            for: self.table,
+            index: index,
+            in: self.region.catalog,
+            on: self.region.storage
         )
-        let targets = self.region.catalog.partitions(of: index.id).map {
-            PartitionWriter($0, descriptor, in: self.region)
-        }
-        for source in self.partitions {
-            var cursor: ItemKey?
-            repeat {
-                let batch = try source.state.readIndexBackfillChunk(
-                    index.definition,
-                    after: cursor,
-                    bytesMax: Self.indexBatchBytes,
-                    source.store
-                )
-                for target in targets {
-                    let range = target.state.range
-                    let entries = batch.changes.filter { range.contains($0.key) }
-                    if !entries.isEmpty { try target.addIndexEntries(entries, from: source.state) }
-                }
-                self.progress.advance(by: batch.changes.count)
-                cursor = batch.next
-            } while cursor != nil
-        }
-        for target in targets { try target.finalizePartition() }
+        try PartitionWriter.buildIndex(
+            targets,
+            from: self.partitions,
+            progress: self.progress.advance
+        )
     }
 }

@@ -54,6 +54,14 @@ public final class JournalDirectory: SegmentFiles {
         self.spares = []
     }
 
+    /// Syncs every segment and its name, including the segments that are no longer open.
+    public func syncAll() throws(StoreError) {
+        for name in try DataDirectory.listEntries(self.path) where name.hasSuffix(".log") {
+            if let number = UInt64(name.dropLast(4)) { try self.sync(number) }
+        }
+        try DataDirectory.syncDirectory(of: self.filePath(0))
+    }
+
     private func filePath(_ number: UInt64) -> String {
         let digits = String(number)
         let zeros = String(repeating: "0", count: max(0, 6 - digits.count))

@@ -37,7 +37,7 @@ public struct NodeStartCounter: Sendable {
     }
 
     /// Reads the count, ignoring a value without a newline because it may be truncated.
-    private static func readCount(at path: String) -> UInt32? {
+    static func readCount(at path: String) -> UInt32? {
         guard let bytes = try? DataDirectory.readFile(path), bytes.last == 0x0A else { return nil }
         return UInt32(String(decoding: bytes.dropLast(), as: UTF8.self))
     }

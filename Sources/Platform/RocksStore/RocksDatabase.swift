@@ -8,12 +8,14 @@ import PartitionStore
 final class RocksDatabase {
     let options: RocksOptions
     let pointer: OpaquePointer
+    private let claim: OpenDirectoryClaim
     /// The per-value encryption, or nil if values are stored unchanged.
     private(set) var values: StoredValueEncryptor?
     private var compaction: BackgroundRocksCall?
     private(set) var checkpoint: BackgroundRocksCall?
 
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
+        self.claim = try OpenDirectoryClaim(path)
         let options = try RocksOptions(settings, create: create)
         let directory = "\(path)/db"
         try DatabaseCipher.checkEncryptionMatches(directory, keys: settings.keys)

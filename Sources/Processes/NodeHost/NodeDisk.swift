@@ -12,6 +12,7 @@ struct NodeDisk {
     let files: JournalDirectory?
     private var path: String?
     private var startCounter: NodeStartCounter?
+    private var watermark: JournalWatermark?
     /// The binary's formats, where `written` is the newest that the directory may hold.
     private(set) var formats = FormatVersions.own
     /// Whether the item store has no flushed turn yet, and so does not prove that a journal must
@@ -44,7 +45,11 @@ struct NodeDisk {
         self.isBlank = try items.lastFlushedCommit() == 0
         self.path = path
         try self.raiseFormatVersion(to: self.formats.written)
-        if let lastStart { self.startCounter = try NodeStartCounter(path, last: lastStart) }
+        guard let lastStart else { return }
+        let turn = self.storage.journal.turn
+        try JournalWatermark.check(path, recoveredTurn: turn)
+        self.startCounter = try NodeStartCounter(path, last: lastStart)
+        self.watermark = try JournalWatermark(path, turn: turn, isSynced: isSynced)
     }
 
     private init(storage: NodeStorage) {
@@ -67,6 +72,7 @@ struct NodeDisk {
     /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
     mutating func commit(sync: Bool) throws(StoreError) {
         try self.storage.commit(sync: sync)
+        self.watermark?.advance(to: self.storage.journal.turn)
         guard self.isBlank else { return }
         // Without this flush, a node that loses its journal in a crash would restart as if it were
         // new.
@@ -93,9 +99,10 @@ struct NodeDisk {
     func trimMemory() { self.items?.trimMemory() }
 
     mutating func close() {
+        let isSynced = (try? self.files?.syncAll()) != nil
         self.items?.close()
         self.files?.close()
-        // If counting fails, the stop merely looks like a crash.
-        try? self.startCounter?.increment()
+        // If syncing or counting fails, the stop merely looks like a crash.
+        if isSynced { try? self.startCounter?.increment() }
     }
 }

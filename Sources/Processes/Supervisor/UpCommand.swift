@@ -49,7 +49,9 @@ public struct UpCommand {
         let recording = HistoryRecordingFiles(for: self.command)
         try recording?.checkIsEmpty()
         let remote = try RemoteAPISettings(self.command, topology, in: directory)
-        if !start.isFresh, !topology.hasHosts { try reader.migrate(directory, file) }
+        if !start.isFresh, !topology.hasHosts {
+            try self.prepareData(in: directory, for: file, reader)
+        }
         let admission = try StartupPlan(
             topology,
             cluster: name,
@@ -87,6 +89,22 @@ public struct UpCommand {
             options: options,
             remote: remote
         )
+    }
+
+    private var repairs: Bool { self.command.hasOption("--repair") }
+
+    /// Migrates and repairs existing data.
+    private func prepareData(
+        in directory: ClusterDirectory,
+        for topology: Topology,
+        _ reader: OfflineNodeReader
+    ) throws(ClusterError) {
+        try reader.migrate(directory, topology)
+        // Launchers of DynamoDB Local cannot pass an option, so `atoll local` repairs by itself.
+        guard self.repairs || self.command.hasOption("--local") else { return }
+        try reader.repair(directory, !self.repairs)
+        // The state file would make a detached start report the interrupted run again.
+        if self.repairs { try? Files.remove(directory.stateFile) }
     }
 
     /// Rejects a plan in which a region leaves, which a recorded history cannot represent.
@@ -158,31 +176,43 @@ public struct UpCommand {
         if state.isRunning, state.pid != getpid() {
             throw state.alreadyRunningError(beside: beside())
         }
-        if state.phase == .copied, !start.isFresh {
+        if state.phase == .copied, !start.isFresh, !self.repairs {
             throw ClusterError(
                 "\(directory.path) was copied while its cluster ran, so its data may be "
                     + "inconsistent",
                 hint: "Stop the cluster in \(state.directory) and copy again.\n  If nothing was "
                     + "written during the copy, accept it: rm "
                     + "\(TextEscaper.quoteForShell(directory.stateFile))"
+                    + "\n  Or make the copy consistent: \(start.repairLine)"
             )
         }
     }
 
-    /// Warns of writes lost in a machine crash, which nodes cannot detect from their disks.
+    /// Warns if the last run did not stop, and the machine restarted or the files were copied.
     private func warnOfLostWrites(
         in directory: ClusterDirectory,
         topology: Topology,
         start: StartCommand
     ) {
-        guard topology.durability == .process, !start.isFresh, !topology.hasHosts,
-            ClusterState.read(from: directory)?.wasInterruptedByReboot == true
+        guard !start.isFresh, !self.repairs, !topology.hasHosts,
+            let state = ClusterState.read(from: directory),
+            state.phase == .starting || state.phase == .ready
         else { return }
-        self.console.printError(
-            "this cluster was not stopped before the machine went down: writes from the last few "
-                + "seconds may be lost",
-            hint: "\"durability: disk\" in \(topology.path) prevents this but slows writes."
-        )
+        let repair =
+            start.localCommand == nil ? "\n  Make the nodes agree: \(start.repairLine)" : ""
+        if topology.durability == .process, state.wasInterruptedByReboot {
+            self.console.printError(
+                "this cluster was not stopped before the machine went down: writes from the last "
+                    + "few seconds may be lost",
+                hint: "\"durability: disk\" in \(topology.path) prevents this but slows writes."
+                    + repair
+            )
+        } else if let inode = state.inode, inode != Files.inode(directory.path) {
+            self.console.printError(
+                "\(directory.path) is a copy of a cluster that was not stopped",
+                hint: "If the cluster ran during the copy, its nodes may disagree." + repair
+            )
+        }
     }
 
     private func runSupervisor(

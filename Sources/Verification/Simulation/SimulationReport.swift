@@ -185,7 +185,8 @@ public enum Simulator {
         report.clientsBegan = run.clientsBegan
         report.generatedCount = run.clients.generator.count
         report.history = run.clients.history
-        report.isHistoryChecked = options.keepsHistory && run.failures.isEmpty
+        report.isHistoryChecked =
+            options.keepsHistory && run.failures.isEmpty && !scenario.endsWithPowerCut
         if report.isHistoryChecked {
             SimulationHistoryChecks.runChecks(
                 on: &report,

@@ -60,7 +60,7 @@ final class SimulationRun: SimulationObserver {
         let world = SimulatedCluster(
             scenario.plan,
             seed: seeds.world,
-            losesPower: scenario.losesPower
+            losesPower: scenario.losesPower || scenario.endsWithPowerCut
         ) {
             scenario.configureNodeSettings(&$0, options: options)
         }
@@ -160,6 +160,10 @@ final class SimulationRun: SimulationObserver {
         self.runSafetyPhase()
         guard !self.hasFailed, !self.options.endsWithFaults else { return }
         guard !self.scenario.deniesReplication || !self.world.hasLostReplica else { return }
+        if self.scenario.endsWithPowerCut {
+            self.phase = .agreement
+            return PowerCut(ending: self).cutPowerAndCheckRecovery()
+        }
         self.runLivenessPhase()
         guard !self.hasFailed else { return }
         self.runConvergencePhase()
@@ -171,7 +175,7 @@ final class SimulationRun: SimulationObserver {
         self.phase = .safety
         self.clientsBegan = self.world.now
         self.world.scheduleHealthCheck()
-        if self.scenario.losesPower { self.scheduleFlushes() }
+        if self.world.losesPower { self.scheduleFlushes() }
         if let capacity = self.scenario.capacity { self.world.setCapacityScale(capacity) }
         self.clients.globalEndpoint = self.scenario.globalEndpoint.map {
             SimulatedGlobalEndpoint($0, self.clients, seed: self.scenario.seeds.run)

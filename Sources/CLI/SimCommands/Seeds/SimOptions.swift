@@ -50,6 +50,7 @@ public struct SimOptions: Sendable {
         --wild: add up to ten regions, any replica count, large items, targeted faults, reboots
         --splits: split and merge partitions in every seed
         --vectors: write vectors and search them
+        --power-cut: end with a power cut of all nodes, and check the repair
         --throttles: exhaust capacity in every seed
         --backups: back up and restore tables in every seed
         --caches: send requests through DAX caches, and inject faults into them too
@@ -168,6 +169,7 @@ public struct SimOptions: Sendable {
         self.overrides.isTargeted = self.readFlagAndKeepArgument("--targeted", in: command)
         self.overrides.isImmediate = self.readFlagAndKeepArgument("--immediate", in: command)
         self.overrides.hasVectors = self.readFlagAndKeepArgument("--vectors", in: command)
+        self.overrides.endsWithPowerCut = self.readFlagAndKeepArgument("--power-cut", in: command)
         try self.parseStrongFlag(command)
         if let text = self.readOptionAndKeepArgument("--situation", in: command) {
             guard let situation = StressPattern(rawValue: text) else {

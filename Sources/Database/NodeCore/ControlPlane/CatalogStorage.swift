@@ -19,21 +19,17 @@ enum CatalogStorage {
         return catalog
     }
 
-    /// A storage key under a group ID that is never assigned.
-    private static let preservedCatalogKey = PartitionStoreKeys.raftGroupStateKey(
-        PartitionID(.max - 1)
-    )
-
     /// Saves the catalog before a snapshot erases its log and checkpoint.
     ///
     /// Otherwise a restart would go back to an older catalog, recreate replicas that have moved
     /// away, and erase those that have since returned.
     static func saveCatalogCopy(_ context: NodeContext) {
-        context.turn.storage.put(.meta, Self.preservedCatalogKey, context.catalog.encoded)
+        context.turn.storage.put(.meta, PartitionStoreKeys.catalogCopyKey, context.catalog.encoded)
     }
 
     static func restoreCatalogCopy(_ context: inout NodeContext) throws(StoreError) {
-        guard let bytes = try context.turn.store.get(.meta, Self.preservedCatalogKey) else {
+        guard let bytes = try context.turn.store.get(.meta, PartitionStoreKeys.catalogCopyKey)
+        else {
             return
         }
         do throws(DecodingError) {

@@ -16,6 +16,7 @@ struct ReplicaHost {
     var catalogWasReplaced = false
     /// Groups that this turn has erased; until it is committed the store still shows them.
     var erased: [PartitionID] = []
+    var catalogCopies = CatalogCopySchedule()
 
     /// Restores all replicas from the store, or creates the catalog's replica if the store is
     /// empty.

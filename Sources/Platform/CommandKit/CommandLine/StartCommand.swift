@@ -5,8 +5,8 @@ public struct StartCommand: Sendable {
     private var command: ParsedCommand
 
     public static let defaultTopology = "three-regions"
-    /// The options that erase data, which a restart must not repeat.
-    public static let dataResetOptions = ["--fresh", "--fresh-region"]
+    /// The options that erase or rewrite data, which a restart must not repeat.
+    public static let dataResetOptions = ["--fresh", "--fresh-region", "--repair"]
 
     public init(_ command: ParsedCommand) { self.command = command }
 
@@ -24,7 +24,9 @@ public struct StartCommand: Sendable {
     /// The arguments for the background process.
     public var detachedArguments: [String] {
         var other = self
-        other.command.options.removeAll { ["--detach", "--die-with-parent"].contains($0.name) }
+        other.command.options.removeAll {
+            ["--detach", "--die-with-parent", "--repair"].contains($0.name)
+        }
         other.command.options.append(("--detached", ""))
         return other.arguments
     }
@@ -81,6 +83,11 @@ public struct StartCommand: Sendable {
         }
         other.command.options += added
         return (["atoll"] + other.arguments.map(TextEscaper.quoteForShell)).joined(separator: " ")
+    }
+
+    /// This command line with `--repair`.
+    public var repairLine: String {
+        self.commandLine(without: Self.dataResetOptions, adding: [("--repair", "")])
     }
 
     /// This command line with `--fresh`.

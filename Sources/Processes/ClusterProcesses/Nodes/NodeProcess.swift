@@ -187,6 +187,8 @@ public import Topology
         return self.hasCorruptData
             ? "wipe it and rebuild it from the other replicas: atoll fault restart \(self.name) "
                 + "--wipe"
+                + (self.agent == nil
+                    ? "; without them, stop the cluster and start it with --repair" : "")
             : "restart it: atoll fault restart \(self.name)"
     }
 

@@ -146,7 +146,8 @@ import UserText
         return ClusterError(
             "\(region) cannot serve: the data of \(nodes.count) of its \(count) nodes is corrupt "
                 + "or missing" + reasons,
-            hint: fromCopy + fromOthers
+            hint: "Rebuild the cluster from what its disks still hold: "
+                + "\(self.cluster.options.start.repairLine)\n  " + fromCopy + fromOthers
         )
     }
 

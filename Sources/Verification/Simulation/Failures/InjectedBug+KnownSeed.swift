@@ -43,6 +43,8 @@ extension InjectedBug {
         case .factsLeftBehind: 1
         case .movedEntriesLost: 2
         case .newSegmentUnsynced: 4
+        case .lostTailIgnored: 1
+        case .repairIgnoresOtherRegions: 1
         case .votesBeforeLearning: 7
         case .oldCopyDroppedEarly: 1
         case .demotedBeforePromoted: 1

@@ -71,6 +71,7 @@ extension ScenarioGenerator.Overrides {
         if overrides.archives == nil { overrides.archives = needs.archives }
         if needs.caches { overrides.caches = true }
         if needs.isStrong { overrides.isStrong = true }
+        if needs.endsWithPowerCut { overrides.endsWithPowerCut = true }
         if overrides.rate == nil { overrides.rate = needs.rate }
         if overrides.stressPattern == nil { overrides.stressPattern = needs.stressPattern }
         // The backoff must double until it exceeds the check's timeout.
@@ -85,6 +86,7 @@ extension ScenarioGenerator.Overrides {
             .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
             .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
             Self(tables: .full)
+        case .lostTailIgnored, .repairIgnoresOtherRegions: .powerCut
         case .indexRecordedEarly: .forIndexBugs(faults: [.silence, .crash, .stall], rate: 100)
         case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
         case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
@@ -152,6 +154,12 @@ extension ScenarioGenerator.Overrides {
 
     private static var nodeChangesDuringPartition: Self {
         Self(tables: .plain, requests: .single, faults: [.nodes, .partition], rate: 5)
+    }
+
+    private static var powerCut: Self {
+        var overrides = Self(tables: .plain, requests: .single, rate: 20).withoutFaults
+        overrides.endsWithPowerCut = true
+        return overrides
     }
 
     private static var rebootsAndReplicationFaults: Self {

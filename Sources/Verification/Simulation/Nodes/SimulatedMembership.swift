@@ -69,6 +69,12 @@ final class SimulatedMembership {
 
     // MARK: Changes
 
+    /// Continues with the members of a cluster that has stopped.
+    func restoreLayout(of other: SimulatedMembership) {
+        (self.layout, self.addedAt, self.changedAt) = (other.layout, other.addedAt, other.changedAt)
+        self.listed = []
+    }
+
     /// Whether an operator would make the change now, counting the disks in `lostDisks` as gone.
     func isChangeSafe(_ change: NodeMembershipChange, lostDisks: [Int]) -> Bool {
         guard let first = (change.adding + change.removing).first,

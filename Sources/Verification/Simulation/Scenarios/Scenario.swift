@@ -18,6 +18,8 @@ public struct Scenario: Equatable, Sendable {
     public var logRetained: UInt64 = RaftGroupLimits.logRetained
     /// Whether power may be lost with what was not synced.
     public var losesPower = false
+    /// Whether a power cut and a repair replace the liveness and convergence phases.
+    public var endsWithPowerCut = false
     /// A second table that is repeatedly created and deleted.
     public var churn: TableChurnPlan?
     /// Transfers between accounts, in tables of their own.

@@ -36,6 +36,7 @@ extension Scenario {
         if let routes = self.globalEndpoint { top["routes"] = routes.json }
         if let bank = self.bank { top["bank"] = bank.json }
         if self.hasVectors { top["vectors"] = true }
+        if self.endsWithPowerCut { top["powerCut"] = true }
         return top
     }
 
@@ -63,6 +64,7 @@ extension Scenario {
         self.livenessTimeout = json["patience"]?.uint64 ?? self.livenessTimeout
         self.logRetained = json["logRetained"]?.uint64 ?? self.logRetained
         self.losesPower = json["losesPower"]?.bool ?? false
+        self.endsWithPowerCut = json["powerCut"]?.bool ?? false
         self.hasVectors = json["vectors"]?.bool ?? false
         if let churn = json["churn"] { self.churn = try TableChurnPlan(json: churn) }
         if let plan = json["reshaping"] {

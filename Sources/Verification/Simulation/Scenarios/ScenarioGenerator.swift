@@ -36,6 +36,8 @@ public struct ScenarioGenerator: Sendable {
         public var deniesReplication = false
         /// Operators disassociate one or two replicas of an MREC table.
         public var disassociates = false
+        /// Whether the nodes run without syncing, and all lose power at the end.
+        public var endsWithPowerCut = false
         /// Adds every kind of ``RequestOrReplicationFault`` to the other faults.
         public var isTargeted = false
         /// The stress pattern, or nil to draw one for some wild seeds.
@@ -158,6 +160,7 @@ public struct ScenarioGenerator: Sendable {
         Self.addDisassociations(to: &scenario, overrides: given)
         if given.isImmediate { scenario.plan.isImmediate = true }
         scenario.adaptToSleepAndRebootFaults()
+        if given.endsWithPowerCut { scenario.addPowerCut() }
         return scenario
     }
 

@@ -117,6 +117,12 @@ extension SimulatedCluster {
         self.paths[pathIndex].wire?.outbound = []
     }
 
+    /// Makes a disk's writes durable every two seconds, as the kernel's writeback does.
+    func writeBackDisk(of machine: SimulatedMachine) {
+        machine.disk.files.syncAllWrites()
+        self.eventQueue.schedule(.flushDisk, machine.index, at: self.now + .seconds(2))
+    }
+
     /// Replaces the disk of a dead machine by an empty one.
     func loseDisk(_ machine: SimulatedMachine) {
         precondition(!machine.isAlive)

@@ -212,7 +212,7 @@ final class SimulatedCluster {
         case .retryCommit: self.retryCommit(self.machines[number], processEpoch: processEpoch)
         case .chunk: self.receiveArrivedBytes(onPath: number)
         case .dial: self.openConnection(number, processEpoch: processEpoch)
-        case .flushDisk: self.machines[number].disk.files.syncAllWrites()
+        case .flushDisk: self.writeBackDisk(of: self.machines[number])
         case .functionEnds: self.finishFunctionCall(number)
         case .appended:
             if let (event, machine) = self.backupStore.finishAppend(number, machines: self.machines)

@@ -1,56 +1,110 @@
-import Catalog
+public import Catalog
 import DataModel
-import DynamoAPI
-import GlobalReplication
-import Journaling
-import PartitionStore
+public import DynamoAPI
+public import GlobalReplication
+public import Journaling
+public import PartitionStore
 import Placement
-import Primitives
+public import Primitives
 import Raft
 
 /// Builds all replicas of one partition by applying the same commands to each, without consensus.
 ///
 /// The commands go to the item stores only. The result looks like a partition whose log has been
 /// compacted up to its last entry.
-final class PartitionWriter {
+public final class PartitionWriter {
+    /// The size of one page of items or index entries.
+    static let batchBytes = 256 << 10
     /// The tag of the log command that records one conflict.
     private static let conflictCommand: UInt8 = 5
 
     private var replicas: [(state: Partition, storage: NodeStorage)]
     private let members: [ReplicaID]
 
-    var state: Partition { self.replicas[0].state }
-    var store: any Store { self.replicas[0].storage.items }
+    public var state: Partition { self.replicas[0].state }
+    public var store: any Store { self.replicas[0].storage.items }
 
-    init(_ placed: PlacedPartition, _ descriptor: TableDescriptor, in region: RegionWriter) {
-        var state = Partition(
-            id: placed.id,
-            descriptor: descriptor,
-            range: placed.range,
-            region: region.id
-        )
+    private init(_ empty: Partition, members: [ReplicaID], on storage: (NodeID) -> NodeStorage) {
+        var state = empty
         state.becameLeader()
-        self.members = placed.replicas
-        self.replicas = placed.replicas.map { (state, region.storage(of: $0.node)) }
+        self.members = members
+        self.replicas = members.map { (state, storage($0.node)) }
+    }
+
+    /// Returns a writer for each partition of a table, or of one of its global indexes.
+    public static func makeWriters(
+        for table: TableRecord,
+        index: IndexRecord? = nil,
+        in catalog: Catalog,
+        on storage: (NodeID) -> NodeStorage
+    ) -> [PartitionWriter] {
+        var descriptor = TableDescriptor(of: table)
+        if let index {
+            descriptor = TableDescriptor(
+                id: index.id,
+                name: table.name,
+                schema: table.schema,
+                isGlobal: false,
+                entriesOf: index.definition
+            )
+        }
+        return catalog.partitions(of: descriptor.id).map { placed in
+            let empty = Partition(
+                id: placed.id,
+                descriptor: descriptor,
+                range: placed.range,
+                region: catalog.region
+            )
+            return PartitionWriter(empty, members: placed.replicas, on: storage)
+        }
+    }
+
+    /// Fills and finalizes the partitions of a global index from those of its table.
+    public static func buildIndex(
+        _ targets: [PartitionWriter],
+        from sources: [PartitionWriter],
+        progress: (Int) -> Void
+    ) throws(StoreError) {
+        guard let definition = targets.first?.state.descriptor.entriesOf else {
+            preconditionFailure("the targets are partitions of an index")
+        }
+        for source in sources {
+            var cursor: ItemKey?
+            repeat {
+                let batch = try source.state.readIndexBackfillChunk(
+                    definition,
+                    after: cursor,
+                    bytesMax: Self.batchBytes,
+                    source.store
+                )
+                for target in targets {
+                    let range = target.state.range
+                    let entries = batch.changes.filter { range.contains($0.key) }
+                    if !entries.isEmpty { try target.addIndexEntries(entries, from: source.state) }
+                }
+                progress(batch.changes.count)
+                cursor = batch.next
+            } while cursor != nil
+        }
+        for target in targets { try target.finalizePartition() }
+    }
+
+    /// Opens an empty MRSC log whose entries get timestamps after `latest`.
+    func openSharedLog(_ id: UInt64, after latest: UInt64) throws(StoreError) {
+        let commands: [SharedLogCommand] = [
+            .opened(id: id, catalog: 0), .appended(from: 1, [], latest: latest),
+        ]
+        for command in commands {
+            try self.applyToReplicas(self.state.makeSharedLogProposal(command).payload)
+        }
     }
 
     /// Merges versions by last writer wins, keeping their timestamps and recording conflicts.
-    func mergeVersions(
-        _ versions: [LegacyPartition.KeyedItemRecord],
+    public func mergeChanges(
+        _ changes: [RemoteChange],
         from source: RegionID,
         clocks: inout NodeClocks
-    )
-        throws
-    {
-        let changes = versions.map { key, record in
-            RemoteChange(
-                ordinal: 0,
-                key: key.bytes,
-                version: record.version,
-                image: record.image,
-                committedAt: .zero
-            )
-        }
+    ) throws(StoreError) {
         var batch = ChangeBatch(source: source, epoch: 0, extent: .backfill, changes: changes)
         while !batch.changes.isEmpty {
             let store = self.store
@@ -60,13 +114,17 @@ final class PartitionWriter {
                 store: store
             )
             guard case .proposal(let proposal, let counts) = outcome else { throw self.invalidItem }
+            let index = self.state.appliedIndex + 1
+            self.replicas[0].state.didPropose(proposal, at: index)
             try self.applyToReplicas(proposal.payload)
             batch.changes.removeFirst(counts.decided ?? batch.changes.count)
         }
     }
 
     /// Adds entries to a partition of a global index.
-    func addIndexEntries(_ entries: [IndexChange], from source: Partition) throws {
+    private func addIndexEntries(_ entries: [IndexChange], from source: Partition)
+        throws(StoreError)
+    {
         let batch = IndexUpdateBatch(
             source: source.id,
             range: source.range,
@@ -85,7 +143,7 @@ final class PartitionWriter {
     }
 
     /// Records an old conflict, with the winning item if that is still the current version.
-    func recordConflict(_ old: ConflictRecord) throws {
+    public func recordConflict(_ old: ConflictRecord) throws(StoreError) {
         var conflict = old
         let stored = try self.state.readStoredRecord(ItemKey(trusted: old.key), from: self.store)
         if let stored, stored.timestamp == old.winner {
@@ -98,8 +156,11 @@ final class PartitionWriter {
     }
 
     /// Marks the global indexes and other regions as caught up, and creates the Raft group.
-    func finalizePartition(indexes: [IndexRecord] = [], regions: [GlobalTableState.Replica] = [])
-        throws
+    public func finalizePartition(
+        indexes: [IndexRecord] = [],
+        regions: [GlobalTableState.Replica] = []
+    )
+        throws(StoreError)
     {
         if !regions.isEmpty, let proposal = self.state.tombstoneProposal {
             try self.applyToReplicas(proposal.payload)
@@ -137,7 +198,7 @@ final class PartitionWriter {
         .corrupt("an item does not match the key schema of table \(self.state.descriptor.name)")
     }
 
-    private func applyToReplicas(_ command: [UInt8]) throws {
+    private func applyToReplicas(_ command: [UInt8]) throws(StoreError) {
         let index = self.state.appliedIndex + 1
         for slot in self.replicas.indices {
             let storage = self.replicas[slot].storage
