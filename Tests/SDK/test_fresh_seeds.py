@@ -49,6 +49,8 @@ def test_short_runs(record_property):
         "--for 10s --rate 50 --backups",
         "--for 10s --rate 50 --caches",
         "--for 10s --rate 50 --targeted",
+        "--for 5s --rate 50 --power-cut",
+        "--for 5s --rate 50 --power-cut --strong",
     ],
 )
 def test_long_runs(options, record_property):

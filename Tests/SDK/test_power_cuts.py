@@ -1,4 +1,5 @@
 """Journals that lose their ends: nodes refuse to start, and `atoll up --repair` keeps the data."""
+
 import os
 import shutil
 import signal
@@ -51,6 +52,16 @@ def write(cluster: Cluster, region: str, prefix: str) -> set[str]:
     for key in keys:
         cluster.put("orders", region, key)
     return set(keys)
+
+
+def test_encrypted_data_stays_encrypted(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US, security="{at-rest: encrypted}"))
+    cluster.create_table("orders", US)
+    keys = write(cluster, US, "old")
+    kill_everything(cluster)
+    cluster.start("--repair")
+    assert set(cluster.items("orders", US)) == keys
+    assert b"MANIFEST" not in (cluster.data(f"{US}-a") / "db" / "CURRENT").read_bytes()
 
 
 def test_a_repair_recovers_lost_writes_from_another_region(cluster_factory):
@@ -106,11 +117,14 @@ def test_a_repair_after_a_reboot_keeps_transactions_whole(cluster_factory):
 
     def transact(worker: int) -> None:
         while True:
-            items = [{"pk": {"S": f"{worker}-{part}"}, "n": {"N": str(done[worker] + 1)}}
-                     for part in range(6)]
+            items = [
+                {"pk": {"S": f"{worker}-{part}"}, "n": {"N": str(done[worker] + 1)}}
+                for part in range(6)
+            ]
             try:
                 client.transact_write_items(
-                    TransactItems=[{"Put": {"TableName": "orders", "Item": i}} for i in items])
+                    TransactItems=[{"Put": {"TableName": "orders", "Item": i}} for i in items]
+                )
                 done[worker] += 1
             except ClientError:
                 continue
@@ -138,15 +152,19 @@ def test_streams_and_backups_work_after_a_repair(cluster_factory):
     client, streams = cluster.client(US), cluster.client(US, service="dynamodbstreams")
     client.update_table(
         TableName="orders",
-        StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"})
+        StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"},
+    )
     wait_until(lambda: cluster.status("orders", US) == "ACTIVE")
     arn = cluster.describe("orders", US)["LatestStreamArn"]
-    recovery = {"TableName": "orders",
-                "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": True}}
+    recovery = {
+        "TableName": "orders",
+        "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": True},
+    }
     client.update_continuous_backups(**recovery)
     old = write(cluster, US, "old")
     client.restore_table_to_point_in_time(
-        SourceTableName="orders", TargetTableName="before", UseLatestRestorableTime=True)
+        SourceTableName="orders", TargetTableName="before", UseLatestRestorableTime=True
+    )
     wait_until(lambda: cluster.status("before", US) == "ACTIVE")
     kill_everything(cluster)
     cluster.start("--repair")
@@ -154,13 +172,15 @@ def test_streams_and_backups_work_after_a_repair(cluster_factory):
     new, streamed = write(cluster, US, "new"), set()
     for shard in streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]:
         start = streams.get_shard_iterator(
-            StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")
+            StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON"
+        )
         records = streams.get_records(ShardIterator=start["ShardIterator"])["Records"]
         streamed |= {record["dynamodb"]["Keys"]["pk"]["S"] for record in records}
     assert streamed == new
     client.update_continuous_backups(**recovery)
     client.restore_table_to_point_in_time(
-        SourceTableName="orders", TargetTableName="after", UseLatestRestorableTime=True)
+        SourceTableName="orders", TargetTableName="after", UseLatestRestorableTime=True
+    )
     wait_until(lambda: cluster.status("after", US) == "ACTIVE")
     assert set(cluster.items("before", US)) == old
     assert set(cluster.items("after", US)) == old | new
@@ -173,3 +193,16 @@ def test_a_copy_of_a_cluster_that_did_not_stop_gets_a_warning(cluster_factory):
     shutil.copytree(home.rename(cluster.directory / "original"), home)
     cluster.start()
     assert "is a copy of a cluster that was not stopped" in cluster.output()
+
+
+def test_an_unattended_cluster_repairs_itself_only_after_a_reboot(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US), options=["--restart-nodes"])
+    cluster.create_table("orders", US)
+    keys = write(cluster, US, "old")
+    for reboots in (False, True):
+        kill_everything(cluster)
+        if reboots:
+            pretend_reboot(cluster)
+        cluster.start()
+        assert ("Repair complete" in cluster.output()) == reboots
+        assert set(cluster.items("orders", US)) == keys

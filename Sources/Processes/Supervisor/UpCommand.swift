@@ -100,8 +100,8 @@ public struct UpCommand {
         _ reader: OfflineNodeReader
     ) throws(ClusterError) {
         try reader.migrate(directory, topology)
-        // Launchers of DynamoDB Local cannot pass an option, so `atoll local` repairs by itself.
-        guard self.repairs || self.command.hasOption("--local") else { return }
+        // `atoll local` runs unattended with this option, so each of its databases repairs itself.
+        guard self.repairs || self.command.hasOption("--restart-nodes") else { return }
         try reader.repair(directory, !self.repairs)
         // The state file would make a detached start report the interrupted run again.
         if self.repairs { try? Files.remove(directory.stateFile) }
