@@ -279,9 +279,9 @@ def test_what_cannot_be_made_strong(cluster):
 def test_a_table_with_items_stays_as_it_is(cluster):
     name = create(cluster, unique("occupied"))
     cluster.put(name, HOME, "there", n=1)
-    # Refused, or given up when its partitions find the item.
-    status_of(cluster.client(HOME).update_table, TableName=name, MultiRegionConsistency="STRONG",
-              **members("Create", witness=False))
+    code, message = error_of(cluster.client(HOME).update_table, TableName=name,
+                             MultiRegionConsistency="STRONG", **members("Create", witness=False))
+    assert code == "ValidationException" and "contain items" in message
     wait_until(lambda: cluster.status(name, HOME) == "ACTIVE", 60, "the table being at rest")
     assert "MultiRegionConsistency" not in cluster.describe(name, HOME)
     cluster.put(name, HOME, "next", n=2)

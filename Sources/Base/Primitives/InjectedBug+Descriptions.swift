@@ -115,6 +115,11 @@ extension InjectedBug {
             "A partition reports aborted write intents as committed."
         case .decidedYetRefused:
             "A transaction that may have committed is rejected because its table was deleted."
+        case .decisionDeletedWithTable:
+            "DeleteTable erases commit records that other tables still need."
+        case .catalogLeaseIgnored: "A node that is cut off keeps serving a deleted table."
+        case .countsStayLocal: "DescribeTable counts only the partitions on one node."
+        case .strongDespiteItems: "An MRSC conversion ignores the items on other nodes."
         case .insertReplaces: "An INSERT replaces an existing item."
         case .updateCreates: "An UPDATE creates a missing item."
         case .streamMissesRemote: "Replicated changes are missing from the stream."
@@ -289,6 +294,9 @@ extension InjectedBug {
             "serializability: a read skew; transactions that move money meanwhile"
         case .liftedTakenForDone: "receipts; tables that are deleted while transactions are decided"
         case .decidedYetRefused: "receipts; tables that are deleted while transactions are decided"
+        case .decisionDeletedWithTable: "receipts; crashes while a transaction's table is deleted"
+        case .catalogLeaseIgnored: "reads of a reused name; an isolated node"
+        case .countsStayLocal, .strongDespiteItems: "item counts; more nodes than replicas"
         case .insertReplaces: "linearizability; statements on existing items"
         case .updateCreates: "linearizability; statements on items that were deleted"
         case .streamMissesRemote: "streams match the table; two regions"

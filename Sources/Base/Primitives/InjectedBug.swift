@@ -69,6 +69,10 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case endUnheard
     case scanEndsWithTable
     case changeHalfMade
+    case decisionDeletedWithTable
+    case catalogLeaseIgnored
+    case countsStayLocal
+    case strongDespiteItems
 
     // Batches and pages.
     case unprocessedThoughSent

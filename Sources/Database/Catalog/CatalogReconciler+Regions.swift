@@ -36,6 +36,7 @@ extension CatalogReconciler {
         if self.delay > 0 { next.keepPreviousCapacity(of: table, in: self.region) }
         if let kept = self.reapplyingLostDisassociation(of: table, in: next)
             ?? self.undoingProtectedReplicaDelete(of: next)
+            ?? self.reapplyingLostReplicaDeletes(of: table, in: next)
         {
             return .propose(self.makeChangeCommand(from: next, to: kept))
         }
@@ -55,12 +56,40 @@ extension CatalogReconciler {
         )
         switch step {
         case .wait: return .propose(.changeTable(next))
+        // A replica that has served is removed by a later pass, once its transactions have ended.
+        case .leave where merged.status(of: self.region) == .deleting:
+            return .propose(.changeTable(next))
         case .leave: return .propose(self.makeDeleteCommand(for: table))
         case .change(let own):
             let before = next
             next.global = own
             return .propose(self.makeChangeCommand(from: before, to: next))
         }
+    }
+
+    /// Repeats this region's deletions of replicas that a concurrent change has overwritten.
+    ///
+    /// A replica's status shares its timestamp with its replication permission. A region that
+    /// deliberately cancels its deletion also requests a repair, and stays.
+    private func reapplyingLostReplicaDeletes(of table: TableRecord, in merged: TableRecord)
+        -> TableRecord?
+    {
+        guard let before = table.global, let after = merged.global, !table.isStrong,
+            after.status(of: self.region) == .active
+        else { return nil }
+        var next = merged
+        for replica in before.replicas
+        where replica.status == .deleting && replica.region != self.region {
+            let deletedAt = before.lastChangeTimestamp(of: .replica(replica.region))
+            guard deletedAt.region == self.region,
+                after.lastChangeTimestamp(of: .repair) < deletedAt,
+                let current = after[replica.region], current.status == .active,
+                current.joined == replica.joined, !current.isProtected,
+                current.disassociation == nil
+            else { continue }
+            next.global?.setStatus(of: replica.region, to: .deleting)
+        }
+        return next == merged ? nil : next
     }
 
     /// Reactivates a deletion-protected replica that another region deleted before it learned of

@@ -28,6 +28,7 @@ struct NodeContext {
     var outbox = SideEffectQueue()
     /// The local copy of the region's catalog, which may lag behind the leader's.
     var catalog: Catalog
+    var catalogLease = CatalogLease()
     var requests: InFlightRequests
     var admission: AdmissionController
     var timers: NodeTimers

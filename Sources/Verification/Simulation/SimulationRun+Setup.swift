@@ -28,6 +28,7 @@ extension SimulationRun {
         for region in holders { self.enableKinesis(region) }
         self.setUpBankWorkload()
         self.createVectorTable()
+        self.setUpLifecycleWorkload()
         if self.scenario.churn?.keepsReceipts == true {
             for region in regions {
                 self.sendUntilSuccess(TransactionAtomicityMonitor.setup, in: region)

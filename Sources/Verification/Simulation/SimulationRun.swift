@@ -41,6 +41,7 @@ final class SimulationRun: SimulationObserver {
     let churn: TableChurnWorkload?
     let bank: BankWorkload?
     let vectors: VectorSearchWorkload?
+    var lifecycle: TableLifecycleWorkload?
     private let repartitions: RepartitionWorkload?
     private(set) var backups: BackupWorkload?
     private(set) var caches: SimulatedCacheLayer?
@@ -186,6 +187,7 @@ final class SimulationRun: SimulationObserver {
         self.churn?.start()
         self.bank?.start()
         self.vectors?.start()
+        self.lifecycle?.start()
         self.repartitions?.start()
         self.backups?.start()
         self.timeoutProbe?.start()
@@ -326,6 +328,7 @@ final class SimulationRun: SimulationObserver {
         self.churn?.stop()
         self.bank?.stop()
         self.vectors?.stop()
+        self.lifecycle?.stop()
         self.repartitions?.stop()
         self.backups?.stop()
         let core = self.chooseRegionsToHeal()
@@ -413,6 +416,7 @@ final class SimulationRun: SimulationObserver {
         {
             return self.recordFailure(.liveness, "the accounts cannot be read in one transaction")
         }
+        self.verifyLifecycleReceipts()
         self.verifyVectorIndexes()
         self.verifyBackups()
         self.checkEndOfRunQueries()

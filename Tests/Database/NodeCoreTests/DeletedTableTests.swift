@@ -136,8 +136,8 @@ import Testing
         )
     }
 
-    @Test("a transaction whose decision went with its home's table is no success")
-    func decisionLost() throws {
+    @Test("a committed transaction completes although its home table is deleted")
+    func decisionKept() throws {
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, value) = try self.transaction(cluster)
         cluster.filter = { message, _, _ in
@@ -159,12 +159,14 @@ import Testing
         #expect(outcome == nil)
         cluster.filter = nil
         _ = cluster.run(within: .seconds(10)) { outcome != nil }
-        #expect(value() == nil)
-        #expect(outcome?.error == .internalServer)
+        #expect(value() == 1)
+        #expect(outcome?.isSuccess == true)
         #expect(cluster.violations == [])
     }
 
-    @Test("nor is one whose other table went before its part was written") func partLost() throws {
+    @Test("one whose other table is deleted before its part is written fails") func partLost()
+        throws
+    {
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, _) = try self.transaction(cluster)
         cluster.filter = { message, _, _ in

@@ -98,6 +98,19 @@ import Testing
         #expect(cluster.run(within: .seconds(10)) { Self.members(cluster) == [[0], [1]] } != nil)
     }
 
+    @Test("a concurrent change of permission does not undo its deletion", arguments: [false, true])
+    func deleted(isRegained: Bool) {
+        let cluster = Self.sharing(1, regions: 2)
+        Self.deny(isRegained ? .all : .named([]), cluster)
+        cluster.run(for: .seconds(1))
+        cluster.cut(0..<3, from: 3..<6)
+        cluster.insist(Requests.removeReplica("music", 1), of: 0)
+        Self.deny(isRegained ? .named([]) : .all, cluster)
+        cluster.run(for: .seconds(1))
+        cluster.healAll()
+        #expect(cluster.run(within: .seconds(5)) { Self.members(cluster) == [[0], []] } != nil)
+    }
+
     @Test("regions that are all denied all keep their tables") func everywhere() {
         let cluster = Self.sharing(1)
         for region in 0..<3 { Self.deny(.all, cluster, in: region) }

@@ -1,4 +1,4 @@
-import DynamoAPI
+public import DynamoAPI
 import Placement
 import Primitives
 
@@ -50,9 +50,7 @@ extension ControlPlane {
             throw .unsupportedWithMRSC("Local secondary indexes are not supported")
         }
         guard table.options.timeToLive == nil else { throw .strongTimeToLive }
-        guard !hasItems else {
-            throw .unsupportedWithMRSC("Tables that contain items are not supported")
-        }
+        guard !hasItems else { throw .strongTableHasItems }
         try self.checkWriteAutoScaling(table)
         guard self.catalog.raftGroups(of: table.id).allSatisfy({ $0.generation == 0 }) else {
             throw .unsupportedWithMRSC(
@@ -100,6 +98,9 @@ extension ControlPlane {
 }
 
 extension ServiceError {
+    public static let strongTableHasItems = ServiceError.unsupportedWithMRSC(
+        "Tables that contain items are not supported"
+    )
     static let strongTimeToLive = ServiceError.unsupportedWithMRSC("Time To Live is not supported")
     static let strongReplicaAlone = ServiceError.unsupportedWithMRSC(
         "Deletion of only one table replica is not supported"

@@ -61,7 +61,7 @@ public struct RegionNodeList: Equatable, Sendable {
     func isOnRing(_ node: NodeID) -> Bool { self.ring.members.contains { $0.node == node } }
 
     /// The number of replicas per partition once all joining nodes have joined.
-    var desiredReplicaCount: Int {
+    public var desiredReplicaCount: Int {
         min(
             self.replicationFactor,
             self.entries.count { [.joining, .filling, .settled].contains($0.phase) }

@@ -17,6 +17,8 @@ public struct IndexDescription: Equatable, Sendable {
     public var isBackfilling: Bool?
     public var itemCount: UInt64 = 0
     public var sizeBytes: UInt64 = 0
+    /// Whether the count and size cover every partition; otherwise responses omit them.
+    public var isSizeKnown = true
     public var throughput: ProvisionedThroughput = .none
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?

@@ -78,6 +78,8 @@ public struct TableDescription: Equatable, Sendable {
     /// The item count, which is approximate as in DynamoDB.
     public var itemCount: UInt64 = 0
     public var sizeBytes: UInt64 = 0
+    /// Whether the count and size cover every partition; otherwise responses omit them.
+    public var isSizeKnown = true
     public var billingMode: BillingMode = .provisioned
     /// The time of the last switch to on-demand mode.
     public var payPerRequestSince: WallTime?

@@ -39,8 +39,10 @@ extension JSONWriter {
                 self.writeWarmThroughput(warm, isSet: index.status != .creating && !index.isWarming)
             }
         }
-        self.writeMember("IndexSizeBytes", index.sizeBytes)
-        self.writeMember("ItemCount", index.itemCount)
+        if index.isSizeKnown {
+            self.writeMember("IndexSizeBytes", index.sizeBytes)
+            self.writeMember("ItemCount", index.itemCount)
+        }
         self.writeMember("IndexArn", "\(arn)/index/\(index.definition.name)")
         self.endObject()
     }

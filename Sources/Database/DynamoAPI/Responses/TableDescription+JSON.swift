@@ -29,8 +29,10 @@ extension JSONWriter {
                 number: TimestampFormat.formatEpochSeconds(table.createdAt)
             )
         }
-        self.writeMember("ItemCount", table.itemCount)
-        self.writeMember("TableSizeBytes", table.sizeBytes)
+        if table.isSizeKnown {
+            self.writeMember("ItemCount", table.itemCount)
+            self.writeMember("TableSizeBytes", table.sizeBytes)
+        }
         self.writeMember("TableArn", arn)
         self.writeMember("TableId", table.id.text)
         self.writeThroughput(table)

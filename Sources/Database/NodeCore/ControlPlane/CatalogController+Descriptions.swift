@@ -9,7 +9,7 @@ import RaftGroups
 
 /// Builds the description that DescribeTable returns.
 extension CatalogController {
-    /// The table as `DescribeTable` shows it, with the items that this node holds of it.
+    /// Returns the table as `DescribeTable` shows it, with the last known size of each partition.
     func description(of table: TableRecord, _ context: NodeContext) -> TableDescription {
         var description = self.makeControlPlane(context).description(of: table)
         if table.options.encryption != nil {
@@ -20,27 +20,28 @@ extension CatalogController {
         if table.openingStream != nil, description.status == .active {
             description.status = .updating
         }
-        for partition in context.catalog.partitions(of: table.id) {
-            guard let local = context.groups[partition: partition.id]?.partition else { continue }
-            description.itemCount += local.itemCount
-            description.sizeBytes += local.sizeBytes
-            for (position, counts) in local.localCounts.enumerated() {
-                description.locals[position].itemCount += counts.items
-                description.locals[position].sizeBytes += counts.bytes
+        // The partitions of a new table or index may not exist yet.
+        func size(of id: TableID, at position: Int = 0, isNew: Bool = false) -> (
+            UInt64, UInt64, isKnown: Bool
+        ) {
+            let partitions = context.catalog.partitions(of: id)
+            let sizes = partitions.compactMap {
+                self.contents(of: $0.id, in: table.id, context)?.sizes.dropFirst(position).first
             }
+            let isKnown = sizes.count == partitions.count || isNew || table.status == .creating
+            return (sizes.map(\.items).reduce(0, &+), sizes.map(\.bytes).reduce(0, &+), isKnown)
+        }
+        (description.itemCount, description.sizeBytes, description.isSizeKnown) = size(of: table.id)
+        for position in description.locals.indices {
+            description.locals[position].setSize(size(of: table.id, at: position + 1))
         }
         for index in table.options.globals {
             let list: WritableKeyPath<TableDescription, [IndexDescription]> =
                 index.isVector ? \.vectors : \.globals
             let offset = description[keyPath: list].firstIndex { $0.definition.name == index.name }
             guard let offset else { continue }
-            for partition in context.catalog.partitions(of: index.id) {
-                guard let local = context.groups[partition: partition.id]?.partition else {
-                    continue
-                }
-                description[keyPath: list][offset].itemCount += local.itemCount
-                description[keyPath: list][offset].sizeBytes += local.sizeBytes
-            }
+            let known = size(of: index.id, isNew: index.status == .creating)
+            description[keyPath: list][offset].setSize(known)
         }
         return description
     }
@@ -83,5 +84,11 @@ extension CatalogController {
         }
         guard !shares.isEmpty else { return nil }
         return min(99, Int((shares.reduce(0, +) + 5_000) / 10_000))
+    }
+}
+
+extension IndexDescription {
+    fileprivate mutating func setSize(_ size: (UInt64, UInt64, isKnown: Bool)) {
+        (self.itemCount, self.sizeBytes, self.isSizeKnown) = size
     }
 }

@@ -75,6 +75,8 @@ extension CatalogController {
                 self.cacheSyncRequest(notice, of: record.name, from: from, &context)
             }
             if let table = context.catalog.table(named: record.name, globalID: global.id) {
+                // A deleted regional table must not regain replicas. The sender retries.
+                guard table.status != .deleting || table.isGlobal else { return }
                 self.mergeRemoteTable(record, global, from: from, into: table, &context)
             } else {
                 self.handleUnknownTable(record, global, from: from, &context)

@@ -42,6 +42,11 @@ extension CatalogController {
         free: [RegionID] = [],
         _ context: inout NodeContext
     ) -> RequestRoutingAction {
+        if free.isEmpty,
+            self.startCounting(for: operation, origin, retryUntil: retryUntil, &context)
+        {
+            return .wait
+        }
         var hasItems = false
         if case .update(let request) = operation, request.isStrong,
             let table = context.catalog.table(named: request.table)
@@ -49,6 +54,11 @@ extension CatalogController {
             hasItems = self.description(of: table, context).itemCount > 0
         }
         do throws(ServiceError) {
+            if case .update(let request) = operation, request.isDeletionProtected == true,
+                let table = context.catalog.table(named: request.table)
+            {
+                try self.checkCanProtect(table, context)
+            }
             let admitted = try self.makeKMSKeyService(context).resolvingKeys(in: operation)
             switch try self.makeControlPlane(context).planOperation(
                 admitted,
@@ -62,9 +72,7 @@ extension CatalogController {
                 try context.features.checkCompatibility(of: command)
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: table)
                 caller.response = reply
-                guard context.requests.changes.startOrEnqueue(caller) else { return .wait }
-                return context.proposeToCatalog(command, .client(caller))
-                    ? .wait : .abortChange(caller)
+                return self.proposeChange(command, for: caller, &context)
             case .checkNameIsFree(let region):
                 guard case .update(let request) = operation else {
                     preconditionFailure("only an UpdateTable adds replicas")
@@ -89,6 +97,25 @@ extension CatalogController {
             }
             return .fail(error)
         }
+    }
+
+    /// Proposes a client's command, unless another change of the table is in flight.
+    ///
+    /// DeleteTable only marks its table, which is removed after ``confirmRemoval(of:_:)``.
+    private func proposeChange(
+        _ command: CatalogCommand,
+        for request: CatalogRequest,
+        _ context: inout NodeContext
+    ) -> RequestRoutingAction {
+        var (command, request) = (command, request)
+        if case .delete = request.operation, case .deleteTable(let id, _, _) = command,
+            var table = context.catalog.table(id), !context.settings.deletesInOneStep
+        {
+            table.status = .deleting
+            (command, request.awaitsRemoval) = (.changeTable(table), true)
+        }
+        guard context.requests.changes.startOrEnqueue(request) else { return .wait }
+        return context.proposeToCatalog(command, .client(request)) ? .wait : .abortChange(request)
     }
 
     /// Makes the first partition of each dissolving MRSC table propose a survivor to its shared
@@ -149,6 +176,13 @@ extension CatalogController {
     ) -> RequestRoutingAction {
         guard let table = context.catalog.table(id) else {
             return request.response.map { .succeed($0) } ?? .wait
+        }
+        self.recordNewPartitions(of: table, context.catalog)
+        if case .update(let update) = request.operation, update.isStrong,
+            context.settings.bug != .strongDespiteItems
+        {
+            self.startConfirmingConversion(request, of: table, now: context.turn.now)
+            return .wait
         }
         return self.respondToTableChange(of: request, changing: table, &context)
     }

@@ -19,8 +19,13 @@ struct CatalogController {
     var dissolves = MRSCTeardownController()
     var keys = KMSKeyMonitor()
     var eagerSync = GlobalTableSyncCache()
-    /// Table changes whose response waits for their completion, in immediate mode.
+    /// Table operations that wait for other nodes or for the completion of a change.
     var tableWaits: [WaitingTableRequest] = []
+    /// The polls of waiting requests and of tables that are being deleted.
+    var polls = SlotMap<TablePoll>()
+    var removalPolls: [TableID: UInt64] = [:]
+    /// The last reported contents of the partitions of each table.
+    var remoteContents: [TableID: (at: Instant, partitions: [PartitionID: PartitionContents])] = [:]
 
     init(_ settings: NodeSettings) {
         self.reconciler = CatalogReconciler(
@@ -45,22 +50,27 @@ struct CatalogController {
         self.reconciler.trackedTables.union(context.turn.inboundLag.entries.map(\.table))
             .union(context.turn.indexLag.entries.map(\.id))
             .union(context.requests.transactions.tables.map(\.id))
+            .union(self.removalPolls.keys).union(self.remoteContents.keys)
     }
 
     /// Removes the in-memory state of a deleted table or index.
     mutating func removeTableState(_ id: TableID, _ context: inout NodeContext) {
         self.reconciler.removeTableState(of: id)
+        self.cancelRemovalPoll(of: id)
+        self.remoteContents[id] = nil
         context.turn.inboundLag.removeTable(id)
         context.turn.indexLag.removeIndex(id)
         context.requests.transactions.removeTable(id)
     }
 
-    func executeReconcileActions(
+    mutating func executeReconcileActions(
         _ steps: [CatalogReconciler.ReconcileAction],
         _ context: inout NodeContext
     ) {
         for step in steps {
             switch step {
+            case .propose(.deleteTable(let id, _, _)) where !self.confirmRemoval(of: id, &context):
+                continue
             case .propose(let command): context.proposeToCatalog(command, .internalChange)
             case .sendRecord(let region, let table):
                 let node = context.turn.peers.randomConnectedNode(in: region, &context.turn.random)

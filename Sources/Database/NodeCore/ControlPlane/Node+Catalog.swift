@@ -157,6 +157,8 @@ extension Node {
 
     /// Reports local progress and, on the catalog leader, takes one step toward the desired state.
     mutating func reconcileCatalog() {
+        self.context.updateCatalogLease()
+        if self.context.catalogLease.leadsSince == nil { self.tables.cancelRemovalPolls() }
         self.tables.checkKMSKeys(&self.context)
         for report in PartitionProgressReporter.tableProgressReports(self.context)
             + PartitionProgressReporter.indexReadyReports(self.context)

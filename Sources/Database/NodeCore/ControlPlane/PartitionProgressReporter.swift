@@ -58,7 +58,7 @@ enum PartitionProgressReporter {
     /// Returns whether a partition assigned to this node cannot elect a leader, by local knowledge.
     ///
     /// Either the local replica is missing, or the group has lost a majority of its members.
-    private static func cannotElectLeader(_ partition: PlacedPartition, _ context: NodeContext)
+    static func cannotElectLeader(_ partition: PlacedPartition, _ context: NodeContext)
         -> Bool
     {
         guard context.localReplicaID(of: partition.id) != nil else { return false }

@@ -38,7 +38,7 @@ struct MembershipController {
     }
 
     func handleJoinRequest(from node: NodeID, boot: UInt64, _ context: inout NodeContext) {
-
+        context.catalogLease.recordJoinRequest(from: node, now: context.turn.now)
         guard context.leadsCatalog(now: context.turn.now) else { return }
         // A registered process retries until it gets a response, and every leader returns the same
         // incarnation. A later process has lost another disk and gets a new one.
@@ -57,6 +57,7 @@ struct MembershipController {
     {
         let now = context.turn.now
         context.turn.peers.liveness.recordHeartbeatResponse(from: sender, sentAt: sentAt, now: now)
+        context.renewCatalogLease(acknowledgedBy: sender, sentAt: sentAt)
         // With a slow round trip, the lease could lapse between an idle node's heartbeats.
         if now.since(sentAt) > FailoverTiming.heartbeat { context.timers.recordActivity(now: now) }
     }

@@ -10,6 +10,10 @@ struct WaitingTableRequest {
         case queued(ServiceError)
         /// The change is committed and in progress. This is the table as it was then.
         case committed(TableDescription)
+        /// Other nodes are counting the table's items, before the request is evaluated.
+        case counting(poll: UInt64)
+        /// An MRSC conversion is committed, and the partitions have yet to confirm it.
+        case converting(poll: UInt64)
     }
 
     var request: CatalogRequest
@@ -30,7 +34,7 @@ extension CatalogController {
         _ context: inout NodeContext
     ) -> RequestRoutingAction {
         let description = self.description(of: table, context)
-        guard context.settings.isImmediate,
+        guard context.settings.isImmediate || request.awaitsRemoval,
             !self.isOperationComplete(request.operation, on: table, context)
         else {
             return .succeed(request.response ?? .tableChanged(description))
@@ -40,7 +44,9 @@ extension CatalogController {
                 request: request,
                 table: table.id,
                 stage: .committed(description),
-                deadline: context.turn.now + NodeLimits.tableChangeTimeout
+                deadline: context.turn.now
+                    + (context.settings.isImmediate
+                        ? NodeLimits.tableChangeTimeout : Self.removalTimeout)
             )
         )
         return .wait
@@ -80,22 +86,36 @@ extension CatalogController {
         return true
     }
 
-    /// Returns the next step of a held table change, which is `wait` until the table is ready.
+    /// Returns the next step of a held request, or nil while it must keep waiting.
     mutating func nextAction(forWaiting wait: WaitingTableRequest, _ context: inout NodeContext)
-        -> RequestRoutingAction
+        -> RequestRoutingAction?
     {
         let (request, table) = (wait.request, context.catalog.table(wait.table))
         let isOverdue = wait.deadline <= context.turn.now
         switch wait.stage {
+        case .counting(let poll): return self.finishCounting(wait, poll: poll, &context)
+        case .converting(let poll):
+            let action = self.confirmConversion(wait, poll: poll, &context)
+            if action != nil { self.polls.remove(poll) }
+            return action
         case .queued(let error) where isOverdue: return .fail(error)
         case .queued:
-            if let table, !self.isTableStable(table) { return .wait }
+            if let table, !self.isTableStable(table) { return nil }
             return .reroute(.table(request.operation))
         case .committed(var description):
             if let table {
+                if request.awaitsRemoval, context.leadsCatalog(now: context.turn.now),
+                    context.groups[.catalog]?.waiterCount == 0
+                {
+                    let steps = self.reconciler.nextReconcileActions(
+                        for: table,
+                        in: context.catalog
+                    )
+                    self.executeReconcileActions(steps, &context)
+                }
                 guard isOverdue || self.isOperationComplete(request.operation, on: table, context)
                 else {
-                    return .wait
+                    return nil
                 }
                 description = self.description(of: table, context)
             } else {

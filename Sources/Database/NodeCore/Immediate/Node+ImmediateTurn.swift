@@ -53,8 +53,10 @@ extension Node {
         let waits = self.tables.tableWaits
         self.tables.tableWaits = []
         for wait in waits {
-            let action = self.tables.nextAction(forWaiting: wait, &self.context)
-            if case .wait = action { self.tables.tableWaits.append(wait) }
+            guard let action = self.tables.nextAction(forWaiting: wait, &self.context) else {
+                self.tables.tableWaits.append(wait)
+                continue
+            }
             self.performRouteAction(action, for: wait.request)
         }
     }

@@ -113,7 +113,7 @@ struct InFlightRequests {
             switch self.calls.remove(id)?.kind {
             case .operation(let origin, _, _), .fence(let origin, _, _): origins.append(origin)
             case .checkName(let caller, _, _): origins.append(caller.origin)
-            case .part, .feed, .confirmReplica, .history, nil: break
+            case .part, .feed, .confirmReplica, .history, .tablePoll, .catalogLease, nil: break
             }
         }
         for id in self.coordinators.ids(where: { _ in true }) {
@@ -152,6 +152,10 @@ struct PeerCall {
         indirect case feed(FeedBatchPartID)
         /// One query of a stale read's lookup.
         case history(UInt64, part: Int)
+        /// One query of a ``TablePoll``.
+        case tablePoll(UInt64)
+        /// A query of the catalog's version, which starts a new ``CatalogLease``.
+        case catalogLease(sentAt: Instant)
     }
 
     var kind: Kind

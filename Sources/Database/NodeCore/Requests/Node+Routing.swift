@@ -107,6 +107,11 @@ extension Node {
     )
         throws(ServiceError) -> RequestRoutingAction
     {
+        if !self.context.holdsCatalogLease,
+            self.context.needsCatalogLease(for: operation, from: origin)
+        {
+            return .park
+        }
         try self.tables.checkTableAccess(for: operation, self.context)
         if self.staleReads.isActive {
             self.staleReads.prepareStaleRead(of: operation, origin, &self.context)
@@ -200,6 +205,10 @@ extension Node {
             ) {
                 self.resumeStaleReadLookup(id)
             }
+        } else if case .tablePoll(let id) = call.kind {
+            self.tables.polls.update(id) { $0.record(reply, from: call.node) }
+        } else if case .catalogLease(let sentAt) = call.kind {
+            self.context.catalogLease.record(reply, sentAt: sentAt)
         } else if case .operation(let origin, let operation, let retryUntil) = call.kind {
             let action = RequestForwarder.actionForForwardedResponse(
                 reply,
@@ -257,6 +266,8 @@ extension Node {
                 for: caller
             )
         case .confirmReplica: break
+        case .tablePoll(let id): self.tables.polls.update(id) { $0.record(nil, from: call.node) }
+        case .catalogLease(let sentAt): self.context.catalogLease.record(nil, sentAt: sentAt)
         case .history(let id, let part):
             if self.staleReads.handleHistoryResponse(
                 nil,
@@ -330,6 +341,10 @@ extension Node {
     /// Handles an operation that a statement on another node issued.
     mutating func handleStatementRequest(_ request: [UInt8], from node: NodeID, call: UInt64) {
         let origin = OperationOrigin.peerStatement(node, call: call)
+        if request.first == TableStatusQuery.tag {
+            let outcome = TableStatusQuery.respond(to: request, &self.context)
+            return self.respond(to: origin, with: outcome)
+        }
         if request.first == ItemHistoryQuery.tag {
             return self.respond(
                 to: origin,

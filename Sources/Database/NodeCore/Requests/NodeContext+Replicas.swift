@@ -24,7 +24,9 @@ extension NodeContext {
         guard let group = self.groups[partition: partition], !group.isInstalling,
             !group.isSealed, !group.isTableDeleted, group.ownsKeys
         else { return nil }
-        if isConsistent || self.settings.readsFromLeader || self.settings.isImmediate {
+        if isConsistent || self.settings.readsFromLeader || self.settings.isImmediate
+            || !self.holdsCatalogLease
+        {
             return self.leaseholder(of: partition)
         }
         return group.canServeReads && self.isIndexBackfilled(on: group) ? group : nil

@@ -135,6 +135,12 @@ struct PartitionRequestExecutor {
             // This copy of the catalog may be behind.
             return .notLeader
         }
+        // The home table's removal relies on this node's report that no intent awaits it.
+        if case .prepare(let work) = work, work.home != group.id,
+            context.catalog.map.table(of: work.home).map(context.catalog.isTableServing) == false
+        {
+            return .notLeader
+        }
         let reply = context.admission.admitTransactionStep(
             work,
             group,

@@ -36,6 +36,8 @@ struct CatalogRequest {
     var regionsWithFreeName: [RegionID] = []
     /// The response to send, or nil to send the table's description.
     var response: OperationResponse?
+    /// Whether the response to a DeleteTable waits until the table is gone.
+    var awaitsRemoval = false
 
     init(_ operation: TableOperation, _ origin: OperationOrigin, retryUntil: Instant, table: String)
     {

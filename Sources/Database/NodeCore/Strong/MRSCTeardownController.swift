@@ -96,6 +96,7 @@ extension ServiceError {
     static let noSurvivor = ServiceError(
         .internalServer,
         "Internal server error: the MRSC table's regions have not agreed that this one keeps it; "
-            + "it has no quorum, or a region with an earlier request is down"
+            + "it has no quorum, or a region with an earlier request is down. The request may "
+            + "still take effect; restore the regions that `atoll status` shows as down"
     )
 }

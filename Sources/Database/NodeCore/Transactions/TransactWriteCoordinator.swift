@@ -156,7 +156,9 @@ struct TransactWriteCoordinator {
             let timedOut = self.phase == .preparing && self.hasTimedOut(part: index, now: now)
             // Intents must be committed or rolled back even in a table that is being deleted.
             let isWanted =
-                self.phase != .preparing || catalog.isTableServing(self.parts[index].table)
+                self.phase != .preparing
+                || catalog.isTableServing(self.parts[index].table)
+                    && catalog.isTableServing(self.parts[0].table)
             guard !timedOut, isWanted,
                 let partition = catalog.map.partition(self.parts[index].partition)
             else {

@@ -95,6 +95,8 @@ extension ScenarioGenerator.Overrides {
         case .replicaUnasked: Self(.delayedMessages, rate: 1)
         case .endUnheard: Self(.lateCatalog, rate: 1)
         case .liftedTakenForDone, .decidedYetRefused: Self(.lostTable, rate: 1)
+        case .decisionDeletedWithTable, .catalogLeaseIgnored, .countsStayLocal, .strongDespiteItems:
+            Self(.tableLifecycle, rate: 1)
         case .logCutUnderSnapshot: Self(.rebuild)
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)

@@ -238,6 +238,7 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
             { $0.bank = nil },
             { $0.bank?.tellers = 2 },
             { $0.hasVectors = false },
+            { $0.hasTableLifecycle = false },
             { $0.workload.table.hasSortKey = $0.workload.table.hasLocalIndexes },
             { $0.losesPower = $0.faults.contains { $0.fault.kind == .power } },
         ])

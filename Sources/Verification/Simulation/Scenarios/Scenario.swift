@@ -26,6 +26,8 @@ public struct Scenario: Equatable, Sendable {
     public var bank: BankWorkloadPlan?
     /// Whether clients write and search vectors, in a table of their own.
     public var hasVectors = false
+    /// Whether ``TableLifecycleWorkload`` runs.
+    public var hasTableLifecycle = false
     /// Operators split and merge partitions.
     public var repartitions: RepartitionWorkloadPlan?
     /// The fraction of DynamoDB's capacity that tables have while faults are injected.

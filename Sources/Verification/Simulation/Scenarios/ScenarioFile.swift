@@ -37,6 +37,7 @@ extension Scenario {
         if let bank = self.bank { top["bank"] = bank.json }
         if self.hasVectors { top["vectors"] = true }
         if self.endsWithPowerCut { top["powerCut"] = true }
+        if self.hasTableLifecycle { top["tableLifecycle"] = true }
         return top
     }
 
@@ -66,6 +67,7 @@ extension Scenario {
         self.losesPower = json["losesPower"]?.bool ?? false
         self.endsWithPowerCut = json["powerCut"]?.bool ?? false
         self.hasVectors = json["vectors"]?.bool ?? false
+        self.hasTableLifecycle = json["tableLifecycle"]?.bool ?? false
         if let churn = json["churn"] { self.churn = try TableChurnPlan(json: churn) }
         if let plan = json["reshaping"] {
             self.repartitions = try RepartitionWorkloadPlan(json: plan)

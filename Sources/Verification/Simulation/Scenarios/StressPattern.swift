@@ -23,9 +23,13 @@ public enum StressPattern: String, CaseIterable, Sendable {
     case filters
     /// A Kinesis destination rejects some changes and large batches, and the stream has a policy.
     case kinesis
+    /// Tables are counted, deleted and recreated while nodes crash or are isolated.
+    case tableLifecycle = "table-lifecycle"
 
     /// The patterns that wild seeds draw; adding one would change every such seed.
-    static let drawn = Self.allCases.filter { $0 != .filters && $0 != .kinesis }
+    static let drawn = Self.allCases.filter {
+        $0 != .filters && $0 != .kinesis && $0 != .tableLifecycle
+    }
 
     /// Whether the pattern needs a second region.
     var isGlobal: Bool { self == .delayedMessages || self == .backlog || self == .leaderless }
@@ -50,7 +54,12 @@ extension ScenarioGenerator {
 
     /// Regions of three nodes: a majority is lost with two, and each has a copy of everything.
     mutating func generateCluster(for pattern: StressPattern) -> ClusterPlan {
-        self.generateCluster(
+        if pattern == .tableLifecycle {
+            // Item counts need more nodes than replicas, and MRSC conversions need three regions.
+            let (regions, nodes) = self.randomElement(of: [(1, 3), (1, 6), (3, 4)])
+            return self.generateCluster(regions: regions, nodes: nodes)
+        }
+        return self.generateCluster(
             regions: self.randomElement(of: pattern.isGlobal ? [2, 2, 3] : [1, 1, 2]),
             nodes: 3
         )
@@ -65,6 +74,7 @@ extension ScenarioGenerator {
         case .rebuild: self.biasTowardRebuilds(&scenario, overrides: given)
         case .lateCatalog, .delayedMessages, .lostTable:
             self.biasTowardTableRecreation(&scenario, pattern: pattern)
+        case .tableLifecycle: self.biasTowardMissedDeletions(&scenario)
         case .backlog:
             scenario.plan.partitionsPerTable = 16
             scenario.logRetained = 20 + self.random.next(below: 400)
@@ -160,6 +170,21 @@ extension ScenarioGenerator {
                 return pattern == .lateCatalog
                     ? .cut(from: from, to: to) : .stall(from: from, to: to)
             }
+        }
+    }
+
+    private mutating func biasTowardMissedDeletions(_ scenario: inout Scenario) {
+        scenario.hasTableLifecycle = true
+        scenario.plan.partitionsPerTable = 4
+        self.increaseZoneLatency(&scenario.plan)
+        let isolates = self.random.randomBool(1, outOf: 2)
+        let shortest = Nanoseconds.seconds(isolates ? 4 : 1)
+        self.addRecurringFaults(to: &scenario, shortest: shortest, longest: 2 * shortest) {
+            swarm,
+            plan in
+            let node = swarm.randomElement(of: Array(plan.nodes(in: 0)))
+            return isolates
+                ? .isolate(node: node, inbound: true, outbound: true) : .crash(node: node)
         }
     }
 

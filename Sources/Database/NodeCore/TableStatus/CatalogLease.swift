@@ -1,0 +1,120 @@
+import Catalog
+import DynamoAPI
+import Primitives
+import Raft
+import RaftGroups
+
+/// Limits how long a node resolves table names without contact with the catalog's leader.
+///
+/// The leader removes a table only after each node has learned of the deletion or has lost its
+/// lease. A node with a lease therefore never confuses a deleted table with a new one of the same
+/// name. The leader's heartbeat responses extend a lease. Once it has expired, the node must query
+/// the leader's version and catch up with it.
+struct CatalogLease {
+    /// The length of a lease, which outlasts the election of a new leader.
+    static let duration: Nanoseconds = .seconds(2)
+    /// The time after which a silent node has no lease, even one from a deposed leader.
+    static let revocationTime = Self.duration + .seconds(1)
+
+    fileprivate var expiresAt = Instant.zero
+    /// The version that the local catalog must reach for the lease to be valid.
+    fileprivate var requiredVersion: UInt64 = 0
+    fileprivate var isQuerying = false
+    /// Whether no lease is needed, because most voters are dead and the catalog cannot change.
+    fileprivate var isWaived = false
+    fileprivate var quorumDeadSince: Instant?
+    /// The time of the last join request of each node that has lost its disk.
+    private(set) var joinRequests: [NodeID: Instant] = [:]
+    /// The time since which this node has led the catalog.
+    fileprivate(set) var leadsSince: Instant?
+
+    mutating func require(version: UInt64) {
+        self.requiredVersion = max(self.requiredVersion, version)
+    }
+
+    mutating func recordJoinRequest(from node: NodeID, now: Instant) {
+        self.joinRequests[node] = now
+    }
+
+    /// Handles the response to a query of the leader's version, which is nil if the call failed.
+    mutating func record(_ response: ForwardedResponse?, sentAt: Instant) {
+        self.isQuerying = false
+        guard let response else { return }
+        // A leader of an earlier release returns an error, and its followers must keep serving.
+        if case .http(_, _, let body) = response {
+            guard let version = (try? TableStatusReport(decoding: body))?.leaderVersion else {
+                return
+            }
+            self.require(version: version)
+        }
+        self.extend(from: sentAt)
+    }
+
+    fileprivate mutating func extend(from start: Instant) {
+        self.expiresAt = max(self.expiresAt, start + Self.duration)
+    }
+}
+
+extension NodeContext {
+    /// Whether no table that serves in the local catalog can have been removed.
+    @inline(__always) var holdsCatalogLease: Bool {
+        self.turn.now < self.catalogLease.expiresAt
+            && self.catalog.version >= self.catalogLease.requiredVersion
+            || self.catalogLease.isWaived || self.settings.bug == .catalogLeaseIgnored
+    }
+
+    /// Whether this node leads the catalog, even if its links are too slow for a leader lease.
+    var isActiveCatalogLeader: Bool {
+        self.groups[.catalog]?.isActiveLeader(self.turn.peers, now: self.turn.now) == true
+    }
+
+    /// Returns whether a node without a catalog lease must hold an operation.
+    ///
+    /// If every node has every partition, each partition's majority includes a node that learns of
+    /// a deletion and stops the leader. The operation can then go to that leader.
+    func needsCatalogLease(for operation: Operation, from origin: OperationOrigin) -> Bool {
+        guard case .client = origin, !self.leadsCatalog(now: self.turn.now) else { return false }
+        return self.catalog.replicas.count > self.catalog.nodeList.desiredReplicaCount
+            && !operation.tableNames.isEmpty
+    }
+
+    /// Extends or reacquires a follower's lease when `node` acknowledges a heartbeat.
+    mutating func renewCatalogLease(acknowledgedBy node: NodeID, sentAt: Instant) {
+        if self.catalog.tables.isEmpty { return self.catalogLease.extend(from: sentAt) }
+        guard node == self.catalogLeader else { return }
+        if self.turn.now < self.catalogLease.expiresAt {
+            self.catalogLease.extend(from: sentAt)
+        } else if !self.catalogLease.isQuerying {
+            self.catalogLease.isQuerying = true
+            let kind = PeerCall.Kind.catalogLease(sentAt: self.turn.now)
+            TableStatusQuery(subject: .catalog).send(to: node, as: kind, &self)
+        }
+    }
+
+    /// Extends the leader's own lease, and waives the lease while most voters are dead.
+    ///
+    /// A dead process closes its connections, whereas a network partition leaves them open.
+    mutating func updateCatalogLease() {
+        let now = self.turn.now
+        var lease = self.catalogLease
+        defer { self.catalogLease = lease }
+        lease.leadsSince = self.isActiveCatalogLeader ? lease.leadsSince ?? now : nil
+        if lease.leadsSince != nil, now < lease.expiresAt || self.leadsCatalog(now: now) {
+            lease.extend(from: now)
+        } else if let since = lease.leadsSince, now.since(since) >= CatalogLease.duration,
+            self.turn.peers.liveness.unresponsiveCount(now: now) == 0
+        {
+            // The links are too slow for a leader lease.
+            lease.extend(from: now)
+        }
+        let voters = self.groups[.catalog]?.members.voters.map(\.node) ?? []
+        let alive = voters.count { node in
+            let hasDisk = lease.joinRequests[node].map { now.since($0) > .seconds(1) } ?? true
+            return node == self.settings.id || self.turn.peers.isConnected(to: node) && hasDisk
+        }
+        let isDead = !voters.isEmpty && alive <= voters.count / 2
+        lease.quorumDeadSince = isDead ? lease.quorumDeadSince ?? now : nil
+        // A process that has just started has no connections yet.
+        lease.isWaived = lease.quorumDeadSince.map { now.since($0) >= .seconds(1) } ?? false
+    }
+}
