@@ -62,10 +62,10 @@ extension InjectedBug {
         case .endUnheard: 11
         case .scanEndsWithTable: 2
         case .changeHalfMade: 115
-        case .decisionDeletedWithTable: 1
+        case .decisionDeletedWithTable: 4
         case .catalogLeaseIgnored: 1
-        case .countsStayLocal: 1
-        case .strongDespiteItems: 1
+        case .countsStayLocal: 3
+        case .strongDespiteItems: 9
         case .unprocessedThoughSent: 1
         case .batchPartRepeated: 6
         case .scanSkipsPartition: 2
