@@ -93,7 +93,8 @@ import Testing
         var outcome: Outcome?
         cluster.send(.scan(request), toNode: catalog) { outcome = $0 }
         cluster.run(for: .milliseconds(10))
-        cluster.insist(.table(.delete("music")), of: catalog)
+        cluster.send(.table(.delete("music")), toNode: catalog) { #expect($0.isSuccess) }
+        cluster.run(for: .milliseconds(10))
         #expect(outcome == nil)
         _ = cluster.run(within: .seconds(10)) { outcome != nil }
         #expect(outcome?.error == .requestedResourceNotFound)

@@ -46,7 +46,8 @@ struct BatchGetCoordinator {
                 self.isOutdated = true
                 return []
             }
-            let partition = catalog.map.partition(part.partition)
+            let partition =
+                catalog.awaitsRemoval(part.tableID) ? nil : catalog.map.partition(part.partition)
             if partition == nil { self.hasLostTable = true }
             guard let partition, self.deadline > now else {
                 self.parts[index].state = .done

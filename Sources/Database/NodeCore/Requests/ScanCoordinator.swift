@@ -109,7 +109,8 @@ struct ScanCoordinator {
             overlapping: remaining
         )
         guard let partition = self.plan.isBackward ? partitions.last : partitions.first,
-            let requested = partition.range.intersection(remaining)
+            let requested = partition.range.intersection(remaining),
+            !catalog.awaitsRemoval(self.target.tableOrIndex)
         else {
             self.failure = .requestedResourceNotFound
             return []
@@ -156,7 +157,9 @@ struct ScanCoordinator {
             return false
         }
         // A read of a deleted table may be incomplete.
-        guard catalog.map.partitions(of: self.target.tableOrIndex) != nil else {
+        guard catalog.map.partitions(of: self.target.tableOrIndex) != nil,
+            !catalog.awaitsRemoval(self.target.tableOrIndex)
+        else {
             if bug == .scanEndsWithTable {
                 self.remaining = nil
             } else {

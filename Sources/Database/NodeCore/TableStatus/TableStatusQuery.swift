@@ -105,6 +105,11 @@ struct TableStatusQuery {
 }
 
 extension Catalog {
+    /// Whether a regional table is deleted, although its partitions still exist.
+    func awaitsRemoval(_ table: TableID) -> Bool {
+        self.tablePosition(of: table).map { self.tables[$0].status == .deleting } ?? false
+    }
+
     /// Returns the serving partitions of a table and of its global indexes.
     func partitionsWithIndexes(of table: TableRecord) -> [PlacedPartition] {
         ([table.id] + table.options.globals.map(\.id)).flatMap(self.partitions)

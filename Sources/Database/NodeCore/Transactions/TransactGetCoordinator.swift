@@ -74,7 +74,9 @@ struct TransactGetCoordinator {
                 self.response = .notLeader(hint: nil)
                 return []
             }
-            guard let partition = catalog.map.partition(self.parts[index].partition) else {
+            guard let partition = catalog.map.partition(self.parts[index].partition),
+                !catalog.awaitsRemoval(self.parts[index].table)
+            else {
                 self.response = .failure(.requestedResourceNotFound)
                 return []
             }
