@@ -115,6 +115,7 @@ extension SimulationRun {
             // Followers apply the write after its acknowledgement.
             self.advanceTime(by: .milliseconds(300))
             if count == 1 { self.checkConversionFails(of: table) }
+            guard !self.hasFailed else { return }
             if case .success(.table(let shown), _)? = self.sendOnce(.table(.describe(table))),
                 shown.itemCount != count
             {
