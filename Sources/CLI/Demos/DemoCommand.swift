@@ -38,11 +38,24 @@ public enum DemoCommand {
             isLive: isLive,
             // The prompt for a key appears only in a terminal.
             isAutomatic: command.hasOption("--auto") || !isLive,
-            pace: command.optionValue("--pace").flatMap { Int($0) } ?? 100
+            pace: try self.parsePace(command)
         )
         let failure = try MainLoop.run { loop in await demoRun.run(on: loop) }
         if let failure { throw failure }
         return ExitCode.success
+    }
+
+    private static func parsePace(_ command: ParsedCommand) throws(UsageError) -> Int {
+        let text = command.optionValue("--pace") ?? "100"
+        guard let pace = Int(text.last == "%" ? text.dropLast() : text[...]),
+            (0...100_000).contains(pace)
+        else {
+            throw UsageError(
+                "--pace \(text) is not a percentage from 0 to 100000",
+                hint: "For example: --pace 50"
+            )
+        }
+        return pace
     }
 
     /// Returns whether the output is a terminal that can redraw lines.

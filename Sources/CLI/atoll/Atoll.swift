@@ -162,9 +162,9 @@ extension ParsedCommand {
     /// `--port-offset`, or zero.
     func parsePortOffset() throws(UsageError) -> Int {
         guard let text = self.optionValue("--port-offset") else { return 0 }
-        guard let offset = Int(text) else {
+        guard let offset = Int(text), (-65_535...65_535).contains(offset) else {
             throw UsageError(
-                "--port-offset \(text) is not a number",
+                "--port-offset \(text) is not a number from -65535 to 65535",
                 hint: "For example: --port-offset 1000"
             )
         }
