@@ -5,6 +5,8 @@ struct DelayQueue {
     struct Frame: Comparable {
         var at: Instant
         let sentAt: Instant
+        /// When a link that several node pairs share is free for this frame.
+        var startsAt: Instant
         let stream: InboundPeerStream
         let bytes: [UInt8]
         /// The arrival number, which the queue assigns.
@@ -32,12 +34,12 @@ struct DelayQueue {
         self.heap.insert(frame)
     }
 
-    /// Recomputes the delivery times of one sender's frames, calling `time` in arrival order.
-    mutating func rescheduleFrames(from sender: NodeID, _ time: (Frame) -> Instant?) {
+    /// Recomputes the delivery times of one sender's frames, calling `update` in arrival order.
+    mutating func rescheduleFrames(from sender: NodeID, _ update: (inout Frame) -> Void) {
         let frames = self.heap.removeAll().sorted { $0.sequence < $1.sequence }
         self.bytes = 0
         for var frame in frames {
-            if frame.stream.sender == sender { frame.at = time(frame) ?? frame.at }
+            if frame.stream.sender == sender { update(&frame) }
             self.insert(frame)
         }
     }

@@ -259,7 +259,8 @@ public final class NodeHost {
             negotiator: FormatNegotiator(self.disk.formats) { [unowned self] format in
                 (try? self.disk.raiseFormatVersion(to: format)) != nil
             },
-            formatStore: self.options.membershipFile.map(PeerFormatStore.init(besideFile:)),
+            formatStore: self.makeFormatStore(),
+            sharedBandwidth: self.makeSharedBandwidth(),
             ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
             links: self.inboundLinks,
@@ -286,10 +287,6 @@ public final class NodeHost {
 
     private var peerPorts: [UInt16] {
         self.topology.nodes.map { $0.isGone ? 0 : self.applyPortOffset(to: $0.peerPort) }
-    }
-
-    private var inboundLinks: [LinkSettings] {
-        self.topology.nodes.map { self.topology.linkSettings(from: $0.id, to: self.member.id) }
     }
 
     /// Rereads and applies the membership and the topology.

@@ -8,9 +8,15 @@ import Glibc
 /// maintain it themselves, because the supervisor keeps its older binary during an upgrade.
 public struct PeerFormatStore {
     private let folder: String
+    /// Whether all nodes use this folder.
+    ///
+    /// A node under an agent has its own. It records every peer, and must assume that a peer
+    /// without a record is older.
+    let isShared: Bool
 
     /// Uses the folder `older-nodes` beside the cluster's membership file.
-    public init(besideFile path: String) {
+    public init(besideFile path: String, isShared: Bool = true) {
+        self.isShared = isShared
         let parent = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
         self.folder = parent + "older-nodes"
     }

@@ -41,6 +41,7 @@ public final class PeerNetwork {
     private let tls: TLSContext?
     @exclusivity(unchecked) public private(set) var negotiator: FormatNegotiator
     private let formatStore: PeerFormatStore?
+    let sharedBandwidth: SharedBandwidth?
     /// How many streams of identified senders were rejected, and the latest reason.
     private(set) var rejections: (count: Int, last: String?) = (0, nil)
     private var ports: [UInt16]
@@ -97,6 +98,7 @@ public final class PeerNetwork {
         tls: TLSContext? = nil,
         negotiator: FormatNegotiator = FormatNegotiator(),
         formatStore: PeerFormatStore? = nil,
+        sharedBandwidth: SharedBandwidth? = nil,
         ports: [UInt16],
         names: [String],
         links: [LinkSettings],
@@ -121,6 +123,7 @@ public final class PeerNetwork {
         self.tls = tls
         self.negotiator = negotiator
         self.formatStore = formatStore
+        self.sharedBandwidth = sharedBandwidth
         formatStore?.removeRecord(of: names[Int(selfID.index)], below: negotiator.own.newest)
         self.loadStoredFormats()
     }
@@ -181,11 +184,11 @@ public final class PeerNetwork {
         guard let format = formats?.newest else { return }
         let name = self.names[Int(node.index)]
         self.outgoing[Int(node.index)].lastFormat = format
-        if format >= self.negotiator.own.newest {
+        if format >= self.negotiator.own.newest, self.formatStore?.isShared != false {
             self.formatStore?.removeRecord(of: name, below: format)
         } else if self.formatStore?.save(format, of: name) == false {
             self.report(
-                "cannot record that \(name) runs an older Atoll; "
+                "cannot record which Atoll \(name) runs; "
                     + "check the cluster directory's permissions and free space"
             )
         }
@@ -207,9 +210,11 @@ public final class PeerNetwork {
     /// The newest format that a node read when it was last connected; nil if that is unknown.
     func lastKnownFormat(of node: NodeID) -> UInt16? { self.outgoing[Int(node.index)].lastFormat }
 
-    /// Whether beginning to write `format` would lock out a node, even a disconnected one.
+    /// Whether beginning to write `format` could lock out a node, even a disconnected one.
     public func wouldLockOut(_ node: NodeID, byWriting format: UInt16) -> Bool {
-        format > self.negotiator.own.written && self.lastKnownFormat(of: node) ?? format < format
+        guard format > self.negotiator.own.written, node != self.selfID else { return false }
+        return self.lastKnownFormat(of: node).map { $0 < format }
+            ?? (self.formatStore?.isShared == false)
     }
 
     /// The longest emulated delay of a frame from `node`; nil if it has no bound.
@@ -413,9 +418,11 @@ public final class PeerNetwork {
         }
         let slot = Int(sender.index)
         let size = frame.bytes.count
+        let isLimited = self.links[slot].settings.bandwidth != nil
+        let start = isLimited ? self.reserveLink(from: sender, bytes: size, at: sentAt) : sentAt
         let due =
             self.links[slot].isInstant
-            ? sentAt : self.links[slot].deliveryTime(sentAt: sentAt, size: size)
+            ? sentAt : self.links[slot].deliveryTime(sentAt: start, size: size)
         guard let at = due else {
             stream.hasDropped = true
             return
@@ -431,10 +438,19 @@ public final class PeerNetwork {
         guard self.delayed.bytes + size <= Self.delayedBytesMax else {
             return self.closeStream(stream)
         }
-        self.delayed.insert(.init(at: at, sentAt: sentAt, stream: stream, bytes: frame.bytes))
-        // Between hosts, a frame's delay starts when it is read.
-        stream.frameWasDelayed(mayBatch: self.loop.hostDirectory == nil)
+        self.delayed.insert(
+            .init(at: at, sentAt: sentAt, startsAt: start, stream: stream, bytes: frame.bytes)
+        )
+        // Between hosts and on a shared link, a frame's delay depends on when it is read.
+        stream.frameWasDelayed(mayBatch: self.loop.hostDirectory == nil && !isLimited)
         self.armDeliveryTimer(at: at)
+    }
+
+    /// Returns when a frame's transmission starts, after the frames of other node pairs.
+    private func reserveLink(from sender: NodeID, bytes: Int, at time: Instant) -> Instant {
+        let link = self.links[Int(sender.index)].settings
+        return self.sharedBandwidth?.reserve(bytes: bytes, from: sender, on: link, earliest: time)
+            ?? time
     }
 
     private func decodeAndDeliver(
@@ -531,8 +547,16 @@ public final class PeerNetwork {
         let former = self.links[slot].settings
         guard settings != former else { return }
         self.links[slot].updateSettings(settings, now: self.now)
+        let keepsQueue = settings.bandwidth == former.bandwidth && settings.isCut == former.isCut
+        let staysLimited = settings.bandwidth != nil && former.bandwidth != nil
+        if !keepsQueue { self.sharedBandwidth?.cancelReservations(of: node) }
         self.delayed.rescheduleFrames(from: node) { frame in
-            self.links[slot].deliveryTime(sentAt: frame.sentAt, size: frame.bytes.count)
+            let size = frame.bytes.count
+            if !keepsQueue {
+                let earliest = staysLimited ? self.now : frame.sentAt
+                frame.startsAt = self.reserveLink(from: node, bytes: size, at: earliest)
+            }
+            frame.at = self.links[slot].deliveryTime(sentAt: frame.startsAt, size: size) ?? frame.at
         }
         if let next = self.delayed.nextAt { self.armDeliveryTimer(at: next) }
         for stream in self.incoming where stream.sender == node { stream.stopBatchingReads() }

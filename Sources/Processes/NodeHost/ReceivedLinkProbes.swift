@@ -122,6 +122,7 @@ extension NodeHost {
             ($0.arrived, $0.lost, $0.among) = (meter.count, losses.lost, losses.among)
             $0.delayLimitNs = self.network.delayLimit(from: other.id)
             $0.bytesPerSecond = meter.throughput
+            $0.queuedUs = self.network.sharedBandwidth?.queueDelays[other.id].map { $0 / 1_000 }
         }
     }
 }

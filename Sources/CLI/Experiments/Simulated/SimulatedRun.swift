@@ -177,6 +177,7 @@ struct SimulatedRun {
         )
         scenario.workload.failovers = schedule.caches.failovers
         scenario.faults = schedule.faults.flatMap { $0 }
+        scenario.encodeFramesIfBandwidthIsLimited()
         if self.plan.isStrong {
             let regions = self.plan.topology.regions
             scenario.strong = MRSCTablePlan(

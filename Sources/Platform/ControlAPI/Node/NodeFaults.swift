@@ -206,6 +206,8 @@ extension NodeAPI {
         /// The longest delay that the receiver's settings add; nil if they set no bound.
         @OmitIfNil public var delayLimitNs: UInt64?
         public var bytesPerSecond: UInt64?
+        /// How long the sender's latest frame had to queue behind a shared bandwidth limit.
+        @OmitIfNil public var queuedUs: UInt64?
         public init() {}
     }
 }

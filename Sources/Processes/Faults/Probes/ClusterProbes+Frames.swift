@@ -73,6 +73,17 @@ extension ClusterProbes {
                     measurements[index]?.ok = true
                     measurements[index]?.unproved = "the nodes have the settings, but \(overload)"
                 }
+                if measurements[index]?.ok == false, let probe,
+                    let delay = await self.findSaturation(of: probed[position], probe: probe)
+                {
+                    measurements[index]?.after =
+                        "messages queue for " + DisplayFormat.duration(delay)
+                    measurements[index]?.ok = true
+                    measurements[index]?.unproved = "the link is saturated"
+                }
+                if self.processes.hosts != nil, expectation.forward.bandwidth != nil {
+                    measurements[index]?.after += " (each receiving node gets the whole bandwidth)"
+                }
             }
             pending.removeAll { measurements[$0]?.ok == true }
             if isLast || pending.isEmpty { return measurements.compactMap { $0 } }
@@ -87,6 +98,20 @@ extension ClusterProbes {
         guard getloadavg(&load, 1) == 1, load > Double(processors) else { return nil }
         return "the machine is busy: "
             + "load \(Int(load)) on \(DisplayFormat.pluralize(processors, "processor"))"
+    }
+
+    /// Returns the queueing delay that the receivers report, if it explains a probe's timeout.
+    private func findSaturation(of probed: ProbedLink, probe: LinkProbeResult) async -> Nanoseconds?
+    {
+        let (link, expectation) = probed
+        guard !expectation.forward.isCut,
+            expectation.forward.bandwidth != nil || expectation.backward.bandwidth != nil,
+            probe.roundTrips.isEmpty || probe.throughput == .nothing || probe.losses != nil
+        else { return nil }
+        let reverse: ProbedLink = (DirectedLink(from: link.target, to: link.source), expectation)
+        let reports = await self.fetchProbeDeliveryStats(on: [probed, reverse], runs: [0, 0])
+        let delay = Nanoseconds.microseconds(reports.compactMap { $0?.queuedUs }.reduce(0, +))
+        return delay > .seconds(1) ? delay : nil
     }
 
     /// Makes each link's source probe its target, and fetches the target's arrival count.

@@ -31,12 +31,14 @@ struct InFlightFrame {
     /// The send time and size, kept to recompute the delay when the link changes.
     var sentAt: Instant
     var size: Int
+    /// When a link that several node pairs share is free for this frame.
+    var startsAt: Instant
     /// Which connection of the path it came on.
     var epoch: UInt32
     var content: FrameContent
 
     static func makeHandshake(at: Instant, epoch: UInt32) -> InFlightFrame {
-        InFlightFrame(at: at, sentAt: at, size: 0, epoch: epoch, content: .hello)
+        InFlightFrame(at: at, sentAt: at, size: 0, startsAt: at, epoch: epoch, content: .hello)
     }
 }
 
@@ -49,6 +51,8 @@ final class NetworkPath {
     @exclusivity(unchecked) var link: EmulatedLink
     /// The link's settings without faults.
     let base: LinkSettings
+    /// When this path's last frame leaves the link that it shares with other paths.
+    @exclusivity(unchecked) var reservedUntil = Instant.zero
     /// The sender holds a connection.
     @exclusivity(unchecked) var isOpen = false
     /// The number of the current connection.

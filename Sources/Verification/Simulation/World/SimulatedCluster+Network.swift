@@ -52,13 +52,22 @@ extension SimulatedCluster {
         guard path.waiting < Self.framesMax else {
             return self.breakConnection(pathIndex, discardingFrames: true)
         }
-        guard let delivery = path.link.deliveryTime(sentAt: sentAt, size: size) else {
+        let start =
+            size == 0 ? sentAt : self.reserveBandwidth(bytes: size, on: path, earliest: sentAt)
+        guard let delivery = path.link.deliveryTime(sentAt: start, size: size) else {
             path.hasDropped = true
             return
         }
         let at = max(delivery, self.now + Self.loopback)
         path.frames.append(
-            InFlightFrame(at: at, sentAt: sentAt, size: size, epoch: path.epoch, content: content)
+            InFlightFrame(
+                at: at,
+                sentAt: sentAt,
+                size: size,
+                startsAt: start,
+                epoch: path.epoch,
+                content: content
+            )
         )
         self.counts.frames += 1
         if !path.isPlanned { self.scheduleFrameDelivery(on: path, index: pathIndex, at: at) }
@@ -298,12 +307,21 @@ extension SimulatedCluster {
     func setLinkSettings(at pathIndex: Int, to settings: LinkSettings) {
         let path = self.paths[pathIndex]
         guard settings != path.link.settings else { return }
+        let keepsQueue = settings.bandwidth == path.link.settings.bandwidth
+        let staysLimited = settings.bandwidth != nil && path.link.settings.bandwidth != nil
+        if !keepsQueue { path.reservedUntil = .zero }
         path.link.updateSettings(settings, now: self.now)
         for index in 0..<path.waiting {
             let frame = path.frames[index]
             // A stream's first bytes pass at once.
             if case .hello = frame.content { continue }
-            let at = path.link.deliveryTime(sentAt: frame.sentAt, size: frame.size)
+            let earliest = staysLimited ? self.now : frame.sentAt
+            let start =
+                keepsQueue
+                ? frame.startsAt
+                : self.reserveBandwidth(bytes: frame.size, on: path, earliest: earliest)
+            path.frames[index].startsAt = start
+            let at = path.link.deliveryTime(sentAt: start, size: frame.size)
             path.frames[index].at = max(at ?? frame.at, self.now + Self.loopback)
         }
         path.isPlanned = false
