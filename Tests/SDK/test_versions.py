@@ -112,6 +112,8 @@ def test_what_cannot_go_well_is_refused_before_anything_is_touched(cluster_facto
     older = {"oldest": 1, "written": 1, "newest": 1}
     told = refusal(cluster, pretender(tmp_path, older))
     assert f"is in format {own['written']}, and it reads format 1" in told
+    strict = pretender(tmp_path, node='echo "$3:4: unknown key sqs"; exit 1')
+    assert "cannot read this cluster's topology: line 4: unknown key" in refusal(cluster, strict)
     fault = cluster.fault("kill", f"{US}-c")
     assert "atoll heal --all" in refusal(cluster, twin)
     cluster.heal(fault)

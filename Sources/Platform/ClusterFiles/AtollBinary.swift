@@ -93,12 +93,43 @@ public struct AtollBinary: Equatable, Sendable {
             .map { String(String(0x100 + Int($0), radix: 16).dropFirst()) }.joined()
     }
 
-    /// Runs `version --json` on a binary, capturing the output in a temporary file beside it.
+    /// Runs `version --json` on a binary.
     ///
     /// - Throws: the reason that a cluster cannot use the binary, as the end of a sentence.
     @MainLoop public static func queryVersion(_ path: String, on loop: EventLoop)
         async throws(ClusterError)
         -> AtollBinary
+    {
+        let (status, output) = try await self.run(path, arguments: ["version", "--json"], on: loop)
+        let json = try? JSONValue(parsing: output)
+        if status == 0, let program = AtollBinary(json) { return program }
+        throw ClusterError(
+            json?["version"]?.string != nil
+                ? "this version of Atoll does not support rolling upgrades"
+                : "it does not respond to \"version --json\" as Atoll does",
+            hint: ""
+        )
+    }
+
+    /// Returns the errors that a binary reports in a topology file.
+    @MainLoop public static func findTopologyErrors(
+        in file: String,
+        binary path: String,
+        on loop: EventLoop
+    ) async -> [String] {
+        let result = try? await self.run(path, arguments: ["topology", "check", file], on: loop)
+        guard let result, result.status != 0 else { return [] }
+        return String(decoding: result.output, as: UTF8.self).split(separator: "\n").compactMap {
+            line in
+            line.firstRange(of: file + ":").map { "line " + String(line[$0.upperBound...]) }
+        }
+    }
+
+    /// Runs a binary, capturing the output in a temporary file beside it.
+    ///
+    /// The status is nil if a signal ended the process.
+    @MainLoop private static func run(_ path: String, arguments: [String], on loop: EventLoop)
+        async throws(ClusterError) -> (status: Int64?, output: [UInt8])
     {
         let response = "\(path).\(getpid()).\(loop.now)"
         let output = open(response, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
@@ -110,7 +141,7 @@ public struct AtollBinary: Equatable, Sendable {
             unlink(response)
         }
         var end: (status: Int64, signal: Int32)?
-        let command = ChildProcess.Command(path, ["version", "--json"], output: output)
+        let command = ChildProcess.Command(path, arguments, output: output)
         guard let child = try? loop.spawn(command, onExit: { end = ($0, $1) }) else {
             throw ClusterError("it cannot be started on this machine", hint: "")
         }
@@ -120,14 +151,7 @@ public struct AtollBinary: Equatable, Sendable {
             if loop.now > deadline || Files.size(response) > 1 << 20 { child.killWithDescendants() }
             await loop.sleep(milliseconds: 5)
         }
-        let json = try? JSONValue(parsing: Files.readTail(response, limit: 4_096))
-        if end?.status == 0, end?.signal == 0, let program = AtollBinary(json) { return program }
-        throw ClusterError(
-            json?["version"]?.string != nil
-                ? "this version of Atoll does not support rolling upgrades"
-                : "it does not respond to \"version --json\" as Atoll does",
-            hint: ""
-        )
+        return (end?.signal == 0 ? end?.status : nil, Files.readTail(response, limit: 4_096))
     }
 }
 

@@ -1,6 +1,7 @@
 public import CommandKit
 public import ControlAPI
 public import JSON
+import Primitives
 public import Topology
 
 /// Rejects single-machine features when nodes run on other hosts, and suggests alternatives.
@@ -37,6 +38,17 @@ public enum MultiHostRestrictions {
         ]
         guard let (option, hint) = hints.first(where: { command.hasOption($0.key) }) else { return }
         throw ClusterError("\(option) is not supported when nodes run on other hosts", hint: hint)
+    }
+
+    /// Returns a warning if the topology limits bandwidth, which only local nodes can share.
+    public static func bandwidthWarning(for topology: Topology) -> String? {
+        let limitsBandwidth = topology.nodes.contains { source in
+            topology.nodes.contains {
+                topology.linkSettings(from: source.id, to: $0.id).bandwidth != nil
+            }
+        }
+        guard limitsBandwidth else { return nil }
+        return "each receiving node gets the whole 'bandwidth', because \(self.remoteNodesReason)"
     }
 
     /// Returns the error for an unsupported control API request; nil if it is supported.

@@ -259,11 +259,12 @@ private struct StoredTableSummary {
 
     /// The tables by region, omitting unreadable regions.
     ///
-    /// A new region is always included: an interrupted first start leaves partial stores, and the
-    /// other regions list its tables.
+    /// An interrupted first start leaves partial stores but no tables, so its regions are included.
+    /// A region that joins later can get tables before all of its nodes have served.
     var inventory: RegionTableInventory {
         var tables: [String: [String: [String]]] = [:]
-        for region in self.regions where region.problem == nil || region.isNew {
+        let isFirstStart = self.regions.allSatisfy(\.isNew)
+        for region in self.regions where region.problem == nil || isFirstStart {
             tables[region.name] = Dictionary(region.tables.map { ($0.name, $0.regions) }) { $1 }
         }
         let strong = self.regions.flatMap(\.tables).filter(\.isStrong)

@@ -50,6 +50,7 @@ import UserText
     /// The nodes that have not been removed.
     public var members: [NodeProcess] { self.nodes.filter { !$0.isGone } }
     public var plan: FaultPlan { self.faultProvider?.plan ?? FaultPlan(self.cluster.topology) }
+    public var readiness: NodeReadinessMonitor { NodeReadinessMonitor(processes: self) }
     public var regionClient: DirectRegionClient { DirectRegionClient(processes: self) }
 
     /// Adds the nodes that have joined the topology, and kills those that have left it.
@@ -133,7 +134,7 @@ import UserText
         }
         let children = self.nodes.filter { $0.localPid != nil }
         for node in children {
-            node.condition = .stopping
+            node.markStopping()
             // A frozen process would not see the signal.
             node.sendSignal(SIGCONT)
             node.sendSignal(isOrderly ? SIGTERM : SIGKILL)

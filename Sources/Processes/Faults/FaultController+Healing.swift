@@ -123,6 +123,7 @@ extension FaultController {
         left += await self.telemetry.replicas.findUnhealthyReplicas(
             resetCommands: self.cluster.regionResetCommandLine
         )
+        await self.processes.readiness.pollNow()
         left += await self.processes.dax.describeUnhealedNodes()
         let alive = self.processes.nodes.indices.filter { self.processes.nodes[$0].shouldRespond }
         let clocks = await self.probes.readClocks(of: alive)

@@ -118,7 +118,6 @@ import Topology
                 }
                 await self.settings.sendChanges(toNodes: [node.index])
             }
-            await self.processes.refreshReadiness()
             let unready = untilReady ? await self.nodesStillStarting(among: watched) : []
             guard !self.cluster.isStopping else { throw FaultError("the cluster is stopping") }
             if let dead = watched.first(where: { $0.condition == .dead }) {

@@ -103,6 +103,11 @@ struct TriggerCommand {
     }
 
     private func resolveFunction() throws(ClusterError) -> String {
+        if self.cluster.isAttached,
+            ["--exec", "--on-failure"].contains(where: self.command.hasOption)
+        {
+            throw MultiHostRestrictions.triggerError
+        }
         switch (self.command.optionValue("--url"), self.command.optionValue("--exec")) {
         case (let address?, nil): return address
         case (nil, let text?):
@@ -131,7 +136,6 @@ struct TriggerCommand {
         _ definition: FunctionDefinition,
         preferredName name: String
     ) throws(ClusterError) -> String {
-        guard !self.cluster.isAttached else { throw MultiHostRestrictions.triggerError }
         do throws(FileError) {
             return try self.functions.defineFunction(definition, preferredName: name)
         } catch {

@@ -12,6 +12,12 @@ struct RestorePoint {
 
     /// Resolves the restore point that the command line specifies.
     init(_ context: DataCommandContext) throws(ClusterError) {
+        guard !context.cluster.isAttached else {
+            throw ClusterError(
+                "a restore needs a disk that all nodes share, and the nodes run on other hosts",
+                hint: "Stop all agents and restore copies of their data directories."
+            )
+        }
         let command = context.command
         let options = ["--to", "--before-conflict", "--from"]
         guard options.count(where: command.hasOption) == 1 else {

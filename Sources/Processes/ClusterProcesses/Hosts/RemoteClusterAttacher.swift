@@ -1,3 +1,4 @@
+import ClusterFiles
 public import CommandKit
 import ControlAPI
 import EventLoop
@@ -45,6 +46,9 @@ import Topology
         await self.hosts.fetchNewerKeys()
         let warning = self.cluster.style.yellow("warning: ")
         for line in self.notServingReasons { self.cluster.logLine(warning + line) }
+        if let line = MultiHostRestrictions.bandwidthWarning(for: self.cluster.topology) {
+            self.cluster.logLine(warning + line)
+        }
         let file = TopologyFiles.digest(self.cluster.membership.fileText)
         let others = self.processes.nodes.filter {
             $0.agent?.report.map { $0.file != file } ?? false
@@ -83,7 +87,6 @@ import Topology
         let (loop, began) = (self.cluster.loop, self.cluster.loop.now)
         var hasLogged = false
         while true {
-            await self.processes.refreshReadiness()
             if self.cluster.isStopping { throw ClusterError("interrupted", hint: "") }
             let waited = loop.now - began
             let rejecting = self.hosts.links.filter(\.isRejecting)

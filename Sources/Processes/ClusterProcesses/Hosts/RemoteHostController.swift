@@ -83,6 +83,9 @@ import Topology
         switch link.contact {
         case .reachable:
             node.applyAgentReport(link.report, at: self.loop.now)
+            if node.remoteProcess?.id != before {
+                self.processes.readiness.monitorProcess(of: node)
+            }
             for port in [node.port, link.port] { self.http.remoteRoundTrips[port] = link.roundTrip }
             if isBehind { self.staleNodes.insert(link.node) }
         case .gone: node.applyAgentReport(nil, at: self.loop.now)
@@ -127,7 +130,6 @@ import Topology
     private func syncKeysAndSettings() async {
         guard self.cluster.phase == .ready else { return }
         await self.fetchNewerKeys()
-        await self.processes.refreshReadiness()
         guard self.staleNodes.contains(where: { self.processes.nodes[$0].shouldRespond }) else {
             return
         }

@@ -68,6 +68,7 @@ extension ClusterProcessManager {
                 ChildProcess.Command(program, arguments, output: log),
                 on: self.cluster.loop
             ) { self.handleUnexpectedExit(of: $0) }
+            self.readiness.monitorProcess(of: node)
         } catch {
             throw ClusterError(
                 "cannot start \(node.name): \(error.description)",
@@ -114,22 +115,6 @@ extension ClusterProcessManager {
         let text = String(decoding: Files.readTail(path, limit: 4096), as: UTF8.self)
         let lines = text.split(separator: "\n").suffix(8)
         return lines.isEmpty ? "" : "\n  " + lines.joined(separator: "\n  ")
-    }
-
-    /// Marks the starting nodes that have become ready.
-    public func refreshReadiness() async {
-        let starting = self.nodes.filter { $0.condition == .starting && $0.shouldRespond }
-        let results = await self.cluster.http.sendAll(
-            starting.map { NodeAPI.status.makeRequest(port: $0.port, timeoutMilliseconds: 1_000) }
-        )
-        for (node, result) in zip(starting, results) where node.condition == .starting {
-            guard let status = NodeAPI.status.decodeResponse(result) else { continue }
-            node.diskError = status.diskError
-            guard status.ready, node.diskError == nil else { continue }
-            node.condition = .ready
-            node.hasEmptyDisk = false
-            self.startLedger.recordBootCounters([node.name])
-        }
     }
 
     /// Whether any node of a region is running and reachable.

@@ -18,7 +18,7 @@ public import Topology
     public var node: Topology.Node
     public let region: String
     public let port: UInt16
-    public var condition = LifecycleState.dead
+    public private(set) var condition = LifecycleState.dead
     /// Whether the process is frozen with SIGSTOP.
     public private(set) var isFrozen = false
     /// Whether the disk was erased and the node has not rejoined, so it counts for no majority.
@@ -128,6 +128,12 @@ public import Topology
             if !wasExpected { onExit(self) }
         }
     }
+
+    /// Records that the process serves, which only ``NodeReadinessMonitor`` decides.
+    func markReady() { (self.condition, self.hasEmptyDisk) = (.ready, false) }
+
+    /// Records that the process is about to be stopped, so that its exit is expected.
+    public func markStopping() { self.condition = .stopping }
 
     /// Schedules an automatic restart, which backs off while the node keeps crashing.
     func scheduleRestart(now: UInt64) {

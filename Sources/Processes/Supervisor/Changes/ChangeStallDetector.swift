@@ -6,7 +6,7 @@ import Topology
 
 /// Detects the parts of a change that make no progress, whatever the cause.
 ///
-/// A part may only be slow, so a stall aborts nothing: it is reported and admits another change.
+/// A stall is reported and admits another change. ``ClusterChange`` decides when to give up.
 @MainLoop final class ChangeStallDetector {
     private struct ProgressSample {
         var counters: [UInt64]

@@ -34,7 +34,13 @@ import Topology
     private var cluster: ClusterContext { self.editor.cluster }
     /// The topology before the change.
     private let formerTopology: Topology
-    private var rebalances: [RegionRebalanceProgress] = []
+    private(set) var rebalances: [RegionRebalanceProgress] = []
+    /// The IDs of the full members before the change, which a rollback keeps.
+    private let formerMembers: [Int]
+    /// Whether this change finishes what a timed-out one could not roll back.
+    var followsTimeout = false
+    /// The progress at the last pass, and since when the change has been blocked at that point.
+    private var stall: (progress: [String], since: UInt64)?
     /// Whether an earlier supervisor began the change, so that its counters are incomplete.
     private let isResumed: Bool
     private var lastPass = MembershipReconcileResult()
@@ -54,6 +60,8 @@ import Topology
 
     private static let intervalMilliseconds: UInt64 = 100
     private static let blockerGracePeriod: Nanoseconds = .seconds(3)
+    /// How long a blocked change may make no progress before it fails.
+    private static let timeout: Nanoseconds = .seconds(60)
 
     init(_ id: Int, _ title: String, isResumed: Bool, of editor: MembershipEditor) {
         self.id = id
@@ -61,12 +69,16 @@ import Topology
         self.isResumed = isResumed
         self.editor = editor
         self.formerTopology = editor.cluster.topology
+        let nodes = editor.cluster.membershipRecord.nodes
+        self.formerMembers = nodes.indices.filter { nodes[$0].state == .member }
         self.beganAt = editor.cluster.loop.now
     }
 
     var isOver: Bool { self.state != .inProgress && self.state != .verifying }
     /// Whether the change has stalled or needs the user's intervention.
-    var isBlocked: Bool { self.state == .inProgress && !self.blockers.isEmpty }
+    var isBlocked: Bool {
+        self.state == .inProgress && (self.followsTimeout || !self.blockers.isEmpty)
+    }
 
     /// Tracks moves in more regions; a region that is already tracked keeps its counters.
     func trackRebalances(_ added: [RegionRebalanceProgress], title: String? = nil) {
@@ -80,7 +92,8 @@ import Topology
         if let title { self.title += "; " + title }
     }
 
-    func run() async {
+    /// Runs the change to its end; `onTimeout` is called at the moment that it times out.
+    func run(onTimeout: @MainLoop () -> Void) async {
         let joiningNodes = JoiningNodeManager(of: self.faults)
         let stallDetector = ChangeStallDetector(of: self.cluster)
         let nodes = NodeChangeReconciler(of: self.editor, joiningNodes, stallDetector)
@@ -95,13 +108,68 @@ import Topology
                 self.failures.append(failure)
                 self.cluster.logEvent(self.cluster.style.red(failure), .node)
             }
-            self.logPersistentBlockers(round.blockers)
+            self.logPersistentBlockers(round.blockers + round.slowSteps)
             self.lastPass = round
             if round.isComplete, !self.cluster.membershipRecord.isChanging {
                 return await self.verifyResult()
             }
+            if self.hasTimedOut(after: round) {
+                await self.rollBackNodes(blockedBy: round.blockers)
+                self.finish(as: .failed)
+                onTimeout()
+                return await self.processes.annotateHistory(kind: "note", text: self.outcome)
+            }
             await self.cluster.loop.sleep(milliseconds: Self.intervalMilliseconds)
         }
+    }
+
+    private func hasTimedOut(after round: MembershipReconcileResult) -> Bool {
+        let now = self.cluster.loop.now
+        let counters = self.rebalances.map(\.bytes) + [self.cluster.membershipRecord.version]
+        let progress = round.progress + counters.map { "\($0)" }
+        guard !round.blockers.isEmpty, let stall = self.stall, stall.progress == progress else {
+            self.stall = (progress, now)
+            return false
+        }
+        return now - stall.since > Self.timeout
+    }
+
+    /// Cancels the joins and removals of nodes, and records why.
+    private func rollBackNodes(blockedBy blockers: [String]) async {
+        let span = DisplayFormat.duration(Self.timeout)
+        var failures = blockers.map { "timed out after \(span) of waiting for \($0)" }
+        do throws(ClusterError) {
+            try await self.editor.updateMembership { membership in
+                for node in membership.nodes where node.state == .joining {
+                    membership.abortJoin(node.name)
+                }
+                for id in self.formerMembers where membership.nodes[id].state == .leaving {
+                    let node = membership.nodes[id]
+                    let isReplaced = membership.nodes.contains {
+                        $0.stays && $0.ringName == node.ringName
+                    }
+                    if !isReplaced { membership.setState(of: node.name, to: .member) }
+                }
+            }
+        } catch {
+            failures.append("cannot roll back: \(error.message)")
+        }
+        failures.append(
+            self.cluster.membershipRecord.isChanging
+                ? "the remaining steps resume when that is fixed; see: atoll cluster wait"
+                : "the change was canceled; repeat it when that is fixed"
+        )
+        self.failures += failures
+    }
+
+    private func finish(as state: State) {
+        (self.state, self.endedAt) = (state, self.cluster.loop.now)
+        self.lastNodes = self.lastNodes ?? self.nodes
+        self.cluster.logEvent(self.outcome, .node)
+    }
+
+    private var outcome: String {
+        "\(self.title): " + self.status.renderOutcome(TextStyle(isColored: false))
     }
 
     /// Logs the blockers that persist, and ignores transient ones such as an election.
@@ -120,7 +188,6 @@ import Topology
         -> MembershipReconcileResult
     {
         var round = MembershipReconcileResult()
-        await self.processes.refreshReadiness()
         self.rebalances.removeAll {
             self.cluster.membershipRecord.regionIndex(named: $0.region) == nil
         }
@@ -157,12 +224,9 @@ import Topology
         measurements += await proof.verifyLinksAndClocks(since: self.formerTopology)
         guard !self.cluster.isStopping else { return }
         self.verification = measurements
-        self.endedAt = self.cluster.loop.now
         let isProved = measurements.allSatisfy(\.ok)
-        self.state = !self.failures.isEmpty ? .failed : isProved ? .done : .unverified
-        let text = "\(self.title): " + self.status.renderOutcome(TextStyle(isColored: false))
-        self.cluster.logEvent(text, .node)
-        await self.processes.annotateHistory(kind: "note", text: text)
+        self.finish(as: !self.failures.isEmpty ? .failed : isProved ? .done : .unverified)
+        await self.processes.annotateHistory(kind: "note", text: self.outcome)
     }
 
     // MARK: Status

@@ -131,7 +131,34 @@ import Topology
     private func runChange(_ change: ClusterChange, rebalances: [RegionRebalanceProgress]) {
         change.trackRebalances(rebalances)
         self.changes = self.changes.suffix(Self.keptMax - 1) + [change]
-        MainLoop.startTask { await change.run() }
+        MainLoop.startTask { await change.run { self.runRemainingSteps(of: change) } }
+    }
+
+    /// Continues the steps that a timed-out change has left in the membership, as a new change.
+    ///
+    /// A node or region that holds data cannot be dropped, so it must drain when it is able to.
+    private func runRemainingSteps(of failed: ClusterChange) {
+        guard self.cluster.membershipRecord.isChanging else { return }
+        let next = ClusterChange(
+            failed.id + 1,
+            self.recordedSteps,
+            isResumed: false,
+            of: self.editor
+        )
+        next.followsTimeout = true
+        self.runChange(next, rebalances: failed.rebalances)
+    }
+
+    /// Lists the nodes and regions that are joining or leaving.
+    private var recordedSteps: String {
+        let membership = self.cluster.membershipRecord
+        let moving = membership.nodes.filter { $0.state == .joining || $0.state == .leaving }
+        let steps =
+            moving.map { $0.name + ($0.stays ? " joins" : " leaves") }
+            + membership.regions.filter { $0.state == .leaving }.map { "\($0.name) leaves" }
+            + membership.regions.filter { $0.state == .new || !$0.awaitedTables.isEmpty }
+            .map { "\($0.name) joins" }
+        return steps.joined(separator: ", ")
     }
 
     // MARK: Startup
@@ -186,12 +213,7 @@ import Topology
             let report = await HashRingReport(of: region, in: self.processes, withGroups: true)
             rebalances.append(RegionRebalanceProgress(region, report, membership))
         }
-        let steps =
-            moving.map { $0.name + ($0.stays ? " joins" : " leaves") }
-            + membership.regions.filter { $0.state == .leaving }.map { "\($0.name) leaves" }
-            + membership.regions.filter { $0.state == .new || !$0.awaitedTables.isEmpty }
-            .map { "\($0.name) joins" }
-        let title = steps.joined(separator: ", ")
+        let title = self.recordedSteps
         self.cluster.logEvent("in progress: " + title, .node)
         self.runChange(
             ClusterChange(1, title, isResumed: !moving.isEmpty, of: self.editor),

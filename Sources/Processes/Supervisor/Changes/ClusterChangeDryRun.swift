@@ -2,6 +2,8 @@ import ClusterFiles
 import ClusterProcesses
 import CommandKit
 import ControlAPI
+import Placement
+import Primitives
 import Telemetry
 import Topology
 
@@ -60,13 +62,44 @@ import Topology
             let nodes = self.catalogVoters(of: region, report: report)
             let silent = nodes.filter { report.responses[$0.index] == nil }.map(\.name)
             // An election ends by itself, but without a majority no replica could move.
-            guard !report.hasLeader, 2 * silent.count >= nodes.count else { continue }
+            guard !report.hasLeader, 2 * silent.count >= nodes.count else {
+                self.checkPartitionQuorums(in: region, report: report)
+                continue
+            }
             self.addRejection(
                 "cannot rebalance \(region): its catalog has no leader without "
                     + NameListFormatter.format(silent, max: 4),
                 remedy: "Bring them back first: atoll heal --all"
             )
         }
+    }
+
+    /// Rejects a change that must move a partition whose majority is down.
+    private mutating func checkPartitionQuorums(in region: String, report: HashRingReport) {
+        let (now, next) = (self.cluster.membershipRecord, self.plan.membership)
+        // Canceling a join must stay possible, because it is the way out of a stalled one.
+        guard !zip(now.nodes, next.nodes).contains(where: { $0.state == .joining && !$1.stays })
+        else { return }
+        let ring = HashRing(next.ringMembers(of: region, in: [.joining, .member]))
+        var count = 0
+        var needed: Set<Int> = []
+        for group in report.groups {
+            let silent = group.nodes.map { Int($0.index) }.filter { report.responses[$0] == nil }
+            let target = ring.replicas(for: group.token, count: next.replicationFactor)
+            guard 2 * silent.count >= group.nodes.count, Set(target) != Set(group.nodes) else {
+                continue
+            }
+            count += 1
+            needed.formUnion(silent)
+        }
+        guard count > 0 else { return }
+        self.addRejection(
+            "cannot rebalance \(region): \(DisplayFormat.pluralize(count, "partition")) must move, "
+                + "but a majority of the replicas is unavailable without "
+                + NameListFormatter.format(needed.sorted().map { now.nodes[$0].name }, max: 4),
+            remedy: "Bring the nodes back first: atoll heal --all; or delete the tables that have "
+                + "no leader: atoll status"
+        )
     }
 
     /// Returns the catalog's voters or, if they are unknown, all nodes that may be voters.

@@ -4,6 +4,8 @@ struct MembershipReconcileResult {
     var progress: [String] = []
     /// Problems that the user must fix, each with its remedy.
     var blockers: [String] = []
+    /// Steps that show no progress although nothing hinders them, so that they never time out.
+    var slowSteps: [String] = []
     /// Steps that failed permanently.
     var failures: [String] = []
 

@@ -1,6 +1,9 @@
+import ClusterFiles
 import ClusterProcesses
 import CommandKit
+import ControlAPI
 import Dashboard
+import FaultModel
 import Faults
 import JSON
 import Telemetry
@@ -37,16 +40,28 @@ import Topology
         activity done: String,
         remaining left: Int,
         into round: inout MembershipReconcileResult
-    ) {
+    ) async {
         guard self.stallDetector.isStalled("\(region) \(done)", counters: [UInt64(left)]) else {
             return
         }
         let span = DisplayFormat.duration(ChangeStallDetector.timeout)
-        round.blockers.append(
-            "\(region), where no table has been \(done) for \(span). Large tables take longer; if "
-                + "a region is down, partitioned or paused (see: atoll status), run: atoll heal "
-                + "--all"
-        )
+        let text = "\(region), where no table has been \(done) for \(span)"
+        guard await self.isReplicationInterrupted() else {
+            return round.slowSteps.append(text + "; large tables and slow links take longer")
+        }
+        round.blockers.append(text + "; a region is down, partitioned or paused: atoll heal --all")
+    }
+
+    private func isReplicationInterrupted() async -> Bool {
+        let (plan, nodes) = (self.processes.plan, self.processes.members)
+        let isCut = nodes.contains { !plan.links.blockedDestinations(from: $0.index).isEmpty }
+        let isPaused = self.cluster.topology.regions.indices.contains {
+            !plan.pausedDestinations(of: $0).isEmpty || !plan.pausedTables(of: $0).isEmpty
+                || !plan.pausedKeys(of: $0).isEmpty || plan.deniedTables(in: $0) != []
+        }
+        let isDown = self.telemetry.replication.summary.regionStates.contains { !$0.isResponding }
+        if isCut || isPaused || isDown { return true }
+        return await !self.telemetry.replicas.fetchReport().leaderless.isEmpty
     }
 
     // MARK: Joining
@@ -67,14 +82,50 @@ import Topology
                     isReachable: node.condition == .ready
                 )
             else { continue }
-            round.failures.append("\(region) failed to join because of \(node.name): \(reason)")
-            // A user may have created tables there in the meantime.
-            await self.telemetry.replication.poll()
-            guard self.telemetry.replication.summary.tableNames(in: region).isEmpty else {
-                return try await self.editor.updateMembership { $0.markRegionBootstrapped(region) }
+            let failure = "\(region) failed to join because of \(node.name): \(reason)"
+            guard try await self.abandonJoin(of: region, nodes: nodes) else {
+                return round.blockers.append(
+                    "\(region), which may already have tables, although \(node.name) failed to "
+                        + "join (\(reason)): atoll heal --all; or discard the region: atoll down; "
+                        + "atoll up FILE --fresh-region \(region)"
+                )
             }
-            return try await self.editor.removeNodes(nodes) { $0.retireRegion(region) }
+            return round.failures.append(failure)
         }
+    }
+
+    /// Keeps a region that has tables and deletes an empty one; returns false if that is unknown.
+    private func abandonJoin(of region: String, nodes: [NodeProcess]) async throws(ClusterError)
+        -> Bool
+    {
+        guard let rank = self.cluster.membershipRecord.regionIndex(named: region) else {
+            return true
+        }
+        var hasTables = await self.hasTables(in: region, nodes: nodes)
+        if hasTables == false {
+            // No client may create a table between the last check and the removal.
+            await self.processes.closeEndpoint(of: region)
+            hasTables = await self.hasTables(in: region, nodes: nodes)
+            if hasTables == false {
+                try await self.editor.removeNodes(nodes) { $0.retireRegion(region) }
+                return true
+            }
+            await self.faults.settings.sendAll(toNodes: [], endpoints: [rank])
+        }
+        guard hasTables == true else { return false }
+        try await self.editor.updateMembership { $0.markRegionBootstrapped(region) }
+        return true
+    }
+
+    /// Returns nil if a table could be known only to nodes that do not respond.
+    private func hasTables(in region: String, nodes: [NodeProcess]) async -> Bool? {
+        await self.telemetry.replication.poll()
+        let summary = self.telemetry.replication.summary
+        guard summary.tableNames(in: region).isEmpty else { return true }
+        let reports = nodes.filter { self.cluster.directory.holdsData(of: $0.name) }
+            .map { summary.currentReport(of: $0.index)?.report }
+        let isKnown = reports.allSatisfy { $0 != nil } || reports.contains { $0?.ready == true }
+        return isKnown ? false : nil
     }
 
     private func backfillRegion(
@@ -88,7 +139,7 @@ import Topology
         round.progress.append(
             "\(name): \(DisplayFormat.pluralize(count, "table")) left to backfill"
         )
-        self.reportIfStalled(name, activity: "backfilled", remaining: count, into: &round)
+        await self.reportIfStalled(name, activity: "backfilled", remaining: count, into: &round)
         await self.telemetry.replication.poll()
         let summary = self.telemetry.replication.summary
         var finished: [String] = []
@@ -146,7 +197,12 @@ import Topology
             return round.blockers.append("\(region), where no node responds: atoll heal --all")
         }
         guard !tables.isEmpty else { return try await self.removeRegion(region) }
-        self.reportIfStalled(region, activity: "drained", remaining: tables.count, into: &round)
+        await self.reportIfStalled(
+            region,
+            activity: "drained",
+            remaining: tables.count,
+            into: &round
+        )
         let back = "or keep \(region): add it to the file again and run atoll cluster apply"
         for table in tables {
             guard let own = await self.client.describeTable(table, in: region),

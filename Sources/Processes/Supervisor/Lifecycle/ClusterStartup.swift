@@ -160,7 +160,6 @@ import UserText
         }
         let deadline = self.cluster.loop.now + self.cluster.options.readyMilliseconds * 1_000_000
         while true {
-            await self.processes.refreshReadiness()
             if self.cluster.isStopping { throw ClusterError("interrupted", hint: "") }
             try await self.checkExitedNodes()
             guard self.processes.gateway.condition != .dead else {
@@ -189,7 +188,7 @@ import UserText
                     hint: "Their logs: \(self.cluster.directory.path)/nodes/*/node.log"
                 )
             }
-            await self.cluster.loop.sleep(milliseconds: self.processes.nodes.count == 1 ? 4 : 20)
+            await self.cluster.loop.sleep(milliseconds: 2)
         }
         let dead = Set(
             self.fullMembers.filter { $0.condition != .ready && !$0.hasCorruptData }.map(\.region)

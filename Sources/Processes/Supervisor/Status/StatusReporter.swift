@@ -19,7 +19,7 @@ import Topology
     private var cluster: ClusterContext { self.faults.cluster }
 
     func clusterStatus() async -> ClusterStatus {
-        await self.processes.refreshReadiness()
+        await self.processes.readiness.pollNow()
         // Poll concurrently: a hung process delays each of these by a second.
         async let changes = self.telemetry.replication.poll()
         async let copyReport = self.telemetry.pollReplicaHealth()

@@ -130,6 +130,7 @@ import UserText
         }
         let health = await self.pollHealth()
         try self.checkCompatibility(of: program, with: health)
+        try await self.checkTopology(with: program)
         let due = wanted.filter { node in
             let reported = health.nodes.first { $0.name == node.name }?.program?.build
             return self.processes.binaries.binary(forNode: node.name) != program
@@ -144,6 +145,20 @@ import UserText
             + due.filter { !self.mayBeBrokenByUpgrade($0) }.map { [$0] }
         self.processes.binaries.removeUnusedBinaries(keeping: program)
         return steps.map { $0.map(\.name) }
+    }
+
+    /// Rejects a binary whose nodes would exit because they cannot read the topology.
+    private func checkTopology(with program: AtollBinary) async throws(FaultError) {
+        let errors = await AtollBinary.findTopologyErrors(
+            in: self.cluster.directory.topologyFile,
+            binary: self.processes.binaries.store.binaryPath(forBuild: program.build),
+            on: self.cluster.loop
+        )
+        guard let first = errors.first else { return }
+        throw FaultError(
+            "build \(program.build) cannot read this cluster's topology: \(first)",
+            hint: "Remove that setting from the topology, then run: atoll cluster apply"
+        )
     }
 
     private func checkCompatibility(of program: AtollBinary, with health: UpgradeHealthReport)
@@ -171,7 +186,6 @@ import UserText
     // MARK: Health checks
 
     private func pollHealth() async -> UpgradeHealthReport {
-        await self.processes.refreshReadiness()
         let processes = self.processes.nodes
         let copies = await self.telemetry.replicas.fetchReport()
         let reports = await self.processes.pollNodes(NodeAPI.status, timeoutMilliseconds: 5_000)
@@ -334,7 +348,7 @@ import UserText
     {
         await self.telemetry.usage.collectUsageNow()
         for node in nodes where node.pid != nil {
-            node.condition = .stopping
+            node.markStopping()
             node.sendSignal(SIGTERM)
         }
         let grace = self.cluster.options.graceMilliseconds * 1_000_000
