@@ -9,6 +9,8 @@ extension InjectedBug {
             "A tombstone is dropped after a day while older remote writes are still pending."
         case .stampFromWallClock:
             "A write's timestamp comes from the wall clock instead of the hybrid logical clock."
+        case .stampBelowTombstones:
+            "A slow clock issues timestamps older than tombstones that were collected."
         case .clockKeepsAhead:
             "Wall-clock timestamps stay ahead after a fast clock is corrected."
         case .backfillOverwrites:
@@ -76,6 +78,8 @@ extension InjectedBug {
             "Index progress is recorded when a batch is sent, before it is applied."
         case .localEntryLeft: "Changing an item's local index key leaves the old entry behind."
         case .snapshotWithoutEntries: "A snapshot leaves out the entries of local indexes."
+        case .expiryWaitsForClock:
+            "In immediate mode, TTL keeps items whose timestamps are ahead of the clock."
         case .expiryOfRenewed:
             "An expired item is deleted although its TTL has since been extended."
         case .namesakeConfirmed:
@@ -130,6 +134,8 @@ extension InjectedBug {
         case .logDroppedBeforeShard: "The log is truncated although a retained shard needs it."
         case .placeBeforeFunction:
             "A trigger checkpoints before its function has processed the batch."
+        case .shardsAgeBySkewedClock: "Shards open and expire by their leader's skewed clock."
+        case .shardsShareNumbers: "All shards of a stream use the same sequence numbers."
         case .poisonKept: "A failing batch is retried long after its shard has expired."
         case .callWithoutLease: "A leader invokes functions without a lease."
         case .callAfterStall:
@@ -193,6 +199,8 @@ extension InjectedBug {
         case .tombstoneDroppedByAge: "convergence; reboots after days, replication that pauses"
         case .stampFromWallClock:
             "monotonic timestamps, linearizability; skewed clocks, leader changes"
+        case .stampBelowTombstones:
+            "convergence; a time scale, slow clocks, replication that pauses"
         case .clockKeepsAhead:
             "timestamps match the wall clock; wall-clock timestamps, clocks set back"
         case .backfillOverwrites:
@@ -255,6 +263,7 @@ extension InjectedBug {
         case .localEntryLeft: "local indexes match the table; no fault needed"
         case .snapshotWithoutEntries:
             "local indexes match the table; a lagging replica"
+        case .expiryWaitsForClock: "expired items are removed; immediate mode, a fast clock"
         case .expiryOfRenewed: "only what has expired is removed; items written while they expire"
         case .namesakeConfirmed:
             "no table is stuck in a transitional state; recreated global tables"
@@ -306,6 +315,8 @@ extension InjectedBug {
         case .logDroppedBeforeShard: "a stream can be read; short logs"
         case .placeBeforeFunction:
             "functions get every change; leaders that change while functions are called"
+        case .shardsAgeBySkewedClock: "shards last for the retention period; clock faults"
+        case .shardsShareNumbers: "sequence numbers are unique; several partitions"
         case .poisonKept: "triggers become idle; changes that a function always rejects"
         case .callWithoutLease:
             "functions are invoked in term order; a frozen leader"

@@ -9,6 +9,7 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case tombstoneDropped
     case tombstoneDroppedByAge
     case stampFromWallClock
+    case stampBelowTombstones
     case clockKeepsAhead
     case backfillOverwrites
     case snapshotWithoutStamps
@@ -60,6 +61,7 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case indexRecordedEarly
     case localEntryLeft
     case snapshotWithoutEntries
+    case expiryWaitsForClock
     case expiryOfRenewed
 
     // Global tables and recreated tables of the same name.
@@ -106,6 +108,8 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case shardBeginsLate
     case logDroppedBeforeShard
     case placeBeforeFunction
+    case shardsAgeBySkewedClock
+    case shardsShareNumbers
     case poisonKept
     case callWithoutLease
     case callAfterStall

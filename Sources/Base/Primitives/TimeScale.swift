@@ -36,6 +36,12 @@ public struct TimeScale: Hashable, Sendable {
         max(rule.span / self.factor, Self.spanMin)
     }
 
+    /// The most that a new timestamp may lag the unskewed time.
+    ///
+    /// A write older than a collected tombstone would lose only in the regions that still have the
+    /// tombstone. Half of the retention is a margin for hosts whose real clocks differ.
+    public var timestampLagMax: Nanoseconds { self.scaledDuration(of: .tombstoneAge) / 2 }
+
     /// Scales a user-specified duration if it is at least an hour.
     public func scaledDuration(ofUserValue: Nanoseconds) -> Nanoseconds {
         ofUserValue < Self.hour ? ofUserValue : ofUserValue / self.factor
@@ -55,8 +61,6 @@ public enum TimeScaledTimeout: Sendable {
     /// The time until a strong table's denied replica is permanently lost.
     case strongDenial
     /// The minimum retention of tombstones in global tables.
-    ///
-    /// A clock that lags by less cannot issue a timestamp older than a collected tombstone.
     case tombstoneAge
     /// The interval between incremental scans of a partition's tombstones.
     case tombstoneSweep

@@ -35,8 +35,8 @@ public struct CatalogReconciler {
     var denied: ReplicationDeniedTables?
     /// Global tables that are without their key here.
     var keylessTables: [TableID] = []
-    /// The time without injected clock skew, used for denials.
-    public var unskewedTime = WallTime(nanoseconds: 0)
+    /// The time without injected clock skew, used for denials and streams.
+    private(set) var unskewedTime = WallTime(nanoseconds: 0)
     private(set) var now = Instant.zero
     private var wall = WallTime(nanoseconds: 0)
 
@@ -61,8 +61,9 @@ public struct CatalogReconciler {
         self.streamRetention = streamRetention
     }
 
-    public mutating func setTime(now: Instant, wall: WallTime) {
+    public mutating func setTime(now: Instant, wall: WallTime, unskewed: WallTime? = nil) {
         self.now = now
+        self.unskewedTime = unskewed ?? wall
         self.wall = wall
     }
 
@@ -280,7 +281,8 @@ public struct CatalogReconciler {
         }
         guard !onlyGlobalTables else { return steps }
         for table in catalog.deletedTables
-        where table.disabledStreams(at: self.wall, retention: self.streamRetention).isEmpty {
+        where table.disabledStreams(at: self.unskewedTime, retention: self.streamRetention).isEmpty
+        {
             steps.append(.propose(.removeSealed(table.id)))
         }
         return steps
@@ -387,7 +389,7 @@ public struct CatalogReconciler {
     }
 
     func makeDeleteCommand(for table: TableRecord) -> CatalogCommand {
-        .deleteTable(table.id, version: table.version, at: self.wall)
+        .deleteTable(table.id, version: table.version, at: self.unskewedTime)
     }
 
     func makeChangeCommand(from table: TableRecord, to next: TableRecord) -> CatalogCommand {

@@ -103,6 +103,9 @@ public struct Node {
     /// The exact clock's time at monotonic time zero, as last reported by the host.
     public var exactClockZero: UInt64? { self.context.turn.clocks.hybrid.unskewedOrigin }
 
+    /// The time of the latest event without injected clock skew.
+    public var unskewedTime: WallTime { self.context.turn.clocks.unskewed }
+
     /// Processes one event; see ``Effect`` for what the host does with the effects.
     public mutating func step(
         _ event: NodeEvent,
@@ -111,7 +114,7 @@ public struct Node {
         into effects: inout [NodeSideEffect]
     ) {
         self.context.turn.updateClocks(now: now, wall: wall)
-        self.tables.reconciler.setTime(now: now, wall: wall)
+        self.tables.reconciler.setTime(now: now, wall: wall, unskewed: self.unskewedTime)
         self.context.outbox.beginCollectingEffects(&effects)
         if self.replicas.catalogWasReplaced { self.reconcileAfterCatalogSnapshot() }
         self.dispatchEvent(event)
@@ -125,7 +128,7 @@ public struct Node {
         into effects: inout [NodeSideEffect]
     ) {
         self.context.turn.updateClocks(now: now, wall: wall)
-        self.tables.reconciler.setTime(now: now, wall: wall)
+        self.tables.reconciler.setTime(now: now, wall: wall, unskewed: self.unskewedTime)
         self.context.outbox.beginCollectingEffects(&effects)
         if self.context.settings.isImmediate || self.hasHeldResponses {
             self.flushAndSendHeldResponses()
@@ -170,6 +173,7 @@ public struct Node {
         self.context.turn.settings.readsFromFollowers = updated.readsFromFollowers
         self.context.turn.settings.replicationDelay = updated.replicationDelay
         self.context.turn.settings.expiryPeriod = updated.expiryPeriod
+        self.context.turn.settings.timestampLagMax = updated.timeScale.timestampLagMax
         // The byte limit is omitted because each replica's share is recomputed periodically.
         self.context.turn.settings.shardLimits.ageMax = updated.shardLimits.ageMax
         self.context.turn.settings.shardLimits.keptFor = updated.shardLimits.keptFor
@@ -193,6 +197,7 @@ extension RaftGroupSettings {
         self.readsFromFollowers = settings.readsFromFollowers
         self.logRetained = settings.logRetained
         self.unarchivedBytesMax = settings.unarchivedBytesMax
+        self.timestampLagMax = settings.timeScale.timestampLagMax
         self.indexBackfillRecords = settings.indexBackfillRecords
         self.pageRecords = settings.pageRecords
         self.shippedBytesMax = settings.shippedBytesMax

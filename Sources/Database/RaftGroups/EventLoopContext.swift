@@ -61,6 +61,8 @@ public struct EventLoopContext {
     public mutating func updateClocks(now: Instant, wall: WallTime) {
         self.clocks.now = now
         self.clocks.wall = wall
+        guard self.settings.bug != .stampBelowTombstones else { return }
+        self.clocks.raiseTimestampFloor(lag: self.settings.timestampLagMax)
     }
 
     public var now: Instant { self.clocks.now }

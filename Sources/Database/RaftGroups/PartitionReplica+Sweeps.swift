@@ -7,6 +7,8 @@ public import Primitives
 struct ItemSweepCursor {
     var after: ItemKey?
     var nextAt: Instant = .zero
+    /// The partition's newest hybrid timestamp at least half a period before ``nextAt``.
+    var settledTimestamp: UInt64 = 0
 }
 
 /// A TTL deletion, recorded for history checkers.
@@ -36,14 +38,18 @@ extension PartitionReplica {
     ) -> Bool {
         // The period may have become shorter.
         self.ttlSweep.nextAt = min(self.ttlSweep.nextAt, turn.now + turn.settings.expiryPeriod)
+        if keepsRecentWrites { self.recordSettledTimestamp(&turn) }
         guard self.acceptsWrites, !self.isStrong, self.ttlSweep.nextAt <= turn.now else {
             return false
         }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
         var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
         if keepsRecentWrites {
-            let now = turn.wall.nanoseconds
-            expiry.writtenUntil = now - min(now, turn.settings.expiryPeriod / 2)
+            let now = turn.clocks.writeTime.nanoseconds
+            expiry.writtenUntil = max(
+                now - min(now, turn.settings.expiryPeriod / 2),
+                self.ttlSweep.settledTimestamp
+            )
         }
         do throws(StoreError) {
             let found = try self.partition.expiredKeys(
@@ -59,11 +65,23 @@ extension PartitionReplica {
             self.ttlSweep.after = found.next
             if found.next == nil {
                 self.ttlSweep.nextAt = turn.now + turn.settings.expiryPeriod
+                if keepsRecentWrites { self.recordSettledTimestamp(&turn) }
             }
         } catch {
             turn.failure = error
         }
         return true
+    }
+
+    /// Records which writes will be at least half a period old at the next TTL sweep.
+    ///
+    /// Hybrid timestamps stay ahead after a fast clock is corrected, so they show the order of
+    /// writes but not their age.
+    private func recordSettledTimestamp(_ turn: inout EventLoopContext) {
+        guard turn.now + turn.settings.expiryPeriod / 2 <= self.ttlSweep.nextAt,
+            turn.clocks.hybrid.mode == .hybrid, turn.settings.bug != .expiryWaitsForClock
+        else { return }
+        self.ttlSweep.settledTimestamp = self.partition.newestTimestamp.time
     }
 
     /// Schedules the first search for expired items one period from now, instead of at once.

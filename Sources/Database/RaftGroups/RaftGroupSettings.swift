@@ -13,6 +13,8 @@ public struct RaftGroupSettings: Sendable {
     public var logRetained = RaftGroupLimits.logRetained
     /// Records that one part of an index's backfill reads.
     public var indexBackfillRecords = RaftGroupLimits.indexBackfillRecords
+    /// See ``TimeScale/timestampLagMax``.
+    public var timestampLagMax = TimeScale.real.timestampLagMax
     /// The maximum number of records that one page reads, including tombstones.
     public var pageRecords = RaftGroupLimits.pageRecords
     /// The limit on replication bytes in flight to one region, across all partitions.

@@ -32,7 +32,7 @@ extension NodeHost {
             [.string(String(decoding: key.name, as: UTF8.self)), .integer(key.type.rawValue)]
         }
         let streams = table.readableStreams(
-            at: self.wallClock.now(monotonic: self.loop.now),
+            at: self.core.node.unskewedTime,
             retention: self.topology.tables.streamRetention
         )
         let latest = streams.map(\.enabledAt).max()

@@ -66,7 +66,7 @@ extension NodeHost {
 
     private func encodeTriggerProgress(_ report: TriggerReport) -> NodeAPI.TriggerReaderProgress {
         let now = self.loop.now
-        let wall = self.wallClock.now(monotonic: now).nanoseconds
+        let wall = (self.core.node.exactClockZero ?? 0) &+ now
         let counters = report.counters
         // After the clock is set back, changes lie in its future, but they are still waiting.
         let waited = report.waitingSince.map { now - min(now, $0.nanoseconds) } ?? 0

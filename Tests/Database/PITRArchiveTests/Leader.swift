@@ -138,7 +138,7 @@ final class Leader {
         )
         try self.run(
             try #require(
-                self.partition.makeClosePartitionProposal(cursor: start, clocks: self.clocks)
+                self.partition.makeClosePartitionProposal(cursor: start, now: self.clocks.wall)
             )
         )
         try self.writeBlock()

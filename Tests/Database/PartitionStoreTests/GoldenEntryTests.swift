@@ -40,7 +40,7 @@ import Testing
             seals: false,
             rolls: nil,
             .init(),
-            rig.clocks
+            now: rig.clocks.wall
         )
         rig.append(try #require(begun))
         try rig.settle()

@@ -40,7 +40,7 @@ import Testing
         let start = try #require(rig.partition.transfer?.start)
         rig.append(
             try #require(
-                rig.partition.makeClosePartitionProposal(cursor: start, clocks: rig.clocks)
+                rig.partition.makeClosePartitionProposal(cursor: start, now: rig.clocks.wall)
             )
         )
         try rig.settle()
@@ -133,7 +133,7 @@ import Testing
         guard case .proposals(let marks, _) = decided else { throw StoreError.io("no marks") }
         parent.append(marks[0])
         #expect(
-            parent.partition.makeClosePartitionProposal(cursor: 0, clocks: parent.clocks) == nil
+            parent.partition.makeClosePartitionProposal(cursor: 0, now: parent.clocks.wall) == nil
         )
     }
 }

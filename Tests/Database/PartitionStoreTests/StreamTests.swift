@@ -28,7 +28,7 @@ import Testing
             seals: seals,
             rolls: rolls,
             limits,
-            self.rig.clocks
+            now: self.rig.clocks.wall
         )
         if let proposal { self.rig.append(proposal) }
         try self.rig.settle()

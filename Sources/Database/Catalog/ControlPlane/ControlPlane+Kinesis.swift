@@ -37,12 +37,13 @@ extension ControlPlane {
                     "The Kinesis data stream must be in \(self.regionName): \(stream)"
                 )
             }
-            let destination = KinesisDestination(
+            var destination = KinesisDestination(
                 stream,
                 precision ?? .millisecond,
                 number: self.nextStreamReaderID(of: table),
-                enabledAt: self.wall
+                enabledAt: self.unskewed
             )
+            destination.isPrecisionExplicit = precision != nil
             table.options.kinesis.removeAll { $0.stream == stream }
             table.options.kinesis = table.options.kinesis.suffix(Self.formerDestinationsMax)
             table.options.kinesis.append(destination)
@@ -94,6 +95,7 @@ extension ControlPlane {
             )
         }
         table.options.kinesis[index].precision = precision
+        table.options.kinesis[index].isPrecisionExplicit = true
         return .kinesisDestinationChanged(destination, table: table.name, .updating, precision)
     }
 

@@ -65,7 +65,7 @@ extension ControlPlane {
         }
         let keptFor = self.reconciler.streamRetention
         for table in self.catalog.liveOrDeletedTables(named: resource.table) {
-            if let stream = table.findStream(resource, at: self.wall, retention: keptFor) {
+            if let stream = table.findStream(resource, at: self.unskewed, retention: keptFor) {
                 return (table, stream.enabledAt)
             }
         }

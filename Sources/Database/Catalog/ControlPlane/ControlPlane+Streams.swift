@@ -13,7 +13,7 @@ extension ControlPlane {
         for record in self.catalog.deletedTables + self.catalog.tables
         where request.table == nil || record.name == request.table {
             for stream in record.readableStreams(
-                at: self.wall,
+                at: self.unskewed,
                 retention: self.reconciler.streamRetention
             ) {
                 streams.append(record.summary(ofStream: stream.enabledAt, in: self.regionName))

@@ -21,7 +21,7 @@ extension ControlPlane {
             let (table, index) = try self.findTrigger(id: id)
             var next = table
             try next.options.triggers[index].settings.apply(changes, in: self.regionName)
-            next.options.triggers[index].modifiedAt = self.wall
+            next.options.triggers[index].modifiedAt = self.unskewed
             return self.proposeTriggerChange(
                 table,
                 to: next,
@@ -51,7 +51,7 @@ extension ControlPlane {
     ) throws(ServiceError) -> OperationPlan {
         let keptFor = self.reconciler.streamRetention
         guard source.region == self.regionName, let table = self.catalog.table(named: source.table),
-            let stream = table.findStream(source, at: self.wall, retention: keptFor)
+            let stream = table.findStream(source, at: self.unskewed, retention: keptFor)
         else { throw ServiceError(.invalidTrigger, "Stream not found: \(source.arn)") }
         var settings = TriggerSettings()
         try settings.apply(changes, in: self.regionName)
@@ -76,7 +76,7 @@ extension ControlPlane {
             stream: stream.enabledAt,
             start,
             settings,
-            createdAt: self.wall
+            createdAt: self.unskewed
         )
         var next = table
         next.options.triggers.append(trigger)

@@ -25,6 +25,8 @@ public struct ControlPlane {
     /// The number of partitions of tables that are made here.
     let partitionsPerTable: Int
     let wall: WallTime
+    /// The time without injected clock skew, by which streams age and their readers start.
+    let unskewed: WallTime
     /// There is a Kinesis that tables may be exported to.
     let hasKinesis: Bool
     /// Whether the cluster enforces capacity, and with it DynamoDB's limits on capacity changes.
@@ -36,6 +38,7 @@ public struct ControlPlane {
         _ layout: ClusterLayout,
         partitionsPerTable: Int,
         wall: WallTime,
+        unskewed: WallTime? = nil,
         hasKinesis: Bool = false,
         limitsChanges: Bool = false
     ) {
@@ -44,6 +47,7 @@ public struct ControlPlane {
         self.layout = layout
         self.partitionsPerTable = partitionsPerTable
         self.wall = wall
+        self.unskewed = unskewed ?? wall
         self.hasKinesis = hasKinesis
         self.limitsChanges = limitsChanges
     }
@@ -92,7 +96,7 @@ public struct ControlPlane {
     ) -> OperationPlan {
         var next = next
         if let stream = table.settings.stream, next.settings.stream != stream {
-            next.options.retireStream(stream, at: self.wall)
+            next.options.retireStream(stream, at: self.unskewed)
         }
         let timestamped = next.timestampingChangedSettings(
             from: table,

@@ -32,6 +32,25 @@ public struct KinesisDestination: Equatable, Sendable {
         self.enabledAt = enabledAt
     }
 
+    /// Whether a request has named the precision; DynamoDB does not report the default.
+    ///
+    /// The flag is stored in the nanoseconds of ``enabledAt``, which earlier releases preserve. A
+    /// new field would prevent a rollback. Changing it moves that time back by under a microsecond.
+    public var isPrecisionExplicit: Bool {
+        get {
+            self.precision != .millisecond
+                || self.enabledAt.nanoseconds % 1_000 != Self.defaultPrecisionNanosecond
+        }
+        set {
+            guard newValue != self.isPrecisionExplicit else { return }
+            let time = self.enabledAt.nanoseconds
+            let step = newValue ? 1 : time % 1_000 + 1_000 - Self.defaultPrecisionNanosecond
+            self.enabledAt = WallTime(nanoseconds: time - min(time, step))
+        }
+    }
+
+    private static let defaultPrecisionNanosecond: UInt64 = 999
+
     public var isOn: Bool { self.status != .disabled }
 
     /// The destination as a trigger that reads the table's changes, independently of its streams.

@@ -17,6 +17,7 @@ extension CatalogController {
             context.settings.layout,
             partitionsPerTable: context.settings.partitionsPerTable,
             wall: context.turn.wall,
+            unskewed: context.turn.clocks.unskewed,
             hasKinesis: context.settings.hasKinesis,
             limitsChanges: context.admission.isThrottling
         )

@@ -88,7 +88,6 @@ struct CatalogController {
         for command in self.repartitions.reconcile(context.catalog, now: now, wall: wall) {
             context.proposeToCatalog(.lineage(command), .internalChange)
         }
-        self.reconciler.unskewedTime = context.turn.clocks.unskewed
         self.executeReconcileActions(self.reconciler.reconcile(context.catalog), &context)
     }
 

@@ -77,7 +77,6 @@ extension CatalogController {
         }
         // A round over a table with a proposal in flight would propose a stale change.
         guard context.groups[.catalog]?.waiterCount == 0 else { return }
-        self.reconciler.unskewedTime = context.turn.clocks.unskewed
         let sent = self.eagerSync.sent
         let steps = self.reconciler.reconcile(context.catalog, onlyGlobalTables: true).filter {
             step in

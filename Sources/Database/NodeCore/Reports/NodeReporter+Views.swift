@@ -26,6 +26,7 @@ public struct RegionalTableState: Equatable, Sendable {
 public struct ReplicaStreamRecords: Sendable {
     /// The records, with the sequence numbers that consumers see.
     public var records: [StreamRecord]
+    public var shards: StreamShards
     /// Whether the records start at the partition's first change.
     public var isComplete: Bool
     /// Whether the items were transferred to children or deleted with the table.

@@ -44,12 +44,14 @@ public struct ReplicaInspector {
         else { return nil }
         return ReplicaStreamRecords(
             records: records.map { record in
+                let shard = group.shards.last { $0.start < record.position.entry } ?? first
                 var numbered = record
                 numbered.position = StreamPosition(
-                    number: first.sequenceNumber(of: record.position)
+                    number: shard.sequenceNumber(of: record.position, in: partition)
                 )
                 return numbered
             },
+            shards: group.partition.streams,
             isComplete: first.isFirst,
             isSealed: group.isSealed || group.partition.transfer?.isEmptied == true
         )

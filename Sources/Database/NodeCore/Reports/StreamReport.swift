@@ -1,5 +1,6 @@
 import Catalog
 public import DynamoAPI
+import GlobalReplication
 import PartitionStore
 import Placement
 public import Primitives
@@ -42,7 +43,7 @@ extension NodeReporter {
     public func streamReports(now: Instant) -> [StreamReport] {
         (self.context.catalog.deletedTables + self.context.catalog.tables).flatMap { table in
             table.readableStreams(
-                at: self.context.turn.wall,
+                at: self.context.turn.clocks.unskewed,
                 retention: self.context.settings.shardLimits.keptFor
             ).map { stream in
                 StreamReport(
@@ -80,8 +81,8 @@ extension NodeReporter {
         let own = shards.filter { $0.stream == stream }
         let keptFor = self.context.settings.shardLimits.keptFor
         let isShortened = partition.streams.shortenedAt.map {
-            self.context.turn.wall.nanoseconds
-                - min(self.context.turn.wall.nanoseconds, $0.nanoseconds) < keptFor
+            self.context.turn.clocks.unskewed.nanoseconds
+                - min(self.context.turn.clocks.unskewed.nanoseconds, $0.nanoseconds) < keptFor
         }
         return StreamReport.PartitionState(
             partition: id,

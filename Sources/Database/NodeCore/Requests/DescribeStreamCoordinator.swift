@@ -103,8 +103,8 @@ struct DescribeStreamCoordinator {
                 partition: partition.number
             ),
             parent: subShard.parent.map { ShardName(openedAt: $0, partition: former.number) },
-            first: shard.sequenceNumber(of: StreamPosition(entry: shard.start)),
-            last: shard.end.map { shard.sequenceNumber(of: StreamPosition(entry: $0)) }
+            first: shard.sequenceNumber(ofBoundary: shard.start, in: partition),
+            last: shard.end.map { shard.sequenceNumber(ofBoundary: $0, in: partition) }
         )
     }
 

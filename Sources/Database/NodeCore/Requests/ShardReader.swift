@@ -44,8 +44,10 @@ struct ShardReader {
             let end = StreamPosition(entry: last + 1)
             position = min(end, group.firstHidden ?? end)
         case .at(let number), .after(let number):
-            let requested = shard.position(ofSequenceNumber: number)
-            guard (shard.start...last).contains(requested.entry) else {
+            guard let requested = shard.position(ofSequenceNumber: number, in: partition),
+                (shard.start...last).contains(requested.entry),
+                try !Self.isInSibling(requested, ofSubShard: subShardIndex, in: shard, group)
+            else {
                 throw .validation("Invalid SequenceNumber for the shard")
             }
             if case .after = start { position = requested.next } else { position = requested }
@@ -68,6 +70,27 @@ struct ShardReader {
                 stream: stream.arn
             )
         )
+    }
+
+    /// Returns whether the record at a position belongs to another sub-shard of the same log.
+    private static func isInSibling(
+        _ position: StreamPosition,
+        ofSubShard index: Int,
+        in shard: StreamShard,
+        _ group: PartitionReplica
+    ) throws(ServiceError) -> Bool {
+        guard shard.subShards.count > 1 else { return false }
+        let page = try? group.readStreamPage(
+            ofShard: shard.start,
+            from: position,
+            recordsMax: 1,
+            bytesMax: 1,
+            ignoresPause: true
+        )
+        guard let page else { throw .internalServer }
+        return page.records.contains {
+            $0.position == position && !shard.subShards[index].keys.contains($0.key.bytes)
+        }
     }
 
     private func makeIterator(
@@ -133,7 +156,7 @@ struct ShardReader {
             .map {
                 StreamChangeRecord(
                     $0,
-                    shard,
+                    sequence: shard.sequenceNumber(of: $0.position, in: group.id),
                     images ?? shard.images,
                     table.schema,
                     in: self.regionName
@@ -157,7 +180,7 @@ extension StreamChangeRecord {
     /// Creates the stream record of a change, with the given images.
     init(
         _ record: StreamRecord,
-        _ shard: StreamShard,
+        sequence: UInt64,
         _ images: StreamImages,
         _ schema: KeySchema,
         in region: String
@@ -165,7 +188,7 @@ extension StreamChangeRecord {
         self.init(
             record.event.apiEvent,
             region: region,
-            sequence: shard.sequenceNumber(of: record.position),
+            sequence: sequence,
             timestamp: record.timestamp,
             at: record.at,
             StreamViewType(images),

@@ -71,7 +71,8 @@ enum StreamExecutor {
         guard name.region == context.settings.regionName else { return nil }
         for table in context.catalog.liveOrDeletedTables(named: name.table) {
             let keptFor = context.settings.shardLimits.keptFor
-            if let stream = table.findStream(name, at: context.turn.wall, retention: keptFor) {
+            let now = context.turn.clocks.unskewed
+            if let stream = table.findStream(name, at: now, retention: keptFor) {
                 return (table, stream)
             }
         }

@@ -193,7 +193,8 @@ struct TriggerController {
                 )
                     || bug == .heirOvertakesTrigger
             else { continue }
-            for event in self.readers[index].discardExpired(wall: turn.wall, now: turn.now, bug) {
+            let wall = turn.clocks.unskewed
+            for event in self.readers[index].discardExpired(wall: wall, now: turn.now, bug) {
                 // A failure report is not retried, because its destination may not exist.
                 outbox.addEffect(
                     .invokeFunction(
@@ -201,7 +202,7 @@ struct TriggerController {
                     )
                 )
             }
-            let due = self.readers[index].collectDueInvocations(now: turn.now, wall: turn.wall)
+            let due = self.readers[index].collectDueInvocations(now: turn.now, wall: wall)
             for (served, (lane, event)) in due.enumerated() {
                 guard self.calls.count - self.reportCount < TriggerLimits.callsMax else {
                     if !isFull { (self.firstInLine, isFull) = (index + min(served, 1), true) }
@@ -260,7 +261,7 @@ struct TriggerController {
         case .changes(let changes, _, _), .exported(let changes, _): call.changes = changes.count
         case .abandoned(var batch):
             batch.mapping = reader.trigger.resourceID(in: self.region, table: table.id)
-            batch.discardedAt = clocks.wall
+            batch.discardedAt = clocks.unskewed
             event = .abandoned(batch)
             call.isReport = true
             self.reportCount += 1

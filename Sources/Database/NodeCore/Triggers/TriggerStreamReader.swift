@@ -107,7 +107,13 @@ public struct TriggerStreamReader: Sendable {
                 self.seen = record.position.next
                 guard self.shouldDeliver(record) else { continue }
                 let images = shard.images.intersection(shown)
-                let change = StreamChangeRecord(record, shard, images, table.schema, in: region)
+                let change = StreamChangeRecord(
+                    record,
+                    sequence: shard.sequenceNumber(of: record.position, in: self.partition),
+                    images,
+                    table.schema,
+                    in: region
+                )
                 if let filteredARN, !self.passesFilters(change, of: filteredARN) {
                     self.counters.skipped += 1
                 } else {
@@ -340,7 +346,7 @@ public struct TriggerStreamReader: Sendable {
         let first = bug == .placeBeforeFunction ? nil : self.first
         let position =
             first.map {
-                self.shard?.position(ofSequenceNumber: $0.sequence)
+                self.shard?.position(ofSequenceNumber: $0.sequence, in: self.partition)
                     ?? StreamPosition(number: $0.sequence)
             } ?? self.seen
         let state = self.checkpointState

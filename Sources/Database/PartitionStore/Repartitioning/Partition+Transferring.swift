@@ -1,6 +1,6 @@
 import DataModel
-public import GlobalReplication
-import Primitives
+import GlobalReplication
+public import Primitives
 
 /// The position at which to resume copying a partition: first its items, then its tokens.
 public struct PartitionCopyCursor: Equatable, Sendable {
@@ -28,14 +28,14 @@ extension Partition {
     ///
     /// Intents are not transferred, so only this partition can resolve them. The children have all
     /// changes up to `cursor`.
-    public func makeClosePartitionProposal(cursor: UInt64, clocks: NodeClocks)
+    public func makeClosePartitionProposal(cursor: UInt64, now: WallTime)
         -> PartitionLogProposal?
     {
         precondition(self.isLeading, "only a leader decides")
         guard self.hasNoIntents || self.bug == .splitForgetsMark else { return nil }
         let regions = self.outbound.filter { !$0.isRemoved }
             .map { RegionJoinRecord($0.destination, since: $0.joined) }
-        return self.makeTransferProposal(.closed(at: clocks.wall, cursor: cursor, regions: regions))
+        return self.makeTransferProposal(.closed(at: now, cursor: cursor, regions: regions))
     }
 
     /// Whether the partition's stage, counting pending proposals, allows this proposal.

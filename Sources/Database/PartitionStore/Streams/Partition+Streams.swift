@@ -1,5 +1,5 @@
 import DataModel
-public import GlobalReplication
+import GlobalReplication
 public import Primitives
 
 /// Produces stream data for writes and manages the partition's shards.
@@ -27,7 +27,7 @@ extension Partition {
             event: event,
             // Keep record times monotonic even if the clock is set back or a new leader's is
             // behind.
-            at: max(clocks.wall, self.pending.streamedAt),
+            at: max(clocks.unskewed, self.pending.streamedAt),
             former: showsFormer ? old.map { OldImageDiff($0, before: new) } : nil
         )
     }
@@ -74,7 +74,7 @@ extension Partition {
         seals: Bool = false,
         rolls: UInt64? = nil,
         _ limits: ShardLimits,
-        _ clocks: NodeClocks
+        now: WallTime
     ) -> PartitionLogProposal? {
         precondition(self.isLeading, "only a leader decides")
         let shards = self.pending.streams
@@ -82,7 +82,7 @@ extension Partition {
         guard self.pending.stage != .inheriting else { return nil }
         let desired = seals || shards.isSealed || self.pending.stage == .closed ? nil : desired
         guard desired != nil || !shards.all.isEmpty || isToSeal else { return nil }
-        var command = StreamCommand(at: clocks.wall, catalog: max(catalog, shards.catalog))
+        var command = StreamCommand(at: now, catalog: max(catalog, shards.catalog))
         let open = shards.open
         let isWanted = open?.stream == desired?.id && open?.images == desired?.images
         command.seals = isToSeal
@@ -92,7 +92,7 @@ extension Partition {
             command.closes = open != nil
             command.opening = desired.map { .init(stream: $0.id, images: $0.images) }
         } else if let open,
-            open.start == rolls || self.shouldRollOverShard(open, limits: limits, now: clocks.wall)
+            open.start == rolls || self.shouldRollOverShard(open, limits: limits, now: now)
         {
             command.closes = true
             command.opening = .init(stream: open.stream, images: open.images)

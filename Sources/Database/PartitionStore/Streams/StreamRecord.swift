@@ -18,6 +18,7 @@ public struct StreamPosition: Hashable, Comparable, Sendable {
     }
 
     public var entry: UInt64 { self.number >> Self.offsetBits }
+    var offset: UInt64 { self.number & (1 << Self.offsetBits - 1) }
     public var next: StreamPosition { StreamPosition(number: self.number + 1) }
 
     public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }

@@ -27,17 +27,6 @@ public struct StreamShard: Equatable, Sendable {
     /// Whether no stream data or ancestor partition precedes this shard.
     public var isFirst: Bool { self.bytesBefore == 0 && self.offset == 0 }
 
-    /// Returns a position's sequence number, which increases from parent to child partitions.
-    public func sequenceNumber(of position: StreamPosition) -> UInt64 {
-        position.number + StreamPosition(entry: self.offset).number
-    }
-
-    /// Returns the position of a sequence number; an ancestor's number maps to the start of the
-    /// log.
-    public func position(ofSequenceNumber sequence: UInt64) -> StreamPosition {
-        StreamPosition(number: sequence - min(sequence, StreamPosition(entry: self.offset).number))
-    }
-
     /// The bytes that the partition had written to shards before this one opened.
     let bytesBefore: UInt64
 

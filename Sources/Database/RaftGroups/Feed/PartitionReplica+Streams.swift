@@ -19,6 +19,14 @@ public enum StreamReadError: Error, Equatable, Sendable {
     case store(StoreError)
 }
 
+extension EventLoopContext {
+    /// The time at which shards open, close and expire, which clock faults do not affect.
+    var shardTime: WallTime {
+        let now = self.settings.bug == .shardsAgeBySkewedClock ? self.wall : self.clocks.unskewed
+        return self.settings.bug == .shardsShareNumbers ? now : StreamShard.taggedOpeningTime(now)
+    }
+}
+
 /// Serves DynamoDB Streams from the partition's committed log.
 ///
 /// Consumers have no cursor here. The recorded shards determine how much of the log is retained.
@@ -41,7 +49,7 @@ extension PartitionReplica {
             seals: self.subscribers.isSealed,
             rolls: rollingOver,
             limits,
-            turn.clocks
+            now: turn.shardTime
         )
         if let proposal { _ = try? self.propose(proposal, &turn) }
         self.removeUnusedCheckpoints(partition, &turn)

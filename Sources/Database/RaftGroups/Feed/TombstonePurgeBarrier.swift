@@ -7,7 +7,7 @@ import Primitives
 /// indefinitely. A write that arrived after its tombstone was collected would permanently resurrect
 /// the item in this region only. So once another region has this partition's changes, the leader
 /// queries that region's change count. After that many changes have arrived, all further ones were
-/// written later.
+/// written later, and ``TimeScale/timestampLagMax`` ensures that their timestamps are later too.
 struct TombstonePurgeBarrier {
     private struct Response {
         var region: RegionID

@@ -114,7 +114,7 @@ extension PartitionReplica {
             self.proposeIdempotencyTokens(&turn),
             let closing = self.partition.makeClosePartitionProposal(
                 cursor: reader.read,
-                clocks: turn.clocks
+                now: turn.shardTime
             )
         {
             _ = try? self.propose(closing, &turn)

@@ -32,6 +32,7 @@ extension SimulatedCluster {
         on machine: SimulatedMachine
     ) -> String? {
         guard let stream = plan.stream, let process = machine.process else { return nil }
+        var shards = ShardChecks(now: self.exactTime, retention: stream.keptFor)
         return self.findStreamViolation(
             in: process.loop.node.reporter.partitionsWithWrites(of: WorkloadRequestBuilder.table),
             on: machine
@@ -42,7 +43,7 @@ extension SimulatedCluster {
                 builder: builder,
                 on: machine,
                 partition: $1
-            )
+            ) ?? shards.findViolation(in: $0, of: $1)
         }
     }
 

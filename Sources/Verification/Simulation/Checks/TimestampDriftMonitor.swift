@@ -5,7 +5,8 @@ import Primitives
 ///
 /// A wall-clock timestamp is the node's clock plus a few events. A hybrid timestamp may be further
 /// ahead, but never ahead of the fastest clock so far, so one bad reading eventually stops
-/// mattering (Kulkarni et al. 2014, §3.2).
+/// mattering (Kulkarni et al. 2014, §3.2). No clock counts as further behind than
+/// ``TimeScale/timestampLagMax``.
 struct TimestampDriftMonitor {
     /// The last timestamp checked on each machine.
     private var seen: [UInt64]
@@ -24,7 +25,8 @@ struct TimestampDriftMonitor {
         -> String?
     {
         guard let process = machine.process else { return nil }
-        let shown = machine.clock.time(at: world.now).nanoseconds
+        let floor = world.exactTime - world.plan.time.timestampLagMax
+        let shown = max(machine.clock.time(at: world.now).nanoseconds, floor)
         self.greatest = max(self.greatest, shown)
         let timestamp = process.loop.node.hybridClockTime
         guard timestamp != self.seen[machine.index] else { return nil }

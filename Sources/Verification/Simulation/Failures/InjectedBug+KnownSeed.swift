@@ -14,6 +14,7 @@ extension InjectedBug {
         case .tombstoneDropped: 4
         case .tombstoneDroppedByAge: 164
         case .stampFromWallClock: 1
+        case .stampBelowTombstones: 1
         case .clockKeepsAhead: 20
         case .backfillOverwrites: 6
         case .snapshotWithoutStamps: 6
@@ -55,6 +56,7 @@ extension InjectedBug {
         case .indexRecordedEarly: 40
         case .localEntryLeft: 1
         case .snapshotWithoutEntries: 7
+        case .expiryWaitsForClock: 1
         case .expiryOfRenewed: 3
         case .namesakeConfirmed: 25
         case .namesakeFed: 15
@@ -91,6 +93,8 @@ extension InjectedBug {
         case .shardBeginsLate: 2
         case .logDroppedBeforeShard: 1
         case .placeBeforeFunction: 2
+        case .shardsAgeBySkewedClock: 1
+        case .shardsShareNumbers: 1
         case .poisonKept: 1
         case .callWithoutLease: 3
         case .callAfterStall: 18

@@ -100,6 +100,9 @@ extension ScenarioGenerator.Overrides {
         case .logCutUnderSnapshot: Self(.rebuild)
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)
+        case .stampBelowTombstones, .expiryWaitsForClock, .shardsAgeBySkewedClock,
+            .shardsShareNumbers:
+            Self(.clocks, rate: 20)
         case .poisonKept: Self(.poison)
         case .callWithoutLease: .forIndexBugs(faults: [.freeze])
         case .callAfterStall: .forIndexBugs(faults: [.fullDisk], rate: 500)

@@ -153,6 +153,7 @@ public struct ScenarioGenerator: Sendable {
         if situation == nil || given.archives == true {
             scenario.backups = Self.generateBackupPlan(for: scenario, overrides: given)
         }
+        if situation == nil { Self.addTimeScale(to: &scenario, overrides: given) }
         Self.convertToMRSC(&scenario, overrides: given)
         Self.addCaches(to: &scenario, overrides: given)
         Self.addReplicationDenials(to: &scenario, overrides: given)

@@ -25,14 +25,16 @@ public enum StressPattern: String, CaseIterable, Sendable {
     case kinesis
     /// Tables are counted, deleted and recreated while nodes crash or are isolated.
     case tableLifecycle = "table-lifecycle"
+    /// Clocks are wrong by more than the retention of tombstones and streams, while items expire.
+    case clocks
 
     /// The patterns that wild seeds draw; adding one would change every such seed.
     static let drawn = Self.allCases.filter {
-        $0 != .filters && $0 != .kinesis && $0 != .tableLifecycle
+        ![.filters, .kinesis, .tableLifecycle, .clocks].contains($0)
     }
 
     /// Whether the pattern needs a second region.
-    var isGlobal: Bool { self == .delayedMessages || self == .backlog || self == .leaderless }
+    var isGlobal: Bool { [.delayedMessages, .backlog, .leaderless, .clocks].contains(self) }
 
     /// Returns what the cluster lacks for this pattern, if anything.
     public func unmetClusterRequirement(in plan: ClusterPlan) -> String? {
@@ -75,6 +77,7 @@ extension ScenarioGenerator {
         case .lateCatalog, .delayedMessages, .lostTable:
             self.biasTowardTableRecreation(&scenario, pattern: pattern)
         case .tableLifecycle: self.biasTowardMissedDeletions(&scenario)
+        case .clocks: self.biasTowardClockFaults(&scenario)
         case .backlog:
             scenario.plan.partitionsPerTable = 16
             scenario.logRetained = 20 + self.random.next(below: 400)
@@ -101,8 +104,6 @@ extension ScenarioGenerator {
                 keptFor: self.randomLogUniformDuration(.seconds(2), .seconds(10))
             )
             scenario.workload.table.stream?.poisonsOneOf = self.randomLogUniformDuration(20, 1_000)
-            // A shard that was closed by a clock a week ahead is kept, with its poison, for a week.
-            scenario.faults.removeAll { $0.fault.kind == .regionClock }
         case .filters:
             let age = self.randomLogUniformDuration(.seconds(1), .seconds(5))
             scenario.workload.table.stream = .init(hasOldImages: true, shardAge: age, keptFor: nil)
@@ -199,7 +200,7 @@ extension ScenarioGenerator {
     }
 
     /// Adds consecutive faults with durations in the given range, separated by shorter pauses.
-    private mutating func addRecurringFaults(
+    mutating func addRecurringFaults(
         to scenario: inout Scenario,
         shortest: Nanoseconds,
         longest: Nanoseconds,

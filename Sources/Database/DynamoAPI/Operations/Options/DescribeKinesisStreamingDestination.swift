@@ -21,6 +21,7 @@ extension OperationResponse {
                 destination in
                 writer.writeMember("StreamArn", destination.stream)
                 writer.writeMember("DestinationStatus", destination.status.name)
+                guard destination.isPrecisionExplicit else { return }
                 writer.writeTimestampPrecision(destination.precision)
             }
         }
