@@ -10,6 +10,7 @@ import zlib
 
 import pytest
 from conftest import BINARY, Cluster, wait_until
+from fake_time import fake_time
 from released_archives import unpack
 from released_clusters import order_key, put_order
 from released_contents import (
@@ -222,27 +223,11 @@ def test_be2ffc7d_tables_and_backup(released):
     assert scan(cluster, US, "restored") == scan(cluster, US, "orders")
 
 
-# libfaketime would also shift the absolute monotonic timers of the event loop.
-SHIFTED_CLOCK = """
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
-int clock_gettime(clockid_t clock, struct timespec *time) {
-    int status = syscall(SYS_clock_gettime, clock, time);
-    if (status == 0 && clock == CLOCK_REALTIME) time->tv_sec += OFFSET;
-    return status;
-}
-"""
-
-
-def test_be2ffc7d_stream(released, tmp_path):
+def test_be2ffc7d_stream(released):
     cluster = released("be2ffc7d")
     # Stream records expire after 24 hours, so the cluster runs an hour after they were written.
     offset = round(cluster.expected["time"] + 3600 - time.time())
-    library = tmp_path / "clock.so"
-    build = ["gcc", "-shared", "-fPIC", f"-DOFFSET={offset}", "-o", library, "-x", "c", "-"]
-    subprocess.run(build, input=SHIFTED_CLOCK, text=True, check=True)
-    cluster.environment["LD_PRELOAD"] = str(library)
+    cluster.environment.update(fake_time(f"{offset:+}s"))
     cluster.assert_starts_complete()
     records = stream_records(cluster)
     assert len(records) == 20 and records == cluster.expected["stream"]

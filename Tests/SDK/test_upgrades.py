@@ -12,6 +12,8 @@ import zlib
 import pytest
 from closed import iterators
 from conftest import BINARY, ROOT, regions_text, wait_until
+from test_stream_metadata import numbers, write_transactions
+from test_streams import Stream
 from test_versions import about, refusal, running, upgrade
 from workload import NamedLoad
 
@@ -175,6 +177,31 @@ def test_data_of_a_later_format_bar_the_way_back(cluster_factory, earlier):
     cluster.binary = earlier
     with pytest.raises(AssertionError, match=f"is of a newer Atoll \\(format {newest},"):
         cluster.start()
+
+
+def test_checkpoints_survive_an_upgrade_and_a_rollback(cluster_factory, earlier):
+    cluster = cluster_factory(text=regions_text(US, nodes=1), binary=earlier)
+    stream = Stream(cluster)
+
+    def restart(binary):
+        cluster.stop()
+        cluster.binary = binary
+        cluster.start()
+
+    write_transactions(stream, 0)
+    old = {shard: numbers(stream, shard) for shard in stream.shards}
+    restart(BINARY)
+    for shard, own in old.items():
+        assert numbers(stream, shard, own[1]) == own[2:]
+    cluster.json("stream", "roll", stream.table)
+    write_transactions(stream, 1)
+    new = {shard: numbers(stream, shard) for shard in stream.shards if shard not in old}
+    assert sum(map(len, new.values())) == 60
+    restart(earlier)
+    for shard, own in new.items():
+        # The earlier release repeats the checkpoint's transaction, but skips nothing.
+        assert len(numbers(stream, shard, own[0])) == len(own)
+        assert len(numbers(stream, shard, own[-1])) < len(own)
 
 
 def test_shard_iterators_work_in_a_mixed_cluster(cluster_factory, earlier):

@@ -104,6 +104,7 @@ import TopUI
             case .help(let path): console.print(try help.render(for: path))
             case .manual(let path): console.print(try help.render(for: path, isFull: true))
             case .run(let command):
+                try FrozenClockCheck.run(before: command.spec.name)
                 ClusterLocator.locateCluster(command, console)
                 if self.synchronousCommands.contains(command.spec.name) { atoll_forgo_tasks() }
                 let handler = self.handlers.first {

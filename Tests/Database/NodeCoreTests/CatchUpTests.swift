@@ -151,8 +151,8 @@ import Testing
     @Test("old tombstones go while clients write, and stay while a region is cut off")
     func tombstones() {
         let cluster = Self.twoRegions(1, nodes: 1) {
-            // Whatever is deleted was deleted long ago.
-            $0.exactClockZero? += 2 * TimeScaledTimeout.tombstoneAge.span
+            // A tombstone is old after 100 ms.
+            $0.timeScale = TimeScale(factor: 1_000_000) ?? .real
         }
         var isLoaded = true
         Self.load(cluster, at: 0) { isLoaded }

@@ -298,8 +298,8 @@ extension SimulatedCluster {
         let clocks = self.machines.map {
             Int($0.clock.time(at: self.now).nanoseconds / 1_000_000_000)
         }
-        // Use the slowest clock, and allow the time that other regions wait for the writing region.
-        let latest = (clocks.min() ?? 0) - (2 * period + 30) - 2 * period - 1
+        // Use the slowest clock, and allow two sweeps.
+        let cutoff = (clocks.min() ?? 0) - 2 * period - 1
         for machine in self.machines {
             for version in self.storedVersions(on: machine) {
                 let item = version.record.item?.unpacked()
@@ -309,6 +309,9 @@ extension SimulatedCluster {
                 // A wall-clock timestamp from the future beats every delete until that time.
                 let timestamped = Int(version.record.timestamp.time / 1_000_000_000)
                 let due = self.plan.usesHybridClocks ? expiry : max(expiry, timestamped)
+                // Other regions wait for the writing region.
+                let isLocal = version.record.timestamp.region == machine.region
+                let latest = isLocal ? cutoff : cutoff - (2 * period + 30)
                 guard due <= latest else { continue }
                 return "\(Self.decodeUTF8(builder.keyTextForHistory(stored: version.key))) on "
                     + "\(self.nodeName(machine.index)) should have been deleted \(latest - due) s "

@@ -346,9 +346,7 @@ final class SimulatedFaultInjector {
     private func updateClocks(_ fault: Fault) {
         let faults = self.activeFaults
         func setting(_ machine: SimulatedMachine) -> ClusterPlan.ClockSetting {
-            let setting = self.world.plan.clockSetting(of: machine.index, under: faults)
-            self.world.greatestSkew = max(self.world.greatestSkew, setting.offset.magnitude)
-            return setting
+            self.world.plan.clockSetting(of: machine.index, under: faults)
         }
         switch fault {
         case .clock(let node, _):

@@ -336,9 +336,8 @@ final class TableChurnWorkload {
     /// Reports an acknowledged write that is in no stream of its region.
     private func findMissingStreamRecord(in region: Int) -> String? {
         // With wall clocks, a write can lose to an older one and change nothing. Streams also drop
-        // records once their clocks have advanced by a day.
-        let leap = self.world.offlineTime + 2 * self.world.greatestSkew
-        guard self.world.plan.usesHybridClocks, leap < .seconds(23 * 3_600),
+        // records after a day offline.
+        guard self.world.plan.usesHybridClocks, self.world.offlineTime < .seconds(23 * 3_600),
             let streamed = self.world.writesInStreams(ofTablesNamed: Self.table, in: region)
         else { return nil }
         let missing = self.acknowledged.filter { write, end in

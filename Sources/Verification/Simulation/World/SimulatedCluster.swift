@@ -62,8 +62,6 @@ final class SimulatedCluster {
     @exclusivity(unchecked) var backupStore: SimulatedBackupStore
     /// Wall-clock time that has passed beside virtual time, while the machine slept or was off.
     @exclusivity(unchecked) var offlineTime: Nanoseconds = 0
-    /// The largest offset that a fault has given a wall clock.
-    @exclusivity(unchecked) var greatestSkew: Nanoseconds = 0
     /// The wrapping offset of the monotonic clock from virtual time.
     @exclusivity(unchecked) var uptimeLead: UInt64
     /// The scheduled closures by number, which must not retain the world.
