@@ -56,7 +56,7 @@ extension InjectedBug {
         case .indexRecordedEarly: 40
         case .localEntryLeft: 1
         case .snapshotWithoutEntries: 7
-        case .expiryWaitsForClock: 1
+        case .expiryWaitsForClock: 22
         case .expiryOfRenewed: 3
         case .namesakeConfirmed: 25
         case .namesakeFed: 15
