@@ -1,15 +1,15 @@
 import CommandKit
-import DataModel
+public import DataModel
 import JSON
 import Primitives
 import UserText
 
 /// Counts a file's converted, rejected and duplicate rows.
-struct ImportStatistics {
+public struct ImportStatistics {
     private static let reasonsMax = 20
     private static let examplesMax = 3
-    /// The number of keys tracked; duplicates among later rows go undetected.
-    static let keysMax = 5_000_000
+    /// The default number of keys that are tracked to detect duplicates.
+    public static let keysMax = 5_000_000
     private static let repeatedKey = "duplicate key: only one of the rows is kept"
 
     private struct RejectionGroup {
@@ -27,10 +27,15 @@ struct ImportStatistics {
     private var reasons: [RejectionGroup] = []
     private var keys: Set<UInt64> = []
     private var retypedKeys: [KeyAttribute] = []
-    /// One warning for each key attribute whose values do not all keep their type.
-    private(set) var warnings: [String] = []
+    private let keysMax: Int
+    private var hasUntrackedKeys = false
+    /// The padded columns that have a warning, each with its relation.
+    private var unsortableColumns: Set<String> = []
+    /// Warnings about converted keys, ineffective padding and unchecked duplicates.
+    public private(set) var warnings: [String] = []
 
-    init(_ source: any ImportSource) {
+    public init(_ source: any ImportSource, keysMax: Int = ImportStatistics.keysMax) {
+        self.keysMax = keysMax
         self.relations = source.relations.map(\.name)
         self.rowCounts = source.relations.map { _ in 0 }
     }
@@ -39,7 +44,8 @@ struct ImportStatistics {
     var items: Int { self.rows - self.rejected - self.repeated }
 
     /// Converts and counts a row; nil if it is rejected.
-    mutating func convertAndCountRow(_ row: SourceRow, with converter: RowConverter) -> Item? {
+    public mutating func convertAndCountRow(_ row: SourceRow, with converter: RowConverter) -> Item?
+    {
         self.rowCounts[row.relation] += 1
         do throws(RowRejection) {
             let (key, item) = try converter.makeItem(
@@ -55,18 +61,43 @@ struct ImportStatistics {
                         + "its types, import into a new table with another --key"
                 )
             }
+            self.checkPadding(of: row, with: converter)
             let hash = XXHash64.hash(key.bytes)
             if self.keys.contains(hash) {
                 self.repeated += 1
                 self.recordRejection(RowRejection(Self.repeatedKey), for: row)
-            } else if self.keys.count < Self.keysMax {
+            } else if self.keys.count < self.keysMax {
                 self.keys.insert(hash)
+            } else if !self.hasUntrackedKeys {
+                self.hasUntrackedKeys = true
+                self.warnings.append(
+                    "only the first \(self.keysMax) keys are checked for duplicates; from "
+                        + "\(self.location(of: row)) on, rows with equal keys can replace each "
+                        + "other unreported, so the item count is an upper bound"
+                )
             }
             return item
         } catch {
             self.rejected += 1
             self.recordRejection(error, for: row)
             return nil
+        }
+    }
+
+    private func location(of row: SourceRow) -> String {
+        row.line.map { "line \($0)" } ?? "row \(self.rowCounts[row.relation])"
+    }
+
+    private mutating func checkPadding(of row: SourceRow, with converter: RowConverter) {
+        let number = self.rowCounts[row.relation]
+        for (name, width) in converter.unsortableColumns(in: row, number: number) {
+            let column = "{\(name):\(width)} of \(self.relations[row.relation])"
+            guard self.unsortableColumns.insert(column).inserted else { continue }
+            self.warnings.append(
+                "\(column) may not sort in numeric order: \(self.location(of: row)) has no "
+                    + "non-negative integer of up to \(width) digits; raise the width in the "
+                    + "mapping, or use a key of type number"
+            )
         }
     }
 
@@ -84,8 +115,7 @@ struct ImportStatistics {
         guard self.reasons[index].examples.count < Self.examplesMax else { return }
         let found = TextEscaper.escapeForTerminal(rejection.found)
         self.reasons[index].examples.append(
-            (row.line.map { "line \($0)" } ?? "row \(self.rowCounts[row.relation])")
-                + (found.isEmpty ? "" : " (\(found))")
+            self.location(of: row) + (found.isEmpty ? "" : " (\(found))")
         )
     }
 

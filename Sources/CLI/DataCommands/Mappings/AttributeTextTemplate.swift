@@ -37,11 +37,9 @@ struct AttributeTextTemplate: Equatable, Sendable {
             switch part {
             case .text(let text): bytes += text.utf8
             case .column(let name, let width):
-                let text =
-                    name == Self.rowNumber
-                    ? Array(String(rowNumber).utf8)
-                    : cells.first { $0.name == name }.flatMap { Self.scalarText(of: $0.value) }
-                guard let text else { return nil }
+                guard let text = Self.columnText(name, in: cells, rowNumber: rowNumber) else {
+                    return nil
+                }
                 if text.count < width, text.allSatisfy(\.isDigit) {
                     bytes += repeatElement(UInt8(ascii: "0"), count: width - text.count)
                 }
@@ -49,6 +47,27 @@ struct AttributeTextTemplate: Equatable, Sendable {
             }
         }
         return bytes
+    }
+
+    /// Returns the padded columns whose values are not digits that fit their width.
+    func unsortableColumns(in cells: SourceRow.Cells, rowNumber: Int) -> [(
+        name: String, width: Int
+    )] {
+        self.parts.compactMap { part in
+            guard case .column(let name, let width) = part, width > 0,
+                let text = Self.columnText(name, in: cells, rowNumber: rowNumber),
+                text.count > width || !text.allSatisfy(\.isDigit)
+            else { return nil }
+            return (name, width)
+        }
+    }
+
+    private static func columnText(_ name: String, in cells: SourceRow.Cells, rowNumber: Int)
+        -> [UInt8]?
+    {
+        name == Self.rowNumber
+            ? Array(String(rowNumber).utf8)
+            : cells.first { $0.name == name }.flatMap { Self.scalarText(of: $0.value) }
     }
 
     /// Returns a scalar value as text, with binary values in hexadecimal.

@@ -124,6 +124,16 @@ public struct RowConverter {
         }
     }
 
+    /// Returns the columns of a row that zero-padding does not put in numeric order.
+    func unsortableColumns(in row: SourceRow, number: Int) -> [(name: String, width: Int)] {
+        guard let rule = self.rules[row.relation], let cells = try? row.cells.get() else {
+            return []
+        }
+        return rule.added.flatMap {
+            $0.type == .number ? [] : $0.template.unsortableColumns(in: cells, rowNumber: number)
+        }
+    }
+
     private func validatedKey(of item: Item) throws(RowRejection) -> ItemKey {
         var owner = "the key"
         do throws(KeyError) {
