@@ -32,6 +32,8 @@ struct ReplayTrafficCounters {
         var reads = SlidingWindow()
         var writes = SlidingWindow()
         var errors = SlidingWindow()
+        /// The reads and writes that got a client error, such as a failed condition.
+        var rejected = SlidingWindow()
         /// For requests slower than a second, the times at which they passed it and at which they
         /// ended.
         var late: [HistoryTime] = []
@@ -65,7 +67,7 @@ struct ReplayTrafficCounters {
         var known = [Set<HistoryTimestamp>](repeating: [], count: count)
         var classifier = ResponseClassifier()
         for event in history.events {
-            let isServed = classifier.classify(event, names: history.names)?.isServed == true
+            let outcome = classifier.classify(event, names: history.names) ?? .failed
             switch event {
             case .invoke(let invocation):
                 // A transaction counts as one request, and a TTL delete as none.
@@ -84,25 +86,25 @@ struct ReplayTrafficCounters {
                 self.recordCompletion(
                     of: open.removeValue(forKey: done.id),
                     at: done.time,
-                    isServed: true
+                    outcome: outcome
                 )
             case .page(let done):
                 self.recordCompletion(
                     of: open.removeValue(forKey: done.id),
                     at: done.time,
-                    isServed: true
+                    outcome: outcome
                 )
             case .fail(let rejection):
                 self.recordCompletion(
                     of: open.removeValue(forKey: rejection.id),
                     at: rejection.time,
-                    isServed: isServed
+                    outcome: outcome
                 )
             case .info(let info):
                 self.recordCompletion(
                     of: open.removeValue(forKey: info.id),
                     at: info.time,
-                    isServed: isServed
+                    outcome: outcome
                 )
             case .apply(let record):
                 guard let time = record.time else { continue }
@@ -137,11 +139,12 @@ struct ReplayTrafficCounters {
     private mutating func recordCompletion(
         of query: PendingRequest?,
         at time: HistoryTime,
-        isServed: Bool
+        outcome: ClientAttempt.Outcome
     ) {
         guard let query else { return }
         let region = query.region
-        if !isServed {
+        if outcome.isServed, outcome != .served { self.clients[region].rejected.add(time) }
+        if !outcome.isServed {
             self.clients[region].errors.add(time)
         } else if query.isRead {
             self.clients[region].reads.add(time)
@@ -159,8 +162,13 @@ struct ReplayTrafficCounters {
     mutating func regionMetrics(_ region: Int, at sampleTime: HistoryTime) -> TimelineSample.Region
     {
         var metrics = TimelineSample.Region()
-        metrics.reads = UInt64(self.clients[region].reads.slide(to: sampleTime).count)
-        metrics.writes = UInt64(self.clients[region].writes.slide(to: sampleTime).count)
+        let reads = UInt64(self.clients[region].reads.slide(to: sampleTime).count)
+        let writes = UInt64(self.clients[region].writes.slide(to: sampleTime).count)
+        let rejected = UInt64(self.clients[region].rejected.slide(to: sampleTime).count)
+        metrics.reads = reads
+        metrics.writes = writes
+        metrics.rejected = rejected
+        metrics.succeeded = reads + writes - rejected
         metrics.errors = UInt64(self.clients[region].errors.slide(to: sampleTime).count)
         let late = Self.countTimestamps(in: self.clients[region].late, until: sampleTime)
         let ended = Self.countTimestamps(in: self.clients[region].ended, until: sampleTime)

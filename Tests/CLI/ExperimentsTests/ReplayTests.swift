@@ -39,6 +39,16 @@ import Testing
         #expect(one["verdict"] == .null)
     }
 
+    @Test("rejected requests are not successes") func countsRejections() throws {
+        let samples = try Self.film(1).json["moments"]?.array ?? []
+        func total(_ name: String) -> Int {
+            samples.flatMap { $0[name]?.array ?? [] }.compactMap(\.int).reduce(0, +)
+        }
+        let served = total("reads") + total("writes")
+        #expect(total("rejected") > 0)
+        #expect(total("succeeded") == served - total("rejected"))
+    }
+
     @Test("it opens at the first fault") func opensAtFault() throws {
         let (film, _) = try Self.film(1)
         #expect(film["opensAt"]?.int == film["faults"]?.array?.first?["from"]?.int)
