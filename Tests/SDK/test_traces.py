@@ -243,6 +243,7 @@ def test_a_collector_that_is_absent_hangs_or_refuses_holds_nobody_up():
             client.describe_limits()
             collector.open.set()
             wait_until(lambda: "2 sent, 0 waiting, 4 dropped; it returned status 400" in spans_line(cluster))
+            wait_until(lambda: "dropped; check the collector: it returned" in cluster.output())
 
             collector.status = 200
             client.describe_endpoints()

@@ -77,6 +77,21 @@ public struct SnapshotCommands {
 
     private var elapsed: UInt64 { readClock(CLOCK_MONOTONIC) - self.began }
 
+    private func printWarning(_ text: String) {
+        self.console.printToStandardError(self.console.errorStyle.yellow("warning: " + text) + "\n")
+    }
+
+    /// Warns if `atoll local` keeps further databases beside the cluster, which snapshots omit.
+    private func warnOfOtherDatabases(of cluster: String, action: String) {
+        let folder = ClusterDirectory(cluster: cluster).path + "/databases"
+        guard Files.entryNames(in: folder).contains(where: { $0.hasPrefix("db-") }) else { return }
+        self.printWarning(
+            "the databases of other access keys and regions are not \(action); use -sharedDb, or "
+                + "select each with --cluster db-N and "
+                + "ATOLL_DIR=\(TextEscaper.quoteForShell(folder))"
+        )
+    }
+
     private func save(_ snapshot: String) throws(ClusterError) {
         let file = try self.store.resolveFile(snapshot)
         let cluster = try ClusterDirectory.runningCluster(
@@ -106,6 +121,8 @@ public struct SnapshotCommands {
             route: SupervisorAPI.saveSnapshot,
             scratch: scratch
         )
+        if let warning = response.warning { self.printWarning(warning) }
+        self.warnOfOtherDatabases(of: cluster.name, action: "saved")
         let faults = response.faults.map { JSONValue(encoding: $0) }
         let manifest = try SnapshotManifest(of: scratch.path, faults: faults)
         self.reportProgress("packing", manifest)
@@ -135,6 +152,7 @@ public struct SnapshotCommands {
         )
         defer { lock.release() }
         let cluster = lock.cluster
+        self.warnOfOtherDatabases(of: cluster.name, action: "replaced")
         let directory = ClusterDirectory(cluster: cluster.name)
         let copy = try self.store.unpackedCopy(of: file) { self.reportProgress("unpacking", $0) }
         let stage = try self.stageSnapshot(

@@ -127,6 +127,9 @@ import Timeline
             DisplayFormat.pluralize(cluster.regionNames.count, "region") + " ready"
         )
         self.timeline.sampler.run { cluster.isStopping }
+        MainLoop.startTask {
+            await DroppedSpanMonitor(cluster: cluster, processes: processes).run()
+        }
         services.startTicking { cluster.isStopping }
         self.telemetry.start()
         if cluster.options.restartsNodes {

@@ -156,6 +156,8 @@ import Testing
         let actions: JSONValue = ["a": sample.action, "b": Sample.wait(after: ["a"])]
         let id = try rig.start(Sample.template(actions, targets: sample.target, skips: skips))
         #expect(rig.injected.map(\.what) == (sample.breaks.map { [$0] } ?? []))
+        let isCut = if case .cut? = sample.breaks { true } else { false }
+        #expect(rig.events.contains { $0.hasSuffix("REGION --shape silent") } == isCut)
         guard sample.breaks == nil else {
             #expect(rig.standing(id) == "running: a running, b pending")
             #expect(rig.injected.map(\.seconds) == [120])

@@ -15,6 +15,7 @@ struct Rig {
     private(set) var injected: [(what: FISInjectedFault, at: UInt64, seconds: UInt64)] = []
     private(set) var inForce: [(action: FISActionID, until: UInt64)] = []
     private(set) var held: [(action: FISActionID, what: FISInjectedFault, span: Nanoseconds)] = []
+    private(set) var events: [String] = []
     private var tokens = 0
 
     static let alarm = "arn:aws:cloudwatch:us-east-1:111122223333:alarm:errors"
@@ -119,7 +120,7 @@ struct Rig {
                     self.service.resolveTargets(in: Self.inventory, for: id, at: self.now)
                 case .inject(let action, let what, let span): self.held.append((action, what, span))
                 case .heal(let action): self.end(action, .healed)
-                case .logEvent: break
+                case .logEvent(let text): self.events.append(text)
                 }
             }
             if !self.isHeld { self.release() }

@@ -201,6 +201,12 @@ struct Experiment: Sendable {
             self.runs[index].fault = fault
             let id = fault["id"]?.string ?? ""
             self.logEvent("\(name) is \(id)")
+            if case .disruptRegions = self.runs[index].action.intent {
+                self.logEvent(
+                    "warning: \(name) stops replication but not clients, the opposite of AWS; to "
+                        + "block clients: atoll fault endpoint REGION --shape silent"
+                )
+            }
             guard !isStopping else { return self.effects.append(.heal(self.actionID(at: index))) }
             let reason = "Action is running as fault \(id): \(fault["title"]?.string ?? "")."
             self.runs[index].transition(to: .running, reason: reason, at: now)

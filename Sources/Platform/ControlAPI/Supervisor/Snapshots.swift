@@ -31,6 +31,8 @@ public struct SavedSnapshot: ControlAPIMessage {
     public var faults: [Fault] = []
     /// How long the nodes were paused.
     public var stoodStillNs: UInt64 = 0
+    /// Present if the pause was long enough to affect clients.
+    @OmitIfNil public var warning: String?
     public init() {}
 }
 

@@ -20,6 +20,8 @@ import Topology
     private var cluster: ClusterContext { self.faults.cluster }
 
     private static let pauseTimeout: UInt64 = 20_000_000_000
+    /// The pause from which followers may start elections.
+    private static let longPause: UInt64 = 1_000_000_000
 
     private var installer: SnapshotInstaller { SnapshotInstaller(in: self.cluster.directory) }
 
@@ -27,9 +29,16 @@ import Topology
         let folder = try self.stagingFolder(of: request) { Files.entryNames(in: $0).isEmpty }
         await self.cluster.changeLock.lock()
         defer { self.cluster.changeLock.unlock() }
-        return try self.withReadyCluster { () throws(ClusterError) in
+        var saved = try self.withReadyCluster { () throws(ClusterError) in
             try self.pauseAndCopy(into: folder)
         }
+        guard saved.stoodStillNs >= Self.longPause else { return saved }
+        let warning =
+            "the snapshot paused all nodes for \(DisplayFormat.duration(saved.stoodStillNs)), so "
+            + "leaders may have changed and requests may have failed; save while clients are idle"
+        self.cluster.logEvent("warning: " + warning)
+        saved.warning = warning
+        return saved
     }
 
     /// Loads without waiting for `changeLock`: a load ends all faults, even one being verified.
