@@ -29,12 +29,15 @@ extension BackupCoordinator {
 
     private func makePITRWindowEntry(_ record: ArchiveRecord, at now: WallTime) -> JSONValue {
         let window = record.recoveryWindow(at: now)
+        let error =
+            self.archives.clockError(of: record, at: now) ?? self.archives.lastError(of: record)
         let entry: JSONValue = [
             "region": .string(record.region), "table": .string(record.name),
             "tableId": .string(record.tableID), "days": .integerOrNull(record.retentionDays),
             "earliestNs": .epochNanoseconds(window?.lowerBound),
             "latestNs": .epochNanoseconds(window?.upperBound),
-            "trouble": .stringOrNull(self.archives.lastError(of: record)),
+            "trouble": .stringOrNull(error),
+            "enableCount": .integer(self.archives.enableCount(of: record.id)),
             "folder": .string(self.settings.folder(archive: record.id, in: record.region)),
         ]
         return entry.addingMembers(record.inspection.selectingMembers("bytes copies limitedBy"))
@@ -52,6 +55,7 @@ extension BackupCoordinator {
             "items": .integerOrNull(copy["items"]?.uint64),
             "bytes": .integerOrNull(copy["bytes"]?.uint64),
             "folder": .string(self.settings.folder(backup: backup.id, in: backup.region)),
+            "warnings": .array(copy.arrayOrEmpty("warnings").filter { $0.string != nil }),
         ]
     }
 

@@ -17,6 +17,10 @@ public struct BackupCoordinator: Sendable {
     var folderRecords: [String: JSONValue]?
     /// The state that was last returned for saving.
     private var lastSaved: ([ArchiveRecord], [BackupTask], [BackupRecord])
+    /// The time at which changed inspections are saved even if nothing else has changed.
+    private var inspectionsDueAt = WallTime.zero
+    /// The last clock reading.
+    private var lastTime = WallTime.zero
 
     public init(_ settings: BackupSettings, saved: JSONValue? = nil) {
         let unknown = saved == nil ? [] : settings.regions
@@ -33,14 +37,46 @@ public struct BackupCoordinator: Sendable {
     }
 
     /// Returns the persistent state if it has changed since the last call.
+    ///
+    /// Inspections alone count only once a minute, because each table produces one that often.
     public mutating func persistentStateIfChanged() -> JSONValue? {
         let current = (self.archives.records, self.tasks.all, self.backups)
-        guard current != self.lastSaved else { return nil }
+        guard
+            self.haveFolderRecordsChanged || current.1 != self.lastSaved.1
+                || self.lastTime >= self.inspectionsDueAt && current.0 != self.lastSaved.0
+        else { return nil }
+        self.inspectionsDueAt = self.lastTime.addingDuration(BackupLimits.pruneInterval)
         self.lastSaved = current
         return [
             "lastId": .integer(self.lastID), "archives": .array(current.0.map(\.saved)),
             "works": .array(current.1.map(\.saved)), "backups": .array(current.2.map(\.saved)),
         ]
+    }
+
+    private var haveFolderRecordsChanged: Bool {
+        self.backups != self.lastSaved.2
+            || !self.archives.records.elementsEqual(self.lastSaved.0) {
+                $0.equalsIgnoringInspection($1)
+            }
+    }
+
+    /// Detects a clock that was set back, which would otherwise postpone all scheduled work.
+    private mutating func observeClock(_ now: WallTime) {
+        defer { self.lastTime = now }
+        guard self.lastTime > now.addingDuration(BackupLimits.clockTolerance) else { return }
+        let former = self.lastTime.addingDuration(BackupLimits.tick)
+        self.archives.handleClockSetBack(from: former)
+        self.tasks.resetTimers()
+        self.inspectionsDueAt = .zero
+        guard !self.archives.records.isEmpty else { return }
+        let text = "warning: the machine's clock was set back; PITR windows stand still until "
+        self.effects.append(.logEvent(text + former.iso))
+    }
+
+    /// Rejects a request for a table's present state while the clock is behind its archive.
+    func checkClock(against record: ArchiveRecord, at now: WallTime) throws(BackupRequestNextStep) {
+        guard let text = self.archives.clockError(of: record, at: now) else { return }
+        throw .internalError("Try again later: " + text)
     }
 
     /// Returns a unique ID based on microseconds since 1970.
@@ -53,6 +89,7 @@ public struct BackupCoordinator: Sendable {
     public mutating func processRequest(_ call: inout BackupRequestContext, at now: WallTime)
         -> BackupRequestNextStep
     {
+        self.observeClock(now)
         do throws(BackupRequestNextStep) {
             try call.validateRequestOnNode()
             return .reply(status: 200, try self.executeOperation(&call, at: now))
@@ -96,6 +133,7 @@ public struct BackupCoordinator: Sendable {
 
     /// Returns the effects to execute now; call it after every other operation and once a second.
     public mutating func runDueWork(to now: WallTime) -> [BackupCoordinatorAction] {
+        self.observeClock(now)
         for record in self.archives.records
         where !record.isEnded && !self.settings.regions.contains(record.region) {
             self.handleArchiveEvent(.deleted(record.id), in: record.region, at: now)
@@ -104,15 +142,15 @@ public struct BackupCoordinator: Sendable {
         for task in self.tasks.drainEndedTasks() { self.handleTaskEnded(task) }
         self.archives.runDueMaintenance(
             to: now,
-            needed: Set(self.tasks.open.compactMap(\.archive)),
+            needed: self.tasks.earliestNeededTimes,
             copied: self.tasks.archivesBeingCopied,
             self.settings,
             into: &self.effects
         )
         self.expireSystemBackups(at: now)
-        let hasChanged =
-            self.archives.records != self.lastSaved.0 || self.backups != self.lastSaved.2
-        if hasChanged || self.folderRecords == nil { self.persistChangedRecords() }
+        if self.haveFolderRecordsChanged || self.folderRecords == nil {
+            self.persistChangedRecords()
+        }
         defer { self.effects = [] }
         return self.effects
     }
@@ -123,12 +161,14 @@ public struct BackupCoordinator: Sendable {
         outcome: JSONValue?,
         at now: WallTime
     ) {
+        self.observeClock(now)
         switch owner {
         case .task(let id):
             self.tasks.handleCompletion(of: id, outcome: outcome, at: now)
             for task in self.tasks.drainEndedTasks() { self.handleTaskEnded(task) }
         case .archive(let id):
-            if let message = self.archives.finishJob(id, outcome, at: now) {
+            let limit = self.settings.bytesMax
+            if let message = self.archives.finishJob(id, outcome, bytesMax: limit, at: now) {
                 self.effects.append(.logEvent(message))
             }
         case .region(let region):
@@ -150,6 +190,12 @@ public struct BackupCoordinator: Sendable {
     ) {
         switch finding {
         case .described: return
+        case .unrecorded(let id, let table):
+            guard self.archives[id] == nil else { return }
+            let text =
+                "warning: PITR of \(table) in \(region) is now disabled, because its records were "
+                + "lost; to start a new window: atoll backup on \(table) --region \(region)"
+            self.effects.append(.logEvent(text))
         case .abandoned(let id):
             self.effects.append(.removeFolder(self.settings.folder(archive: id, in: region)))
         case .deleted(let id):
@@ -163,7 +209,16 @@ public struct BackupCoordinator: Sendable {
                 isSystem: true,
                 table: record.table
             )
-            self.startBackupTask(backup, of: id)
+            var spec: JSONValue = [
+                "isOfDeleted": true,
+                "servedAt": .epochNanoseconds(self.archives.lastServingTime(of: record)),
+            ]
+            if self.archives.clockError(of: record, at: now) != nil {
+                spec["warnings"] = [
+                    "the backup lacks any writes made since the machine's clock was set back"
+                ]
+            }
+            self.startBackupTask(backup, of: id, spec: spec)
         case .lost(let id):
             guard let record = self.archives[id] else { return }
             self.archives.markArchiveEnded(id)
@@ -180,7 +235,8 @@ public struct BackupCoordinator: Sendable {
         }
     }
 
-    mutating func startBackupTask(_ backup: BackupRecord, of archive: UInt64) {
+    mutating func startBackupTask(_ backup: BackupRecord, of archive: UInt64, spec: JSONValue = [:])
+    {
         var task = BackupTask(
             id: backup.id,
             kind: .backup,
@@ -189,7 +245,7 @@ public struct BackupCoordinator: Sendable {
             arn: backup.arn
         )
         task.archive = archive
-        if backup.isSystem { task.spec["isOfDeleted"] = true }
+        task.spec = spec
         self.backups.append(backup)
         self.tasks.add(task)
     }
@@ -216,7 +272,11 @@ public struct BackupCoordinator: Sendable {
             let isSurplus = counts[backup.region, default: 0] > BackupLimits.systemBackupsMax
             guard end <= now || isSurplus, self.activeRestore(from: backup) == nil else { continue }
             self.removeBackup(backup)
-            self.effects.append(.logEvent("\(backup.name) in \(backup.region) has expired"))
+            let subject = "\(backup.name) in \(backup.region)"
+            let early =
+                "warning: \(subject) was deleted early, because a region keeps only "
+                + "\(BackupLimits.systemBackupsMax) system backups"
+            self.effects.append(.logEvent(end <= now ? subject + " has expired" : early))
         }
     }
 

@@ -19,10 +19,10 @@ public struct BackupSettings: Equatable, Sendable {
         self.regions = regions
     }
 
-    /// Returns whether the delay has elapsed; a zero delay always has, even if the clock moved
-    /// back.
+    /// Returns whether the delay has elapsed, or the clock was set back to before its start.
     func hasStatusDelayElapsed(since time: WallTime, at now: WallTime) -> Bool {
         self.delay == 0 || now >= time.addingDuration(self.delay)
+            || time > now.addingDuration(BackupLimits.clockTolerance)
     }
 
     func folder(archive id: UInt64, in region: String) -> String {
@@ -78,6 +78,12 @@ enum BackupLimits {
     static let failuresMax = 5
     /// How long a response waits for a copy.
     static let responseTimeout = Nanoseconds.seconds(8)
+    /// For how long a latest-time restore starts new inspections of an archive that lags.
+    static let catchUpTimeout = Nanoseconds.seconds(2)
+    /// The largest difference between the clock readings of two processes at one instant.
+    static let clockTolerance = Nanoseconds.milliseconds(10)
+    /// The interval at which the host runs the coordinator.
+    static let tick = Nanoseconds.seconds(1)
     /// The delay before a retry, slightly shorter than the host's tick.
     static let retryDelay = Nanoseconds.milliseconds(900)
     /// The interval between jobs that prune an archive.

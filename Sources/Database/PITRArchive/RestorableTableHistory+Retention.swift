@@ -47,7 +47,12 @@ extension RestorableTableHistory {
     /// Returns how many of the oldest snapshots no retained restore time needs.
     public func expiredSnapshotCount(_ retention: ArchiveRetention, now: WallTime) -> Int {
         let first = WallTime(nanoseconds: now.nanoseconds - min(now.nanoseconds, retention.keptFor))
-        return self.snapshots.lastIndex {
+        return self.unneededSnapshotCount(from: first)
+    }
+
+    /// Returns how many of the oldest snapshots no restore to `first` or a later time needs.
+    public func unneededSnapshotCount(from first: WallTime) -> Int {
+        self.snapshots.lastIndex {
             $0.earliestRestoreTime <= first && self.latestRestoreTime(from: $0) != nil
         } ?? 0
     }

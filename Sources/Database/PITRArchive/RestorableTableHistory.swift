@@ -1,3 +1,4 @@
+import DataModel
 import PartitionStore
 public import Primitives
 
@@ -91,6 +92,21 @@ public struct RestorableTableHistory {
         let (spans, reach) = self.logSpans(of: copy, until: copy.earliestRestoreTime)
         return reach >= copy.earliestRestoreTime
             ? PointInTimeTable(copy.earliestRestoreTime, copy, spans, self.backupStore) : nil
+    }
+
+    /// Counts the archived changes after a table's restore time, in partitions that reach further.
+    public func countChanges(after table: PointInTimeTable) throws(ArchiveError) -> Int {
+        var count = 0
+        for span in self.logSpans(of: table.snapshot, until: Self.never).stretches.joined() {
+            guard let end = span.files.last?.end else { continue }
+            let until = end.isClosing ? Self.never : end.watermark
+            try span.log.readChanges(after: span.after, until: until, self.backupStore) {
+                if $0.restoreTime > table.restoreTime, span.keys.contains($0.key.bytes) {
+                    count += 1
+                }
+            }
+        }
+        return count
     }
 
     // MARK: Following the logs

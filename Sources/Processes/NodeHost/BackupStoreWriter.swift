@@ -28,6 +28,13 @@ struct BackupStoreWriter {
         func writeErrorMessage() -> String {
             "cannot write \(path): \(String(cString: strerror(errno)))"
         }
+        // The marker comes first, so that no backup can have the block without it.
+        if block.lacksQuorum {
+            let marker = open(folder + "/no-quorum", O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+            guard marker >= 0 else { return writeErrorMessage() }
+            close(marker)
+            guard !self.isSynced || Self.syncDirectory(folder) else { return writeErrorMessage() }
+        }
         // Unlink instead of truncating: a backup may hold a hard link to an earlier attempt's file.
         if block.isFirst { unlink(path) }
         let flags = O_RDWR | O_APPEND | O_CLOEXEC | (block.isFirst ? O_CREAT | O_EXCL : 0)

@@ -48,6 +48,16 @@ final class JobContext {
     var now: Instant { Instant(nanoseconds: readClock(CLOCK_MONOTONIC)) }
     var wall: WallTime { WallTime(nanoseconds: readClock(CLOCK_REALTIME)) }
 
+    /// Fails if an archive has a restore time that is more than `tolerance` in the future.
+    func checkClock(reaches time: WallTime, within tolerance: Nanoseconds) throws(JobFailure) {
+        guard time.nanoseconds > self.wall.nanoseconds + tolerance else { return }
+        throw JobFailure(
+            "ClockSetBack",
+            "the machine's clock was set back; try again when it reaches "
+                + "\(TimestampFormat.formatStreamLabel(time))Z"
+        )
+    }
+
     /// Retries with backoff until `attempt` returns a value; returns nil on a timeout.
     func retry<Value>(
         for timeout: Nanoseconds = JobContext.timeout,
@@ -176,6 +186,12 @@ final class JobContext {
 }
 
 extension JSONValue {
+    /// Adds to the `warnings` of a job's result, which the supervisor logs.
+    mutating func addWarnings(_ warnings: [String]) {
+        let all: [JSONValue] = (self["warnings"]?.array ?? []) + warnings.map { .string($0) }
+        if !all.isEmpty { self["warnings"] = .array(all) }
+    }
+
     /// Returns a required field of a job specification.
     func requiredField<Value>(_ name: String, as kind: KeyPath<JSONValue, Value?>)
         throws(JobFailure)

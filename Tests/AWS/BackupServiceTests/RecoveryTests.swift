@@ -93,13 +93,13 @@ import Testing
         #expect(world.reported("windows", "trouble") == ["us-east-1 is not responding"])
     }
 
-    @Test("nothing is dropped of an archive while it is read, even when recovery is off")
+    @Test("nothing that a restore reads is dropped, even when recovery is off")
     func readers() {
         let world = World(days: 1)
         world.durations["restore"] = .seconds(200)
         self.restore(world, to: nil)
         world.pass(.seconds(150))
-        #expect(!world.orders.contains { $0["keptFor"] != nil })
+        #expect(!world.orders.contains { $0["keptFor"] != nil && $0["neededFrom"] == nil })
         world.keep(days: nil)
         world.pass(.seconds(60))
         #expect(world.status("again") == "ACTIVE")

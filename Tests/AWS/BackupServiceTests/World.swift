@@ -24,7 +24,7 @@ final class World {
     var backups = BackupCoordinator(
         BackupSettings(backupStore: "vault", regions: [World.us, World.eu])
     )
-    private(set) var now = WallTime(seconds: World.start)
+    var now = WallTime(seconds: World.start)
     /// By region and name, with a slash between.
     var tables: [String: Table] = [:]
     var silent: Set<String> = []

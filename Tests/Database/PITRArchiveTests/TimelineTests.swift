@@ -36,6 +36,15 @@ import Testing
         #expect(throws: ArchiveError.unreached(latest: .at(45))) { try self.vault.values(at: 46) }
     }
 
+    @Test("changes after a restore time are counted") func laterChanges() throws {
+        _ = try self.leader()
+        let history = try RestorableTableHistory(self.vault)
+        for (time, count) in [19: 3, 20: 2, 45: 0] as [UInt64: Int] {
+            let table = try history.pointInTimeTable(at: .at(time))
+            #expect(try history.countChanges(after: table) == count)
+        }
+    }
+
     @Test("what is written at the watermark, or by a clock that was set back, counts later")
     func promise() throws {
         let leader = try self.leader()

@@ -4,7 +4,7 @@ import Primitives
 /// Manages the change archives of all regions and schedules their maintenance jobs.
 ///
 /// A table has at most one active archive, which exists while PITR is on or a task needs it. Only
-/// one job writes to an archive at a time, and nothing is pruned while a task needs it.
+/// one job writes to an archive at a time, and pruning keeps the data that tasks need.
 struct ArchiveManager: Sendable {
     enum MaintenanceJob {
         /// Makes the base copy that starts a recovery window.
@@ -24,6 +24,11 @@ struct ArchiveManager: Sendable {
         var dueAt = WallTime.zero
         var failures: UInt64 = 0
         var lastError: String?
+        /// An upper bound on the archive's restore times when the clock was last set back.
+        var clockSetBackFrom = WallTime.zero
+        /// The number of requests that have enabled PITR since it was last disabled.
+        var enableCount = 0
+        var sizeWarning: String?
     }
 
     private(set) var records: [ArchiveRecord]
@@ -67,6 +72,37 @@ struct ArchiveManager: Sendable {
             ?? record.inspection["trouble"]?.string
     }
 
+    func hasLastJobFailed(of id: UInt64) -> Bool { self.jobStates[id]?.lastError != nil }
+
+    func enableCount(of id: UInt64) -> Int { self.jobStates[id]?.enableCount ?? 0 }
+
+    func lastServingTime(of record: ArchiveRecord) -> WallTime? {
+        self.reconcilers[record.region]?.lastServingTime(of: record.id)
+    }
+
+    /// Returns an error message if the clock is behind an archive, whose window then stands still.
+    func clockError(of record: ArchiveRecord, at now: WallTime) -> String? {
+        let end = max(
+            self.jobStates[record.id]?.clockSetBackFrom ?? .zero,
+            record.inspection["latest"]?.time ?? .zero
+        )
+        guard end > now.addingDuration(BackupLimits.clockTolerance) else { return nil }
+        return "the machine's clock was set back, so new writes to \(record.name) cannot be "
+            + "backed up or restored until it reaches \(end.iso)"
+    }
+
+    /// Records the time from which the clock was set back, and makes all work due.
+    mutating func handleClockSetBack(from time: WallTime) {
+        for record in self.records {
+            var state = self.jobStates[record.id] ?? JobState()
+            state.clockSetBackFrom = max(state.clockSetBackFrom, time)
+            (state.dueAt, state.inspectedAt, state.inspectionRequestedAt) = (.zero, .zero, .zero)
+            state.job?.beganAt = .zero
+            self.jobStates[record.id] = state
+        }
+        for region in self.reconcilers.keys { self.reconcilers[region]?.resetTimers() }
+    }
+
     private mutating func updateRecord(_ id: UInt64, _ body: (inout ArchiveRecord) -> Void) {
         guard let index = self.records.firstIndex(where: { $0.id == id }) else { return }
         body(&self.records[index])
@@ -91,6 +127,8 @@ struct ArchiveManager: Sendable {
                 days == nil ? nil : record.recoveryWindow(at: now)?.lowerBound ?? record.since
             record.retentionDays = days
         }
+        let count = days == nil ? 0 : self.enableCount(of: id) + 1
+        self.jobStates[id, default: JobState()].enableCount = count
         if self[id]?.since == nil { self.jobStates[id]?.dueAt = .zero }
     }
 
@@ -131,16 +169,17 @@ struct ArchiveManager: Sendable {
 
     /// Discards unused archives, reconciles each region and starts the jobs that are due.
     ///
-    /// Unfinished tasks use the `needed` archives, and running tasks use the `copied` ones.
+    /// Unfinished tasks use the `needed` archives from the given times on, and running tasks use
+    /// the `copied` ones.
     mutating func runDueMaintenance(
         to now: WallTime,
-        needed: Set<UInt64>,
+        needed: [UInt64: WallTime],
         copied: Set<UInt64>,
         _ settings: BackupSettings,
         into effects: inout [BackupCoordinatorAction]
     ) {
         for record in self.records
-        where !record.isContinuous && !needed.contains(record.id)
+        where !record.isContinuous && needed[record.id] == nil
             && self.runningJob(of: record.id) == nil
         {
             self.records.removeAll { $0.id == record.id }
@@ -165,8 +204,7 @@ struct ArchiveManager: Sendable {
         var running = self.jobStates.values.compactMap { $0.job.map { $0.kind == .prune } }
         var due: [(record: ArchiveRecord, job: MaintenanceJob, since: WallTime)] = []
         for record in self.records where record.isContinuous && !copied.contains(record.id) {
-            guard let job = self.dueJob(of: record, isNeeded: needed.contains(record.id), at: now)
-            else { continue }
+            guard let job = self.dueJob(of: record, at: now) else { continue }
             due.append((record, job, self.jobStates[record.id]?.dueAt ?? .zero))
         }
         // Start the most overdue first, so that none starves if a full pass exceeds the interval.
@@ -181,6 +219,7 @@ struct ArchiveManager: Sendable {
             if job == .prune, let days = record.retentionDays {
                 spec["keptFor"] = .integer(days * BackupLimits.day)
                 spec["bytesMax"] = .integer(settings.bytesMax)
+                spec["neededFrom"] = needed[record.id].map { .epochNanoseconds($0) }
             }
             effects.append(.runJob(.archive(record.id), spec))
         }
@@ -198,21 +237,21 @@ struct ArchiveManager: Sendable {
         }
     }
 
-    private func dueJob(of record: ArchiveRecord, isNeeded: Bool, at now: WallTime)
-        -> MaintenanceJob?
-    {
+    private func dueJob(of record: ArchiveRecord, at now: WallTime) -> MaintenanceJob? {
         let state = self.jobStates[record.id] ?? JobState()
         guard state.job == nil else { return nil }
         let isReachable =
             self.isArchivingEnabled(record) && self.reconcilers[record.region]?.lastError == nil
         let isDue = now >= state.dueAt && isReachable
         guard record.since != nil else { return isDue ? .initialCopy : nil }
-        if isDue, !isNeeded { return .prune }
+        if isDue { return .prune }
         return state.inspectionRequestedAt > state.inspectedAt ? .inspect : nil
     }
 
     /// Handles the last output line of an archive job and returns a message to log, if any.
-    mutating func finishJob(_ id: UInt64, _ line: JSONValue?, at now: WallTime) -> String? {
+    mutating func finishJob(_ id: UInt64, _ line: JSONValue?, bytesMax: UInt64, at now: WallTime)
+        -> String?
+    {
         guard var state = self.jobStates[id], let job = state.job.take(), let record = self[id]
         else {
             return nil
@@ -252,7 +291,11 @@ struct ArchiveManager: Sendable {
             record.since = record.isContinuous ? time.time : nil
             record.inspection = ["earliest": time, "latest": time]
         }
-        return nil
+        guard job.kind == .prune, let warning = self[id]?.sizeWarning(bytesMax: bytesMax),
+            warning != state.sizeWarning
+        else { return nil }
+        state.sizeWarning = warning
+        return warning
     }
 
     /// Handles a region's response and returns the findings that the caller must act on.

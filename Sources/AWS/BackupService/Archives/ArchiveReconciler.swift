@@ -14,13 +14,15 @@ struct ArchiveReconciler: Sendable {
         case lost(UInt64)
         /// The folder is no longer written to or needed.
         case abandoned(UInt64)
+        /// A table's PITR was switched off because no active record describes its archive.
+        case unrecorded(UInt64, table: String)
     }
 
     private enum AdminRequest {
-        case list
+        case list(sentAt: WallTime)
         case enable(UInt64, isContinuous: Bool)
         case describe(UInt64)
-        case disable
+        case disable(entry: JSONValue)
     }
 
     /// The known state of a desired archive on the nodes.
@@ -33,6 +35,10 @@ struct ArchiveReconciler: Sendable {
         var version: JSONValue?
         var isDescriptionDue = false
         var missingSince: WallTime?
+        /// The last version whose description showed that the table was not being deleted.
+        var servingVersion: JSONValue?
+        /// The send time of the last listing that had that version.
+        var servedAt: WallTime?
     }
 
     let region: String
@@ -59,6 +65,18 @@ struct ArchiveReconciler: Sendable {
     }
 
     func rejectionReason(of id: UInt64) -> String? { self.states[id]?.rejection }
+
+    /// Returns the latest time known to precede the deletion of an archive's table.
+    func lastServingTime(of id: UInt64) -> WallTime? { self.states[id]?.servedAt }
+
+    /// Makes every request due, after the clock was set back.
+    mutating func resetTimers() {
+        (self.listAt, self.pausedUntil) = (.zero, .zero)
+        for id in self.states.keys {
+            self.states[id]?.retryAt = .zero
+            self.states[id]?.missingSince = nil
+        }
+    }
 
     mutating func markOrphaned(_ id: UInt64) {
         self.states[id] = nil
@@ -87,7 +105,7 @@ struct ArchiveReconciler: Sendable {
             guard !wanted.contains(where: { $0.tableID == entry.stringOrEmpty("TableId") }) else {
                 continue
             }
-            self.inFlightRequest = .disable
+            self.inFlightRequest = .disable(entry: entry)
             return BackupNodeRequest(
                 "OrderArchive",
                 entry.selectingMembers("TableName TableId"),
@@ -96,7 +114,7 @@ struct ArchiveReconciler: Sendable {
         }
         let isWatched = self.mayHaveUnknownArchives || !wanted.isEmpty || !self.orphans.isEmpty
         guard isWatched, now >= self.listAt else { return nil }
-        self.inFlightRequest = .list
+        self.inFlightRequest = .list(sentAt: now)
         return BackupNodeRequest("ListArchives", [:], in: self.region)
     }
 
@@ -121,11 +139,16 @@ struct ArchiveReconciler: Sendable {
         }
         self.lastError = nil
         switch task {
-        case .disable: return []
-        case .list:
+        case .disable(let entry):
+            guard entry["IsContinuous"] == true, response.errorName == nil,
+                let id = entry["Archive"]?.uint64, !self.orphans.contains(id)
+            else { return [] }
+            return [.unrecorded(id, table: entry.stringOrEmpty("TableName"))]
+        case .list(let sentAt):
             return self.reconcileArchives(
                 listed: response.arrayOrEmpty("Archives"),
                 desired: wanted,
+                sentAt: sentAt,
                 at: now
             )
         case .enable(let id, let isContinuous):
@@ -145,6 +168,8 @@ struct ArchiveReconciler: Sendable {
                 return [.deleted(id)]
             }
             guard table["TableStatus"] != "DELETING" else { return [] }
+            let version = self.states[id]?.version
+            self.states[id]?.servingVersion = version
             let since = self.states[id]?.missingSince ?? now
             let isLost = since.addingDuration(BackupLimits.lostArchiveTimeout) <= now
             return [.described(id, table)] + (isLost ? [.lost(id)] : [])
@@ -160,6 +185,7 @@ struct ArchiveReconciler: Sendable {
     private mutating func reconcileArchives(
         listed list: [JSONValue],
         desired wanted: [ArchiveRecord],
+        sentAt: WallTime,
         at now: WallTime
     )
         -> [ArchiveEvent]
@@ -177,6 +203,7 @@ struct ArchiveReconciler: Sendable {
                 state.appliedIsContinuous = entry["IsContinuous"] == true
                 state.isDescriptionDue = state.version != entry["Version"]
                 state.version = entry["Version"]
+                if state.servingVersion == state.version { state.servedAt = sentAt }
                 state.missingSince = nil
             } else {
                 state.isDescriptionDue = true

@@ -32,6 +32,24 @@ struct ArchiveRecord: Equatable, Sendable {
         return earliest...max(earliest, latest)
     }
 
+    /// Returns a warning if pruning has shortened the window, or could not meet the size limit.
+    func sizeWarning(bytesMax: UInt64) -> String? {
+        let subject = "\(self.name) in \(self.region)"
+        if self.inspection["bytes"]?.uint64 ?? 0 > bytesMax {
+            return "warning: the PITR data of \(subject) exceeds backup-limit, because its newest "
+                + "checkpoint and the data that jobs read must stay; raise the limit"
+        }
+        guard self.inspection["limitedBy"] == "bytes" else { return nil }
+        return "warning: backup-limit has shortened the PITR window of \(subject); raise the "
+            + "limit to keep the whole retention period"
+    }
+
+    func equalsIgnoringInspection(_ other: ArchiveRecord) -> Bool {
+        var other = other
+        other.inspection = self.inspection
+        return self == other
+    }
+
     /// Returns the members of a job specification that identify this archive.
     func makeJobSpec(kind: String, settings: BackupSettings) -> JSONValue {
         [

@@ -69,8 +69,10 @@ extension BackupCoordinator {
         let counts =
             "ProcessedItemCount FailedItemCount ProcessedInputBytes TotalInputBytes "
             + "BulkOperationUsage"
-        return own.addingMembers(self.taskDescription(of: task, counts: counts))
-            .addingMembers(["ProcessedItemCount": 0, "FailedItemCount": 0])
+        let description = own.addingMembers(self.taskDescription(of: task, counts: counts))
+        // The counts of an interrupted job are unknown.
+        guard task.failure?["code"] != "InternalServerError" else { return description }
+        return description.addingMembers(["ProcessedItemCount": 0, "FailedItemCount": 0])
     }
 
     private func requireBulkTask(_ call: BackupRequestContext) throws(BackupRequestNextStep)

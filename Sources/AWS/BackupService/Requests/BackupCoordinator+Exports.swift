@@ -29,6 +29,7 @@ extension BackupCoordinator {
         guard let record = self.archives.activeArchive(of: table, in: call.region),
             let window = record.recoveryWindow(at: now)?.extendingUpperBound(to: call.beganAt)
         else { throw .pitrNotEnabled(name) }
+        if from == nil, to == nil { try self.checkClock(against: record, at: now) }
         let since = from.flatMap(window.restoreTime)
         guard let exportTime = window.restoreTime(for: to ?? window.upperBound),
             (since == nil) == (from == nil)

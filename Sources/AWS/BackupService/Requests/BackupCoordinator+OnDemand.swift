@@ -46,6 +46,9 @@ extension BackupCoordinator {
         guard let response = try call.nodeResponse(to: query) else {
             throw .regionUnavailable(call.region)
         }
+        if let record = self.archives.activeArchive(of: table, in: call.region) {
+            try self.checkClock(against: record, at: now)
+        }
         let count = self.backups.count { $0.region == call.region && !$0.isSystem }
         guard count < BackupLimits.backupsMax else {
             throw .rejection(
@@ -143,6 +146,24 @@ extension BackupCoordinator {
         try self.checkNotInUse(backup, call: call, purpose: "restore table", at: now)
         self.removeBackup(backup)
         return ["BackupDescription": backup.descriptionJSON(status: "DELETED")]
+    }
+
+    /// Deletes a backup that DeleteBackup cannot reach, or returns the reason why it stays.
+    public mutating func deleteBackupOfRemovedRegion(arn: String) -> String? {
+        guard let backup = self.backups.first(where: { $0.arn == arn }) else {
+            return "there is no backup \(arn)"
+        }
+        if self.settings.regions.contains(backup.region) {
+            return "\(backup.region) is part of the cluster; send DeleteBackup to it"
+        }
+        if let end = backup.expiresAt {
+            return "a system backup cannot be deleted; it expires on \(end.iso)"
+        }
+        guard backup.copy != nil, self.activeRestore(from: backup) == nil else {
+            return "a job is using \(backup.name); try again when it has ended"
+        }
+        self.removeBackup(backup)
+        return nil
     }
 
     func listBackups(_ call: BackupRequestContext, at now: WallTime) throws(BackupRequestNextStep)

@@ -25,6 +25,7 @@ extension BackupCoordinator {
             try self.checkNotInUse(backup, call: call, purpose: "restore another table", at: now)
             task.backup = backup.id
             task.origin = backup.arn
+            task.spec["warnings"] = backup.copy?["warnings"]
             task.spec["source"] = [
                 "region": .string(region), "moment": backup.copy?["moment"] ?? .null,
             ]
@@ -53,15 +54,21 @@ extension BackupCoordinator {
             $0.name == name && (table == nil || table?.stringOrEmpty("TableId") == $0.tableID)
         }
         guard let record else { throw .pitrNotEnabled(name) }
+        let wanted = call.input["RestoreDateTime"]?.clientTime
+        if wanted == nil { try self.checkClock(against: record, at: now) }
         if table == nil { try self.awaitPITRWindowRefresh(record, for: call, at: now) }
         guard let known = record.recoveryWindow(at: now) else { throw .pitrNotEnabled(name) }
         // Unless it was just inspected, the archive may extend past the known window. The job
         // checks that.
         let isFinal =
-            table == nil
-            && self.archives.checkFreshOrScheduleRefresh(record.id, since: call.beganAt)
+            if table == nil {
+                self.archives.checkFreshOrScheduleRefresh(record.id, since: call.beganAt)
+            } else if wanted == nil {
+                try self.isArchiveStalled(record, for: call, at: now)
+            } else {
+                false
+            }
         let window = isFinal ? known : known.extendingUpperBound(to: call.beganAt)
-        let wanted = call.input["RestoreDateTime"]?.clientTime
         guard let restoreTime = window.restoreTime(for: wanted ?? window.upperBound) else {
             throw .rejection(
                 "InvalidRestoreTimeException",
@@ -84,12 +91,34 @@ extension BackupCoordinator {
             "region": .string(region), "moment": .epochNanoseconds(restoreTime),
         ]
         if wanted == nil { source["orEarlier"] = true }
+        if wanted == nil, isFinal, table != nil {
+            let text = "it omits any writes after \(restoreTime.iso), where the PITR window ends"
+            task.spec["warnings"] = [.string(text)]
+        }
         task.archive = record.id
         task.origin = arn
         task.spec["source"] = source
         self.tasks.add(task)
         call.createdID = task.id
         return try self.createRestoreTarget(call, at: now)
+    }
+
+    /// Waits for an archive to reach the start of a call, and returns whether it ends before that.
+    ///
+    /// The response can then state the time that is restored, even if the region fails later.
+    private mutating func isArchiveStalled(
+        _ record: ArchiveRecord,
+        for call: BackupRequestContext,
+        at now: WallTime
+    ) throws(BackupRequestNextStep) -> Bool {
+        guard (record.inspection["latest"]?.time ?? .zero) < call.beganAt else { return false }
+        let lastAttempt = call.beganAt.addingDuration(BackupLimits.catchUpTimeout)
+        let since = now < lastAttempt ? call.beganAt : lastAttempt
+        if self.archives.checkFreshOrScheduleRefresh(record.id, since: since), now >= lastAttempt {
+            return !self.archives.hasLastJobFailed(of: record.id)
+        }
+        try call.deferUnlessTimedOut(at: now)
+        return false
     }
 
     private static func sourceRegion(of call: BackupRequestContext, _ member: String)

@@ -115,6 +115,8 @@ public struct BackupRequestContext: Sendable {
 
     /// Throws `.wait` unless the response timeout has expired.
     func deferUnlessTimedOut(at now: WallTime) throws(BackupRequestNextStep) {
-        if now < self.beganAt.addingDuration(BackupLimits.responseTimeout) { throw .wait }
+        let deadline = self.beganAt.addingDuration(BackupLimits.responseTimeout)
+        // A clock that was set back ends the wait instead of extending it.
+        if now >= self.beganAt, now < deadline { throw .wait }
     }
 }

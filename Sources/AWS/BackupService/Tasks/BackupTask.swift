@@ -18,6 +18,8 @@ struct BackupTask: Equatable, Sendable {
     /// The BeginLoad request body, if the task creates a table.
     var createTableInput: JSONValue?
     /// The job specification without folders and target; its `source` includes the region.
+    ///
+    /// Its `warnings` are added to those of the result.
     var spec: JSONValue = [:]
     /// The archive or backup that the task uses and protects from deletion.
     var archive: UInt64?
@@ -60,7 +62,11 @@ struct BackupTask: Equatable, Sendable {
             case .restore, .import: "the \(self.kind) into \(self.table) in \(self.region)"
             case .bulk: "the bulk put into \(self.table) in \(self.region)"
             }
-        guard let reason = self.failureReason else { return subject + " is done" }
+        guard let reason = self.failureReason else {
+            let warnings = self.result?.arrayOrEmpty("warnings").compactMap(\.string) ?? []
+            guard !warnings.isEmpty else { return subject + " is done" }
+            return "warning: \(subject) is done, but " + warnings.joined(separator: "; ")
+        }
         if self.isCancelled { return subject + " is cancelled" }
         return
             "\(subject) has failed: \(reason.stringOrEmpty("code")): "

@@ -5,7 +5,8 @@ import Primitives
 ///
 /// A task sends BeginLoad, waits for a free slot, runs its job (with retries) and ends. If it
 /// fails, it sends EndLoad to abandon the table. Only restores and imports send these two requests.
-/// Every step is idempotent, so after a crash a task resumes from its saved state.
+/// Every step except a bulk put is idempotent, so after a crash a task resumes from its saved
+/// state.
 struct BackupTaskQueue: Sendable {
     /// A task's in-memory state, which is not persisted.
     private struct RunState {
@@ -15,6 +16,8 @@ struct BackupTaskQueue: Sendable {
         var dueAt = WallTime.zero
         var failures = 0
         var progress: JSONValue?
+        /// Whether the last job could not reach the nodes; a bulk put has then written nothing.
+        var wasRegionUnavailable = false
     }
 
     private(set) var all: [BackupTask]
@@ -39,6 +42,23 @@ struct BackupTaskQueue: Sendable {
     /// The archives from which backups are being copied.
     var archivesBeingCopied: Set<UInt64> {
         Set(self.open.filter { $0.kind == .backup && self.isRunning($0.id) }.compactMap(\.archive))
+    }
+
+    /// The earliest restore time that unfinished tasks read from each archive.
+    var earliestNeededTimes: [UInt64: WallTime] {
+        var times: [UInt64: WallTime] = [:]
+        for task in self.open {
+            guard let archive = task.archive else { continue }
+            let time =
+                (task.spec["since"] ?? task.spec["source"]?["moment"])?.time ?? task.startedAt
+            times[archive] = min(time, times[archive] ?? time)
+        }
+        return times
+    }
+
+    /// Makes every retry due, after the clock was set back.
+    mutating func resetTimers() {
+        for id in self.runStates.keys { self.runStates[id]?.dueAt = .zero }
     }
 
     mutating func drainEndedTasks() -> [BackupTask] {
@@ -72,6 +92,8 @@ struct BackupTaskQueue: Sendable {
     private mutating func endTask(_ id: UInt64, outcome line: JSONValue, at now: WallTime) {
         self.updateTask(id) { task in
             (task.endedAt, task.result) = (now, line["result"])
+            let warnings = [task.spec, task.result ?? [:]].flatMap { $0.arrayOrEmpty("warnings") }
+            if !warnings.isEmpty { task.result?["warnings"] = .array(warnings) }
             task.failure = line["failure"]?.selectingMembers("code message")
             task.isAbandoning =
                 task.failure != nil && task.createTableInput != nil && task.tableID != nil
@@ -151,6 +173,14 @@ struct BackupTaskQueue: Sendable {
                 message: "The request was cancelled",
                 at: now
             )
+        } else if task.kind == .bulk, task.attempts > 0,
+            self.runStates[task.id]?.wasRegionUnavailable != true
+        {
+            let message =
+                "The bulk put was interrupted, and may have written some items. It was not "
+                + "restarted, because that could overwrite newer writes. Start it again if needed."
+            self.runStates[task.id]?.progress = nil
+            self.failTask(task.id, code: "InternalServerError", message: message, at: now)
         } else if let id = task.archive,
             archives[id].map({ $0.isEnded && task.kind == .backup && !isTableDeleted }) ?? true
         {
@@ -266,7 +296,7 @@ struct BackupTaskQueue: Sendable {
             "isPassing": true,
         ]
         let line = line ?? ["failure": noResult]
-        // A retried bulk put evaluates its conditions against its own earlier writes.
+        self.runStates[task.id]?.wasRegionUnavailable = line["failure"]?["code"] == "Unavailable"
         let failuresMax = task.kind == .bulk ? 2 : BackupLimits.failuresMax
         let isTransient = line["failure"]?["isPassing"] == true
         // The archive is the only copy of a deleted table, and it is removed when this task ends.

@@ -24,7 +24,8 @@ struct BackupCommand {
             in: table.region
         )
         let arn = response["BackupDetails"]?.stringMember("BackupArn") ?? ""
-        _ = try self.context.awaitJobSuccess(arn, activity: "backing up \(table.name)")
+        let job = try self.context.awaitJobSuccess(arn, activity: "backing up \(table.name)")
+        for text in job.warnings { self.reporter.printText(self.reporter.style.yellow(text)) }
         let backup = try self.context.findBackup(arn)
         // Backup names are not unique.
         let word = (try? self.context.findBackup(name)) != nil ? name : backup.id
@@ -125,22 +126,20 @@ struct BackupCommand {
 
     func deleteBackup() throws(ClusterError) {
         let backup = try self.context.findBackup(self.command.positionals[0])
-        guard self.context.regions.contains(backup.region) else {
-            throw ClusterError(
-                "\(backup.region) was removed, and a backup can be deleted only in its "
-                    + "own region",
-                hint: "You can still restore it with --target-region REGION."
+        if self.context.regions.contains(backup.region) {
+            try self.context.callOperation(
+                "DeleteBackup",
+                ["BackupArn": .string(backup.arn)],
+                in: backup.region,
+                hints: [
+                    "BackupInUseException":
+                        "See what uses it: \(self.context.formatAtollCommand("backups"))"
+                ]
             )
+        } else {
+            _ = try ControlClient(cluster: self.context.cluster)
+                .callRoute(SupervisorAPI.deleteBackup, .init { $0.arn = backup.arn })
         }
-        try self.context.callOperation(
-            "DeleteBackup",
-            ["BackupArn": .string(backup.arn)],
-            in: backup.region,
-            hints: [
-                "BackupInUseException":
-                    "See what uses it: \(self.context.formatAtollCommand("backups"))"
-            ]
-        )
         self.reporter.printText(
             "deleted \(backup.name): \(backup.table) in \(backup.region) "
                 + "as of \(BackupsView.formatTime(backup.momentNs))"

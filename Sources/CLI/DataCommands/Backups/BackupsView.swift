@@ -75,7 +75,14 @@ public struct BackupsView {
                     ? .plain(expiry ?? "") : .warning("creating"),
             ])
         }
-        return table.rendered(self.style)
+        var text = table.rendered(self.style)
+        for backup in backups {
+            for warning in backup.warnings ?? [] {
+                let line = "\(backup.name) in \(backup.region): \(warning)"
+                text += self.style.yellow(TextEscaper.escapeForTerminal(line, max: .max)) + "\n"
+            }
+        }
+        return text
     }
 
     private var jobs: String {
@@ -107,6 +114,9 @@ public struct BackupsView {
         guard job.isDone else { return .bad("failed: " + job.failureText) }
         let (items, rejected) = job.counts
         let text = "done" + (items.map { ": " + DisplayFormat.pluralize($0, "item") } ?? "")
+        guard job.warnings.isEmpty else {
+            return .warning("\(text), but " + job.warnings.joined(separator: "; "))
+        }
         guard rejected > 0 else { return .good(text) }
         let first = job.result?.arrayMember("refusals").first?["message"]?.string
         return .warning(
@@ -150,6 +160,12 @@ extension BackupList.Job {
         let rejected = (result["ErrorCount"] ?? result["FailedItemCount"])?.int ?? 0
         let items = result["items"] ?? result["ItemCount"] ?? result["ImportedItemCount"]
         return (items?.int ?? result["ProcessedItemCount"]?.int.map { $0 - rejected }, rejected)
+    }
+
+    /// The warnings in the job's result, escaped for a terminal.
+    var warnings: [String] {
+        (self.result?.arrayMember("warnings") ?? []).compactMap(\.string)
+            .map { TextEscaper.escapeForTerminal($0, max: .max) }
     }
 
     var progressText: String {

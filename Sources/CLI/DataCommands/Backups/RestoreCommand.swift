@@ -60,6 +60,8 @@ struct RestoreCommand {
             "items": result["items"] ?? .null, "bytes": result["bytes"] ?? .null,
             "elapsedMs": stopwatch.milliseconds,
         ]
+        json["warnings"] = result["warnings"]
+        for text in job.warnings { self.reporter.printText(self.reporter.style.yellow(text)) }
         json["item"] = self.showConflictItem(of: point, table: name, region: region)
         json["replicas"] = .array(try self.addReplicas(replicas, to: name, in: region))
         let left = SettingsOmittedByRestore(

@@ -68,6 +68,7 @@ struct ExportCommand {
         let manifest = job.result?.stringMember("ExportManifest") ?? ""
         let key = ImportMapping(described: table.json).key.map(\.text)
         var (location, bytes) = (self.path, job.result?["bytes"]?.int ?? 0)
+        var warnings = job.warnings
         switch destination {
         case .bucket:
             location = json.stringMember("bucket") + "/" + Files.parentDirectory(of: manifest)
@@ -85,11 +86,10 @@ struct ExportCommand {
                 )
             }
             bytes = file.bytes
-            if let warning = file.warning {
-                self.reporter.printText(self.reporter.style.yellow(warning))
-                json["warnings"] = [.string(warning)]
-            }
+            if let warning = file.warning { warnings.append(warning) }
         }
+        for text in warnings { self.reporter.printText(self.reporter.style.yellow(text)) }
+        if !warnings.isEmpty { json["warnings"] = .array(warnings.map { .string($0) }) }
         self.printSummary(json, job: job, location: location, bytes: bytes, key: key)
     }
 
@@ -166,25 +166,7 @@ struct ExportCommand {
         hasPITR: Bool,
         isStaged: Bool
     ) throws(ClusterError) -> BackupList.Job {
-        defer {
-            if !hasPITR,
-                (try? PITRWindow.setPITREnabled(
-                    false,
-                    table: table.name,
-                    in: table.region,
-                    context: self.context
-                )) == nil
-            {
-                let line = self.context.formatAtollCommand(
-                    "backup",
-                    "off",
-                    table.name,
-                    "--region",
-                    table.region
-                )
-                self.reporter.printError(ClusterError("PITR may still be enabled", hint: line))
-            }
-        }
+        defer { if !hasPITR { self.disableTemporaryPITR(of: table) } }
         if !hasPITR {
             self.reporter.printText(
                 "an export requires PITR; enabling it for \(table.name) until the export ends"
@@ -223,6 +205,23 @@ struct ExportCommand {
         } catch {
             guard InterruptSignal.wasReceived, isStaged else { throw error }
             throw ClusterError("interrupted", hint: "Nothing was written to \(self.path).")
+        }
+    }
+
+    /// Disables the PITR that the export enabled, unless another client has enabled it too.
+    private func disableTemporaryPITR(of table: DataCommandContext.Table) {
+        let (name, region) = (table.name, table.region)
+        let line = self.context.formatAtollCommand("backup", "off", name, "--region", region)
+        do throws(ClusterError) {
+            let window = try self.context.fetchBackupList(table: name, region: region).windows.first
+            guard window?.enableCount ?? 0 <= 1 else {
+                return self.reporter.printText(
+                    "PITR stays on, because it was enabled again meanwhile; to disable it: " + line
+                )
+            }
+            try PITRWindow.setPITREnabled(false, table: name, in: region, context: self.context)
+        } catch {
+            self.reporter.printError(ClusterError("PITR may still be enabled", hint: line))
         }
     }
 

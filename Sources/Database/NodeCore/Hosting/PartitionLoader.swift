@@ -147,7 +147,11 @@ enum PartitionLoader {
             readers.stream = .init(readers.stream?.id ?? StreamID(since), [.old, .new])
         }
         readers.archive = table.options.archive.map {
-            .init(id: $0.id, isEnding: table.isDeletionAwaitingBackup(in: own))
+            .init(
+                id: $0.id,
+                isEnding: table.isDeletionAwaitingBackup(in: own),
+                isLost: table.isLost
+            )
         }
         readers.triggers = table.streamReaders.map(\.number)
         return readers

@@ -52,10 +52,13 @@ public struct ChangeFeedSubscribers: Equatable, Sendable {
         public var id: UInt64
         /// Whether the table's deletion is waiting for the archive to be complete.
         public var isEnding: Bool
+        /// Whether the table is an MRSC replica that is permanently cut off from the others.
+        public var isLost: Bool
 
-        public init(id: UInt64, isEnding: Bool) {
+        public init(id: UInt64, isEnding: Bool, isLost: Bool) {
             self.id = id
             self.isEnding = isEnding
+            self.isLost = isLost
         }
     }
 

@@ -33,6 +33,8 @@ struct LogArchiver {
     var requestedWatermark = WallTime(nanoseconds: 0)
     /// The time at which this leader learned that the table is being deleted.
     var endsAt: WallTime?
+    /// Whether the watermark of an MRSC replica was raised without a fence, for its deletion.
+    var hasSkippedFence = false
     /// The last write error, and the time of the retry.
     var failure: (text: String, retryAt: Instant)?
 
@@ -66,4 +68,6 @@ public struct ArchiveWrite: Equatable, Sendable {
     public var bytes: [UInt8]
     /// Identifies the write in its response.
     public var sequence: UInt64
+    /// Whether other regions may have acknowledged writes before the watermark that this one lacks.
+    public var lacksQuorum: Bool
 }

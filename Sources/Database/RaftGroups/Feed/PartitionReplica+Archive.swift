@@ -75,6 +75,9 @@ extension PartitionReplica {
                 || reader.archivedThrough >= record.cursor + RaftGroupLimits.archiveBlockEntries
         } else {
             isDue = isDue && (watermark > record.watermark || reader.lastAdvance == nil)
+            if isDue, let end = reader.endsAt, record.watermark < end, self.isSharedLogOpen {
+                reader.hasSkippedFence = true
+            }
         }
         let command = ArchiveCommand.reached(watermark, cursor: reader.archivedThrough)
         if isDue, let index = try? self.propose(partition.makeArchiveProposal(command), &turn) {
@@ -89,6 +92,12 @@ extension PartitionReplica {
     /// The deletion of a replica does not wait for a shared log that has ended or has no quorum.
     private func needsArchiveReadBarrier(isEnding: Bool) -> Bool {
         self.isStrong && (!isEnding || self.acceptsSubmissions && !self.archiveLacksQuorum)
+    }
+
+    /// Whether this replica has not applied the end of its shared log, which may have more writes.
+    private var isSharedLogOpen: Bool {
+        self.isStrong && self.partition.sharedLog.stage != .ended
+            && self.voterSession?.hasLogEnded != true
     }
 
     private func submitArchiveReadBarrier(_ turn: inout EventLoopContext) {
@@ -157,7 +166,8 @@ extension PartitionReplica {
             file: file.name,
             isFirst: file.bytes == 0,
             bytes: block.encoded,
-            sequence: turn.nextBatchNumber()
+            sequence: turn.nextBatchNumber(),
+            lacksQuorum: reader.hasSkippedFence || self.subscribers.archive?.isLost == true
         )
         file.bytes += write.bytes.count
         reader.file = file

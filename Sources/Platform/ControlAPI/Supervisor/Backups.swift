@@ -7,6 +7,16 @@ extension SupervisorAPI {
         "/v1/backups",
         "Lists PITR windows, backups, and backup, restore, export and import jobs."
     )
+    public static let deleteBackup = Route<BackupDeletionRequest, Acknowledgment>(
+        .post,
+        "/v1/backups/delete",
+        "Deletes an on-demand backup of a region that was removed."
+    )
+}
+
+public struct BackupDeletionRequest: ControlAPIMessage {
+    public var arn = ""
+    public init() {}
 }
 
 /// Each list has the oldest entry first; times are in nanoseconds since 1970.
@@ -42,6 +52,8 @@ public struct BackupList: ControlAPIMessage {
         public var copies: Int?
         /// `time`, `bytes` or `gap`.
         public var limitedBy: String?
+        /// The number of requests that have enabled this window since the cluster started.
+        @OmitIfNil public var enableCount: Int?
         public init() {}
     }
 
@@ -57,6 +69,8 @@ public struct BackupList: ControlAPIMessage {
         public var items: Int?
         public var bytes: UInt64?
         public var folder = ""
+        /// The reasons why the backup may lack acknowledged writes.
+        @OmitIfNil public var warnings: [String]?
         public init() {}
     }
 

@@ -148,6 +148,17 @@ import Topology
         }
     }
 
+    public func deleteBackupOfRemovedRegion(_ request: BackupDeletionRequest) throws(APIError)
+        -> Acknowledgment
+    {
+        var reason: String? = "the cluster is stopping"
+        self.mutateAndSaveBackupState { state, _ in
+            reason = state.deleteBackupOfRemovedRegion(arn: request.arn)
+        }
+        if let reason { throw APIError(409, reason, hint: "See atoll backups") }
+        return Acknowledgment()
+    }
+
     private func sendRegionRequest(_ query: BackupNodeRequest) async -> JSONValue? {
         await self.cluster.queryRegion(query.operation, query.body, query.region)
     }

@@ -11,5 +11,8 @@ extension Supervisor {
         router.add(SupervisorAPI.backups) { (request, _) async throws(APIError) in
             try self.services.backups.listBackups(request)
         }
+        router.add(SupervisorAPI.deleteBackup) { (request, _) async throws(APIError) in
+            try self.services.backups.deleteBackupOfRemovedRegion(request)
+        }
     }
 }

@@ -95,6 +95,15 @@ struct ActivePITRArchive {
                 isTransient: true
             )
         }
+        do throws(JobFailure) {
+            try self.context.checkClock(
+                reaches: copy.earliestRestoreTime,
+                within: JobContext.timeout
+            )
+        } catch {
+            try? self.folder.remove(snapshot: copy.id)
+            throw error
+        }
         let (timeline, failure) = try self.waitUntilArchived(upTo: copy.earliestRestoreTime) {
             $0.latestRestoreTime(from: copy) != nil
         }

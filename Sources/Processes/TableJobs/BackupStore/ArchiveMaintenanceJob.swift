@@ -33,8 +33,12 @@ enum ArchiveMaintenanceJob {
             // Logs that do not advance may have a gap, or be missing.
             let isBroken =
                 !restoreWindowReachesNow(timeline) || Files.exists(folder.corruptionMarker)
+            let neededFrom = WallTime(nanoseconds: context.spec["neededFrom"]?.uint64 ?? .max)
+            // Another copy frees nothing while a job still reads from before the newest one.
+            let canShrink = timeline.snapshots.allSatisfy { $0.earliestRestoreTime <= neededFrom }
             let wantsCopy =
-                isBroken || timeline.needsSnapshot(retention, now: now) || folder.bytes > bytesMax
+                isBroken || timeline.needsSnapshot(retention, now: now)
+                || canShrink && folder.bytes > bytesMax
             // Without a quorum the copy would time out, and delay restores until then.
             if wantsCopy, blocker != .noQuorum {
                 do throws(JobFailure) {
@@ -48,7 +52,12 @@ enum ArchiveMaintenanceJob {
                     blocker = blocker ?? .failure(error.message)
                 }
             }
-            timeline = try self.applyRetention(to: folder, policy: retention, now: now)
+            timeline = try self.applyRetention(
+                to: folder,
+                policy: retention,
+                neededFrom: neededFrom,
+                now: now
+            )
         }
         let window = timeline.window
         return [
@@ -84,15 +93,19 @@ enum ArchiveMaintenanceJob {
     }
 
     /// Drops expired copies, and then the oldest ones while over the size limit, but always keeps
-    /// one.
+    /// one and those that other jobs read.
     private static func applyRetention(
         to folder: BackupStoreFolder,
         policy retention: ArchiveRetention,
+        neededFrom: WallTime,
         now: WallTime
     ) throws(JobFailure) -> RestorableTableHistory {
         var timeline = try folder.loadRestoreTimeline()
-        var dropped = timeline.snapshots.prefix(timeline.expiredSnapshotCount(retention, now: now))
-            .map(\.id)
+        let expired = min(
+            timeline.expiredSnapshotCount(retention, now: now),
+            timeline.unneededSnapshotCount(from: neededFrom)
+        )
+        var dropped = timeline.snapshots.prefix(expired).map(\.id)
         dropped += folder.copyIDs.filter { id in
             id < now.nanoseconds - Self.copyingMax
                 && Files.isMissing(folder.manifestPath(ofSnapshot: id))
@@ -105,7 +118,9 @@ enum ArchiveMaintenanceJob {
             try JobFailure.mapFileErrors { () throws(FileError) in
                 for file in timeline.obsoleteFiles { try Files.remove(folder.path(of: file)) }
             }
-            guard timeline.snapshots.count > 1, folder.bytes > retention.bytesMax else {
+            guard timeline.unneededSnapshotCount(from: neededFrom) > 0,
+                folder.bytes > retention.bytesMax
+            else {
                 return timeline
             }
             dropped = [timeline.snapshots[0].id]

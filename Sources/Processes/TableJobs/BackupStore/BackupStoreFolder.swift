@@ -9,6 +9,7 @@ import RocksStore
 /// The folder of one archive or backup.
 ///
 /// - `log/12-4096-3.log`: blocks of a partition's log, which its leader appends
+/// - `log/no-quorum`: the table is an MRSC replica that was archived without a quorum
 /// - `copies/ID/NODE/`: a copy of a node's store
 /// - `copies/ID/manifest`: each partition's location; a copy without it is unfinished
 /// - `moment-N`: the earlier restore time that a running restore fell back to
@@ -38,6 +39,12 @@ final class BackupStoreFolder: BackupStore {
     func manifestPath(ofSnapshot id: UInt64) -> String { self.path(ofSnapshot: id) + "/manifest" }
 
     var corruptionMarker: String { self.path + "/damaged" }
+
+    /// The warnings for every backup, restore or export from this archive.
+    var warnings: [String] {
+        guard Files.exists(self.path + "/log/no-quorum") else { return [] }
+        return ["the MRSC replica lost its quorum, so writes of other regions may be missing"]
+    }
 
     /// Runs a read, and writes the corruption marker if it finds corrupt data.
     func readAndFlagCorruption(_ work: () throws(ArchiveError) -> Void) throws(JobFailure) {

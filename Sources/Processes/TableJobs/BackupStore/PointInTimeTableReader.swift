@@ -12,6 +12,7 @@ struct PointInTimeTableReader {
     private static let latestTimeout: Nanoseconds = .seconds(5)
 
     var restoreTime: WallTime { self.table.restoreTime }
+    var warnings: [String] { self.folder.warnings }
     var schema: KeySchema { self.table.snapshot.schema }
     /// The number of parts, each with one partition's keys.
     var parts: Int { self.table.parts }

@@ -26,10 +26,40 @@ enum TableCopyJob {
             try archive.commitBaseSnapshot(table.snapshot)
         }
         let totals = try JobFailure.mapArchiveErrors(table.itemCountAndSize)
-        return [
+        var result: JSONValue = [
             "moment": .integer(table.restoreTime.nanoseconds), "items": .integer(totals.items),
             "bytes": .integer(totals.bytes),
         ]
+        result.addWarnings(archive.folder.warnings)
+        if isOfDeleted {
+            result.addWarnings(try self.findOmissions(of: table, in: archive.folder, spec: spec))
+        }
+        return result
+    }
+
+    /// Returns a warning for each sign that a deleted table had writes that its backup lacks.
+    private static func findOmissions(
+        of table: PointInTimeTable,
+        in folder: BackupStoreFolder,
+        spec: JSONValue
+    ) throws(JobFailure) -> [String] {
+        let end = TimestampFormat.formatStreamLabel(table.restoreTime) + "Z"
+        var warnings: [String] = []
+        let timeline = try folder.loadRestoreTimeline()
+        // Corruption after the restore time must not fail the only backup of the table.
+        let later = try? timeline.countChanges(after: table)
+        if later == nil || spec["servedAt"]?.uint64 ?? 0 > table.restoreTime.nanoseconds {
+            warnings.append(
+                "the backup lacks any writes after \(end), because archiving failed before the "
+                    + "table was deleted"
+            )
+        } else if let later, later > 0 {
+            warnings.append(
+                "the backup lacks \(DisplayFormat.pluralize(later, "write")) that the table "
+                    + "accepted after \(end), while it was being deleted"
+            )
+        }
+        return warnings
     }
 
     /// Returns the latest archived state of a deleted table.

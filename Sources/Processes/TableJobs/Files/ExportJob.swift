@@ -44,7 +44,9 @@ struct ExportJob {
             try job.exportPart(part, of: table, filter: filter)
             try job.data.finishObject()
         }
-        return try job.writeManifests(exportTime: table.restoreTime)
+        var result = try job.writeManifests(exportTime: table.restoreTime)
+        result.addWarnings(table.warnings)
+        return result
     }
 
     private mutating func exportPart(

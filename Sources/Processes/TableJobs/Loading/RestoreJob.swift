@@ -29,6 +29,12 @@ enum RestoreJob {
             result = try self.readAllItems(from: source, context: context, loader.addItem)
         }
         try? Files.remove(note)
+        result.addWarnings(source.warnings)
+        if source.restoreTime.nanoseconds != context.spec["source"]?["moment"]?.uint64 {
+            let time = TimestampFormat.formatStreamLabel(source.restoreTime)
+            let text = "it has the data of \(time)Z, which is earlier than RestoreSummary stated"
+            result.addWarnings([text])
+        }
         return result
     }
 
