@@ -58,6 +58,12 @@ extension ClientConnection {
         let reads = self.gateway.configuration.operations.reads
         return !reads.contains(Array(self.bytes[request.operation]))
     }
+    /// Whether the client waits for a read that only one node has received.
+    var canBeResent: Bool {
+        guard self.isWaiting, !self.wasResent, let request = self.request else { return false }
+        let reads = self.gateway.configuration.operations.reads
+        return reads.contains(Array(self.bytes[request.operation]))
+    }
     /// The region that a request from the dashboard names; nil for any other request.
     ///
     /// Only a caller that could heal the faults may bypass them.

@@ -61,6 +61,8 @@ final class ClientConnection: NodeRequestSender {
     @exclusivity(unchecked) private(set) var trace: TracedRequest?
     /// Whether any bytes of the current request may have reached a node.
     @exclusivity(unchecked) private var isSent = false
+    /// Whether the current request is a read that a failover has sent to a second node.
+    @exclusivity(unchecked) var wasResent = false
     /// The request has not been sent yet, and executes even if its client gets no response.
     @exclusivity(unchecked) private var outlivesClient = false
     /// Ends the delay of a slow endpoint.
@@ -356,7 +358,7 @@ final class ClientConnection: NodeRequestSender {
                 return
             }
             self.state = .busy
-            self.isSent = false
+            (self.isSent, self.wasResent) = (false, false)
             self.receivedAt = self.gateway.loop.now
             let dashboardRegion = mayBeFromDashboard ? self.dashboardRequestRegion() : nil
             self.isFromDashboard = dashboardRegion != nil

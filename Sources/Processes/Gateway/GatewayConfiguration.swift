@@ -188,6 +188,8 @@ public struct GatewayLimits: Sendable {
     public var suspectAfter: UInt64 = 600_000_000
     /// The silence after which a node counts as down and its requests in flight fail with 500.
     public var downAfter: UInt64 = 3_000_000_000
+    /// The request bytes in flight at which a silent node always gets ``downAfter`` to respond.
+    public var busyNodeBytes = 1 << 20
     /// The longest drain that one request may set.
     public var drainMax: UInt64 = 3_600_000_000_000
     /// The most requests that may be in flight to the supervisor's services.

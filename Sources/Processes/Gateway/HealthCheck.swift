@@ -24,6 +24,8 @@ final class HealthCheck {
     private let loop: EventLoop
     private let limits: GatewayLimits
     private let report: (NodeConnectionPool.Health) -> Void
+    /// Returns whether a silent node counts as down before ``GatewayLimits/downAfter``.
+    var shouldFailOver: () -> Bool = { false }
     private var tcp: TCPConnection?
     private var isConnecting = false
     private var isStopped = false
@@ -85,10 +87,11 @@ final class HealthCheck {
             sentAt += now - min(now, max(self.dueAt, sentAt))
             self.sentAt = sentAt
             let silence = now - sentAt
-            if silence >= self.limits.downAfter {
+            let isSuspect = silence >= self.limits.suspectAfter
+            if silence >= self.limits.downAfter || isSuspect && self.shouldFailOver() {
                 self.report(.down)
                 self.tcp?.abort()
-            } else if silence >= self.limits.suspectAfter {
+            } else if isSuspect {
                 self.report(.suspect)
             }
             self.scheduleCheck(after: min(self.limits.healthInterval, self.limits.suspectAfter / 2))

@@ -30,6 +30,8 @@ final class NodeConnectionPool {
     private var connections: [ObjectIdentifier: NodeConnection] = [:]
     private var connecting = 0
     private var check: HealthCheck?
+    /// Whether the node is down because its region has lost it; its reads then go to another node.
+    private var isFailingOver = false
     private var idleSweepTimer: LoopTimer?
     /// Ends the draining.
     @exclusivity(unchecked) private var drainTimer: LoopTimer?
@@ -65,6 +67,7 @@ final class NodeConnectionPool {
         let check = HealthCheck(self.port, self.loop, self.limits, self.region.activity) {
             self.setHealth($0)
         }
+        check.shouldFailOver = { self.beginFailover() }
         self.check = check
         check.start()
         let interval = self.limits.idleConnectionAge
@@ -167,8 +170,13 @@ final class NodeConnectionPool {
         if let next = self.region.dequeueRequest() { self.region.dispatchRequest(of: next) }
     }
 
-    /// Fails a request that the node may have received.
+    /// Fails a request that the node may have received, or resends a read during a failover.
     func failLostRequest(of client: any NodeRequestSender) {
+        if self.isFailingOver, let client = client as? ClientConnection, client.canBeResent {
+            client.wasResent = true
+            if !client.isRoutingHealthCheck { self.region.retries += 1 }
+            return self.region.dispatchRequest(of: client)
+        }
         if !client.isRoutingHealthCheck { self.region.failures += 1 }
         client.handleLostNode(self.name)
         // The process may be gone, which a check finds out within a turn.
@@ -200,7 +208,24 @@ final class NodeConnectionPool {
         self.region.updateNodeRotation()
     }
 
+    /// Gives up on this silent node if the rest of its region has, and returns whether it did.
+    ///
+    /// A `partial` node has a majority but lacks a peer, so the region is electing new leaders. A
+    /// node that may be busy with large requests or a resent read gets the full timeout, because
+    /// these would block the next node too and never succeed.
+    private func beginFailover() -> Bool {
+        let others = self.region.nodes.filter { $0 !== self }.map(\.health)
+        guard others.contains(.partial), !others.contains(.healthy) else { return false }
+        let clients = self.connections.values.compactMap { $0.client as? ClientConnection }
+        guard !clients.contains(where: \.wasResent),
+            clients.reduce(0, { $0 + ($1.request?.body.count ?? 0) }) < self.limits.busyNodeBytes
+        else { return false }
+        self.isFailingOver = true
+        return true
+    }
+
     private func setHealth(_ health: Health) {
+        if health != .down { self.isFailingOver = false }
         guard health != self.health else { return }
         self.health = health
         if health == .down {
@@ -218,7 +243,7 @@ final class NodeConnection {
     private unowned let pool: NodeConnectionPool
     let tcp: TCPConnection
     private var parser = ResponseParser(limits: .forResponses)
-    private var client: (any NodeRequestSender)?
+    private(set) var client: (any NodeRequestSender)?
     /// Whether the connection was used since the pool's last sweep.
     var wasUsed = true
 

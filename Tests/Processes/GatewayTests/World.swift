@@ -12,7 +12,11 @@ final class World {
     private(set) var west: [FakeNode] = []
     let gateway: Gateway
 
-    init(eastNodes: Int = 2, _ change: (inout GatewayLimits) -> Void = { _ in }) throws {
+    init(
+        eastNodes: Int = 2,
+        reads: [String] = [],
+        _ change: (inout GatewayLimits) -> Void = { _ in }
+    ) throws {
         let loop = try EventLoop()
         self.loop = loop
         self.east = try (0..<eastNodes).map { try FakeNode("east-\($0)", on: loop) }
@@ -31,10 +35,9 @@ final class World {
                 nodes: nodes.map { GatewayConfiguration.Node(name: $0.name, port: $0.port) }
             )
         }
-        self.gateway = Gateway(
-            GatewayConfiguration(port: 0, regions: regions, limits: limits),
-            on: loop
-        )
+        var configuration = GatewayConfiguration(port: 0, regions: regions, limits: limits)
+        configuration.operations.reads = Set(reads.map { Array("DynamoDB_20120810.\($0)".utf8) })
+        self.gateway = Gateway(configuration, on: loop)
         try self.gateway.start()
         try self.waitUntilHealthy()
     }
