@@ -105,6 +105,8 @@ public struct WorkloadPlan: Equatable, Sendable {
         var smaller = self
         smaller.regions = self.regions.filter { $0 != region }.map(moved)
         smaller.writers = self.writers?.filter { $0 != region }.map(moved)
+        smaller.table.stream?.triggerRegions =
+            self.table.stream?.triggerRegions?.filter { $0 != region }.map(moved)
         smaller.failovers = self.failovers.filter { $0.from != region && $0.to != region }.map {
             Failover(at: $0.at, from: moved($0.from), to: moved($0.to))
         }

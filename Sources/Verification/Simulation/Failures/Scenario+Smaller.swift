@@ -35,6 +35,8 @@ extension Scenario {
         guard !smaller.workload.regions.isEmpty, self.globalEndpoint == nil else { return nil }
         smaller.backups = self.backups?.removingRegion(region)
         smaller.caches = self.caches?.removingRegion(region)
+        // A bank in the removed region moves to a neighbor, where the failure may still occur.
+        if let home = self.bank?.region, home >= region { smaller.bank?.region = max(0, home - 1) }
         let staying = nodes.indices.filter { nodes[$0] != region }
         smaller.plan.clocks = staying.map { self.plan.clocks[$0] }
         smaller.faults = self.faults.compactMap { planned in
