@@ -17,6 +17,7 @@ BUGS_BY_CHECK = {
         call-without-lease call-after-stall""",
     "^invariant:": """votes-before-learning old-copy-dropped-early demoted-before-promoted
         name-used-again""",
+    "a request got no response": "commit-awaited-forever",
     "^tables:": "namesake-fed change-half-made scan-ends-with-table",
     "^restore:": """archive-cursor-early heirs-forget-archive parts-count-apart
         watermark-passes-marks late-load-overwrites""",

@@ -46,6 +46,11 @@ extension InjectedBug {
             "A vote is given to a candidate that lacks entries of the voter's log."
         case .logCutPastMatch:
             "A follower truncates its log after every append, even without a conflict."
+        case .commitAwaitedForever:
+            "Reconnections keep a leader without a majority in office, and its writes never end."
+        case .deferredFollowerCounted:
+            "A batching leader counts a follower toward the majority before sending it the entries."
+        case .deferredCommitDropped: "A batching leader treats a deferred commit index as sent."
         case .logCutUnderSnapshot:
             "Entries written during a snapshot transfer are not kept for the receiver."
         case .copyCountedEarly:
@@ -237,6 +242,9 @@ extension InjectedBug {
             "leader completeness; replicas that fell behind, leaders that are lost"
         case .logCutPastMatch:
             "acknowledged entries are in the log; streams that break while writes go on"
+        case .commitAwaitedForever: "every request gets a response; full disks on both followers"
+        case .deferredFollowerCounted: "commits have a majority; batching, concurrent writes"
+        case .deferredCommitDropped: "convergence; batching until the last write"
         case .logCutUnderSnapshot: "liveness; lost disks, short logs, many writes"
         case .copyCountedEarly:
             "requests succeed once all is healed; disks that are lost one after the other"

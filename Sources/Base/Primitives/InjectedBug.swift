@@ -37,6 +37,9 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case voteNotPersisted
     case shorterLogElected
     case logCutPastMatch
+    case commitAwaitedForever
+    case deferredFollowerCounted
+    case deferredCommitDropped
     case logCutUnderSnapshot
     case copyCountedEarly
     case batchHalfApplied

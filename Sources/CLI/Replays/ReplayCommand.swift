@@ -52,7 +52,7 @@ public struct ReplayCommand {
         "--seed", "--for", "--rate", "--reads", "--shape", "--faults", "--tables", "--requests",
         "--wild", "--splits", "--throttles", "--backups", "--caches", "--strong", "--denials",
         "--disassociations", "--targeted", "--situation", "--bug", "--check", "--vectors",
-        "--immediate",
+        "--immediate", "--batching",
     ]
 
     /// Returns the run that `atoll sim` makes from these arguments, or nil if they name a saved

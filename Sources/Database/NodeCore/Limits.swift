@@ -38,6 +38,8 @@ public enum NodeLimits {
     /// cannot commit steps down much earlier. Together with `requestTimeout` it stays below the
     /// shortest read timeout of the AWS SDKs, 30 s, so clients receive an error.
     public static let forwardTimeout: Nanoseconds = .milliseconds(5_000)
+    /// How long a request waits for its log entry to commit, the same as if it were forwarded.
+    static let commitTimeout = Self.forwardTimeout
     /// How long a write waits for the global indexes in immediate mode, failovers included.
     static let indexBarrierTimeout: Nanoseconds = .seconds(3)
     /// How long a change of a table waits for its completion in immediate mode.

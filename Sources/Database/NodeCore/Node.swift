@@ -194,6 +194,7 @@ extension RaftGroupSettings {
         self.init(region: settings.region)
         self.usesHybridClock = settings.usesHybridClock
         self.batchesUnderLoad = !settings.isImmediate
+        self.batchingThreshold = settings.batchingThreshold
         self.readsFromFollowers = settings.readsFromFollowers
         self.logRetained = settings.logRetained
         self.unarchivedBytesMax = settings.unarchivedBytesMax

@@ -25,6 +25,8 @@ public struct NodeSettings: Sendable {
     public var recordsWaits = false
     /// Entries kept in a log for followers that lag a little.
     public var logRetained = RaftGroupLimits.logRetained
+    /// The concurrent writes in 250 ms at which a leader batches; only simulations change it.
+    public var batchingThreshold = RaftGroupLimits.batchingThreshold
     /// The bytes of log that a partition retains while the backup store is unavailable.
     public var unarchivedBytesMax = RaftGroupLimits.unarchivedBytesMax
     /// The size of a snapshot chunk.

@@ -53,7 +53,8 @@ struct FollowerProgress: Sendable {
     /// The time since which a response is due, or nil if none is or one arrived since the last
     /// flush.
     private var awaitingSince: Instant?
-    private var retryAt: Instant = .zero
+    /// The time of the next retry, or nil until the first flush on a new connection.
+    private var retryAt: Instant?
     private var retryInterval = ConsensusLimits.appendRetryMin
 
     init(peer: ReplicaID, isVoter: Bool, next: LogIndex) {
@@ -122,11 +123,15 @@ struct FollowerProgress: Sendable {
             self.commitSent = commit
             return
         }
-        self.commitSent = max(self.commitSent, commit)
+        self.recordCommitSent(commit)
         guard !append.entries.isEmpty else { return }
         precondition(end >= self.next)
         self.next = end.next
         self.window.recordSent(through: end, bytes: append.entries.reduce(0) { $0 + $1.size })
+    }
+
+    mutating func recordCommitSent(_ commit: LogIndex) {
+        self.commitSent = max(self.commitSent, commit)
     }
 
     mutating func snapshotBegan() { self.transition(to: .restoring) }
@@ -139,14 +144,15 @@ struct FollowerProgress: Sendable {
             self.awaitingSince = nil
             return
         }
-        guard self.awaitingSince == nil else { return }
-        self.awaitingSince = now
+        guard self.awaitingSince == nil || self.retryAt == nil else { return }
+        self.awaitingSince = self.awaitingSince ?? now
         self.retryAt = now + self.retryInterval
     }
 
     /// Returns to probing, with exponential backoff, if a response is overdue.
     mutating func retryIfDue(now: Instant) {
-        guard self.hasUnacknowledged, self.awaitingSince != nil, self.retryAt <= now else { return }
+        guard self.hasUnacknowledged, self.awaitingSince != nil, let due = self.retryAt, due <= now
+        else { return }
         self.retryInterval = min(2 * self.retryInterval, ConsensusLimits.appendRetryMax)
         self.retryAt = now + self.retryInterval
         self.becomeProbing()
@@ -201,10 +207,14 @@ struct FollowerProgress: Sendable {
 
     // MARK: The connection and the snapshot
 
-    mutating func connectionReset() {
+    /// Probes the peer on a new connection, and keeps the response timer running.
+    ///
+    /// A connection is not a response: a node with a failing disk accepts and closes each one.
+    mutating func connectionReset(bug: InjectedBug?) {
         self.isDown = false
         self.isConfirmed = false
-        self.awaitingSince = nil
+        if bug == .commitAwaitedForever { self.awaitingSince = nil }
+        self.retryAt = nil
         self.retryInterval = ConsensusLimits.appendRetryMin
         self.becomeProbing()
     }

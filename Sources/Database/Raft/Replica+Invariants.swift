@@ -78,6 +78,13 @@ extension Replica {
             "a leader with entries of another term"
         )
         broken.recordUnless(self.uncommittedBytes >= 0, "the uncommitted byte count is negative")
+        if self.commitIndex >= max(leadership.first, self.configurationIndex) {
+            let followers = self.peers.count { $0.isVoter && $0.match >= self.commitIndex }
+            broken.recordUnless(
+                followers + (self.isVoter ? 1 : 0) >= self.configuration.majority,
+                "an entry is committed without a majority"
+            )
+        }
         var others = self.configuration.voters + self.configuration.learners
         others.removeAll { $0 == self.id }
         broken.recordUnless(

@@ -92,6 +92,9 @@ extension Replica {
         )
         if self.isBatching, let need, self.canDefer(need, forPeer: index) {
             self.hasDeferredMessages = true
+            if self.bug == .deferredCommitDropped, case .commit = need {
+                self.peers[index].recordCommitSent(self.commitIndex)
+            }
             return nil
         }
         let next = self.peers[index].next
@@ -219,6 +222,9 @@ extension Replica {
         guard index > highest else { return }
         var holders = self.isVoter ? 1 : 0
         holders += self.peers.count { $0.isVoter && $0.match >= index }
+        if self.bug == .deferredFollowerCounted, self.hasDeferredMessages {
+            holders += self.peers.count { $0.isVoter && !$0.wasInQuorum && $0.match < index }
+        }
         if holders >= self.configuration.majority { highest = index }
     }
 
@@ -263,7 +269,7 @@ extension Replica {
     public mutating func handlePeerReconnected(_ peer: ReplicaID, into effects: inout [RaftEffect])
     {
         if let index = self.peers.firstIndex(where: { $0.peer == peer }) {
-            self.peers[index].connectionReset()
+            self.peers[index].connectionReset(bug: self.bug)
         } else if peer == self.leader {
             self.probeLeader(into: &effects)
         } else if self.configuration.voters.contains(peer) {

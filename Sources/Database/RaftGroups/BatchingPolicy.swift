@@ -7,10 +7,6 @@ import Primitives
 /// waits for a majority. A batch from another region is one such entry.
 struct BatchingPolicy {
     private static let window: Nanoseconds = .milliseconds(250)
-    /// The number of concurrent writes that makes a window busy.
-    ///
-    /// At 100 writes a second, a window stays below this even if every write overlaps another.
-    private static let busyWrites = 32
 
     private var windowEnd = Instant.zero
     private var writes = 0
@@ -20,9 +16,14 @@ struct BatchingPolicy {
     /// Returns whether the last two windows were busy.
     func isBusy(now: Instant) -> Bool { now < self.busyUntil }
 
-    mutating func recordConcurrentWrite(now: Instant) {
+    /// Counts a proposal toward `threshold`, the concurrent writes that make a window busy.
+    ///
+    /// With a threshold of zero, every proposal starts a window of batching.
+    mutating func recordWrite(isConcurrent: Bool, threshold: Int, now: Instant) {
+        guard threshold > 0 else { return self.busyUntil = now + Self.window }
+        guard isConcurrent else { return }
         if now >= self.windowEnd {
-            let wasBusy = self.writes >= Self.busyWrites && now < self.windowEnd + Self.window
+            let wasBusy = self.writes >= threshold && now < self.windowEnd + Self.window
             self.windowEnd = now + Self.window
             if wasBusy, self.wasPreviousWindowBusy { self.busyUntil = self.windowEnd }
             self.wasPreviousWindowBusy = wasBusy

@@ -19,8 +19,12 @@ extension PartitionReplica {
         let index = try self.raft.propose(
             self.partition.makeLogPayload(for: proposal, clocks: turn.clocks)
         )
-        if turn.settings.batchesUnderLoad, self.raft.hasEntriesInFlight() {
-            self.batching.recordConcurrentWrite(now: turn.now)
+        if turn.settings.batchesUnderLoad {
+            self.batching.recordWrite(
+                isConcurrent: self.raft.hasEntriesInFlight(),
+                threshold: turn.settings.batchingThreshold,
+                now: turn.now
+            )
         }
         self.partition.didPropose(proposal, at: index.value)
         turn.replacedVersions.cacheVersions(replacedBy: proposal)

@@ -1,4 +1,4 @@
-import Primitives
+public import Primitives
 public import Raft
 
 /// Passes committed entries to the state machine, and completes the requests that wait for them.
@@ -17,6 +17,28 @@ extension RaftGroupReplica {
         let waiter = CommitWaiter(index: LogIndex(index), ticket: ticket, needsLease: true)
         let position = self.waiters.firstIndex { $0.index > waiter.index }
         self.waiters.insert(waiter, at: position ?? self.waiters.endIndex)
+    }
+
+    /// Removes and returns the selected waiters that have waited for at least `timeout`.
+    ///
+    /// The node calls this on every Raft tick. The entries stay in the log and may still commit.
+    public func takeOverdueWaiters(
+        timeout: Nanoseconds,
+        now: Instant,
+        where isSelected: (PendingResponseID) -> Bool
+    ) -> [(ticket: PendingResponseID, wasRead: Bool)] {
+        for index in self.waiters.indices where self.waiters[index].waitingSince == nil {
+            self.waiters[index].waitingSince = now
+        }
+        var overdue: [(ticket: PendingResponseID, wasRead: Bool)] = []
+        self.waiters.removeAll { waiter in
+            guard now.since(waiter.waitingSince ?? now) >= timeout, isSelected(waiter.ticket) else {
+                return false
+            }
+            overdue.append((waiter.ticket, waiter.needsLease))
+            return true
+        }
+        return overdue
     }
 
     // MARK: Applying

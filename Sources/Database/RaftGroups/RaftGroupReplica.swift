@@ -126,4 +126,6 @@ struct CommitWaiter {
     /// Whether the response is based on a local read, and so requires the leader lease when it is
     /// sent.
     var needsLease = false
+    /// The time of the first Raft tick during the wait, from which its timeout runs.
+    var waitingSince: Instant?
 }

@@ -7,6 +7,7 @@ public struct RaftGroupSettings: Sendable {
     public var usesHybridClock = true
     /// Whether busy leaders batch their messages; see ``BatchingPolicy``.
     public var batchesUnderLoad = true
+    public var batchingThreshold = RaftGroupLimits.batchingThreshold
     /// Whether followers serve eventually consistent reads, so that their delay is part of the lag.
     public var readsFromFollowers = true
     /// Entries kept in a log for followers that lag a little.
@@ -41,6 +42,10 @@ public enum RaftGroupLimits {
     public static let logRetained: UInt64 = 2_000
     /// The approximate bytes retained for followers; more would cost more than most snapshots.
     static let logRetainedBytes: UInt64 = 1 << 20
+    /// The concurrent writes in 250 ms at which a leader is busy; see ``BatchingPolicy``.
+    ///
+    /// At 100 writes a second, a leader stays below this even if every write overlaps another.
+    public static let batchingThreshold = 32
     /// An idle group's log is not compacted until it exceeds this length.
     static let idleLogEntries: UInt64 = 64
     /// Bytes of changes in one batch, to another region or to an index.

@@ -420,6 +420,7 @@ final class SimulationRun: SimulationObserver {
         self.verifyVectorIndexes()
         self.verifyBackups()
         self.checkEndOfRunQueries()
+        self.waitForResponses()
         // A write whose client gave up may have been applied meanwhile.
         guard groups.allSatisfy(self.waitForConvergence) else { return }
         if self.targeted != nil || self.disassociator != nil, let text = self.world.repeatedConflict
@@ -482,6 +483,7 @@ final class SimulationRun: SimulationObserver {
 
     func didFinishLoopIteration(_ machine: SimulatedMachine) {
         self.sampleReplicaChanges(on: machine)
+        if let text = self.world.overdueRequest { return self.recordFailure(.liveness, text) }
         guard self.options.checksInvariants else { return }
         self.checks.checkInvariants(on: machine, in: self.world)
         if let text = self.checks.violations.first ?? self.world.rejections.first {

@@ -18,6 +18,7 @@ import Testing
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(10)
         given.throttles = false
+        given.batchingThreshold = Scenario.defaultBatchingThreshold
         let scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: given)
         var options = SimulationOptions()
         options.bug = bug

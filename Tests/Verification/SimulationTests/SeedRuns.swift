@@ -15,6 +15,8 @@ enum SeedRuns {
         given.duration = .seconds(seconds)
         given.tables = tables
         given.requests = requests
+        // `WriteModeTests` covers the other modes.
+        given.batchingThreshold = Scenario.defaultBatchingThreshold
         return given
     }
 
@@ -37,6 +39,7 @@ enum SeedRuns {
             atoll sim --seed \(seed) --for \(given.duration / 1_000_000_000)s \
             --tables \(given.tables.rawValue) --requests \(given.requests.rawValue)\
             \(given.isImmediate ? " --immediate" : "")\
+            \(given.batchingThreshold.map { " --batching \($0)" } ?? "")\
             \(given.isWild ? " --wild" : "")\(given.throttles == true ? " --throttles" : "")\
             \(given.archives == true ? " --backups" : "")\(given.caches ? " --caches" : "")\
             \(given.isStrong ? " --strong" : "")\(given.deniesReplication ? " --denials" : "")\

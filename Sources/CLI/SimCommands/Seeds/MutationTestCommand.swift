@@ -95,6 +95,9 @@ enum MutationTestCommand {
         if given.rate != requested.rate, let rate = given.rate {
             arguments.append("--rate \(rate)")
         }
+        if requested.batchingThreshold == nil, let threshold = given.batchingThreshold {
+            arguments.append("--batching \(threshold)")
+        }
         return arguments.isEmpty ? "" : "  (" + arguments.joined(separator: " ") + ")"
     }
 }

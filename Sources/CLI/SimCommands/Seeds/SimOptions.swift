@@ -58,7 +58,9 @@ public struct SimOptions: Sendable {
         --denials: temporarily revoke regions' replication permission
         --disassociations: disassociate one or two replicas, unless the table is MRSC
         --targeted: add request faults, pauses of keys, indexes and streams, and early deliveries
-        --immediate: run the nodes in immediate mode
+        --immediate: run the nodes in immediate mode in every seed
+        --batching N: leaders batch at N concurrent writes in 250 ms (0: always; real nodes: 32), \
+        and no seed draws immediate mode
         --situation NAME: force a rare scenario in every seed: refill (replica rebuilds), backlog \
         (replication backlog), poison (records that always fail a trigger), …
         """
@@ -170,6 +172,10 @@ public struct SimOptions: Sendable {
         self.overrides.isImmediate = self.readFlagAndKeepArgument("--immediate", in: command)
         self.overrides.hasVectors = self.readFlagAndKeepArgument("--vectors", in: command)
         self.overrides.endsWithPowerCut = self.readFlagAndKeepArgument("--power-cut", in: command)
+        if let text = self.readOptionAndKeepArgument("--batching", in: command) {
+            self.overrides.batchingThreshold =
+                try Self.parseInteger(text, option: "--batching", in: Scenario.batchingThresholds)
+        }
         try self.parseStrongFlag(command)
         if let text = self.readOptionAndKeepArgument("--situation", in: command) {
             guard let situation = StressPattern(rawValue: text) else {

@@ -96,6 +96,7 @@ extension Node {
         for group in self.context.turn.scheduler.takeReplicasToTick() {
             group.tickRaft(&self.context.turn)
             self.runOutputsAndScheduleFlush(of: group)
+            self.expireCommitWaits(in: group)
         }
     }
 

@@ -16,6 +16,16 @@ enum PendingResponse {
     indirect case replication(ReplicationBatch, ReplicationResponse)
     /// A change of the catalog.
     indirect case catalog(CatalogChangeRequester)
+
+    /// Whether the wait ends after ``NodeLimits/commitTimeout``.
+    ///
+    /// Background work would only be proposed again, and a peer times out its own parts.
+    var hasTimeout: Bool {
+        switch self {
+        case .success, .rejection, .work(.part, _), .catalog(.client): true
+        case .work, .replication, .catalog(.internalChange): false
+        }
+    }
 }
 
 /// The requester of a catalog change.

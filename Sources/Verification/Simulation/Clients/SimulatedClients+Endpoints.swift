@@ -155,7 +155,7 @@ extension SimulatedClients {
         stale: RequestFaultEffect? = nil
     ) -> Bool {
         guard let machine = self.world.nextHealthyMachine(in: region) else { return false }
-        machine.requests.append(number)
+        machine.requests.append(UnansweredRequest(operation, number: number))
         let id = RequestID(number)
         let event: NodeEvent =
             if let stale { .staleRead(operation, id, stale) } else {

@@ -341,7 +341,7 @@ final class SimulatedClients {
 
     /// Completes a dead process's requests with unknown outcomes.
     func failRequests(on machine: SimulatedMachine) {
-        let requests = machine.requests
+        let requests = machine.requests.map(\.number)
         machine.requests = []
         for number in requests {
             if let done = self.adminCallbacks.removeValue(forKey: number) {
@@ -365,7 +365,7 @@ final class SimulatedClients {
 
     func handleResponse(_ id: RequestID, by machine: SimulatedMachine, _ reply: OperationOutcome) {
         let number = id.number
-        if let index = machine.requests.firstIndex(of: number) {
+        if let index = machine.requests.firstIndex(where: { $0.number == number }) {
             machine.requests.remove(at: index)
         }
         if !self.adminCallbacks.isEmpty, let done = self.adminCallbacks.removeValue(forKey: number)
@@ -569,7 +569,7 @@ final class SimulatedClients {
         guard machine.isAlive else { return done(.failure(.internalServer)) }
         let number = self.nextOperationID()
         self.adminCallbacks[number] = done
-        machine.requests.append(number)
+        machine.requests.append(UnansweredRequest(operation, number: number))
         self.world.enqueue(.operation(operation, .client(RequestID(number))), to: machine)
     }
 }

@@ -69,6 +69,11 @@ public struct FailedRunDescription {
                 + "\(plan.durability.rawValue), logs keep \(self.scenario.logRetained) "
                 + "entries for followers"
         )
+        if plan.isImmediate {
+            lines.append("  mode       immediate")
+        } else if self.scenario.batchingThreshold != Scenario.defaultBatchingThreshold {
+            lines.append("  mode       batching threshold \(self.scenario.batchingThreshold)")
+        }
         for from in plan.regions.indices {
             for to in plan.regions.indices where from < to {
                 let latencies = [plan.links[from][to], plan.links[to][from]].map {

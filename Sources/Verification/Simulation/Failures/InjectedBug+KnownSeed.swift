@@ -36,6 +36,9 @@ extension InjectedBug {
         case .voteNotPersisted: 1
         case .shorterLogElected: 8
         case .logCutPastMatch: 9
+        case .commitAwaitedForever: 1
+        case .deferredFollowerCounted: 1
+        case .deferredCommitDropped: 2
         case .logCutUnderSnapshot: 1
         case .copyCountedEarly: 2
         case .batchHalfApplied: 1

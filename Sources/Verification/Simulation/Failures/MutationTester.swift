@@ -69,6 +69,10 @@ extension ScenarioGenerator.Overrides {
         if overrides.repartitions == nil { overrides.repartitions = needs.repartitions }
         if overrides.throttles == nil { overrides.throttles = needs.throttles }
         if overrides.archives == nil { overrides.archives = needs.archives }
+        // The known seeds do not depend on the write mode that they would draw.
+        overrides.batchingThreshold =
+            self.batchingThreshold ?? needs.batchingThreshold ?? Scenario.defaultBatchingThreshold
+        if bug == .commitAwaitedForever { overrides.duration = max(self.duration, .seconds(20)) }
         if needs.caches { overrides.caches = true }
         if needs.isStrong { overrides.isStrong = true }
         if needs.endsWithPowerCut { overrides.endsWithPowerCut = true }
@@ -98,6 +102,9 @@ extension ScenarioGenerator.Overrides {
         case .decisionDeletedWithTable, .catalogLeaseIgnored, .countsStayLocal, .strongDespiteItems:
             Self(.tableLifecycle, rate: 1)
         case .logCutUnderSnapshot: Self(.rebuild)
+        case .commitAwaitedForever: Self(.fullDisks, rate: 20)
+        case .deferredFollowerCounted: .alwaysBatching(rate: 100)
+        case .deferredCommitDropped: .alwaysBatching(rate: 20)
         case .windowNotShared: Self(.backlog)
         case .waitsOnlyGrow: Self(.leaderless, rate: 1)
         case .stampBelowTombstones, .expiryWaitsForClock, .shardsAgeBySkewedClock,
@@ -194,6 +201,12 @@ extension ScenarioGenerator.Overrides {
 
     private static func forTransactionBugs(faults: [FaultKind]) -> Self {
         Self(requests: .transactions, faults: faults)
+    }
+
+    private static func alwaysBatching(rate: UInt64) -> Self {
+        var overrides = Self(tables: .plain, requests: .single, rate: rate).withoutFaults
+        overrides.batchingThreshold = 0
+        return overrides
     }
 
     private static var throttled: Self {

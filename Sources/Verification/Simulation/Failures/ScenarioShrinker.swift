@@ -212,6 +212,8 @@ public struct ScenarioShrinker<Runner: ShrinkTrialRunner> {
         self.minimizeList(self.scenario.workload.table.indexes) { $0.workload.table.indexes = $1 }
         self.trySimplifications([
             { $0.plan.turnMax = 0 },
+            { $0.plan.isImmediate = false },
+            { $0.batchingThreshold = Scenario.defaultBatchingThreshold },
             { $0.plan.transport = .values },
             { $0.plan.clockResolution = 1 },
             { $0.plan.replicationDelay = .none },

@@ -8,6 +8,7 @@ extension Scenario {
         settings.bug = options.bug
         settings.splitLimits = self.repartitions?.limits
         settings.logRetained = self.logRetained
+        settings.batchingThreshold = self.batchingThreshold
         // Short logs cause many snapshots, and small chunks let faults interrupt them.
         if self.logRetained < RaftGroupLimits.logRetained {
             settings.snapshotChunkBytes = self.snapshotChunkBytes

@@ -16,6 +16,8 @@ public struct Scenario: Equatable, Sendable {
     public var livenessTimeout: Nanoseconds = .seconds(60)
     /// Entries that logs keep for followers that lag; small, so that snapshots happen.
     public var logRetained: UInt64 = RaftGroupLimits.logRetained
+    /// The concurrent writes in 250 ms at which a leader batches; zero makes it always batch.
+    public var batchingThreshold = RaftGroupLimits.batchingThreshold
     /// Whether power may be lost with what was not synced.
     public var losesPower = false
     /// Whether a power cut and a repair replace the liveness and convergence phases.

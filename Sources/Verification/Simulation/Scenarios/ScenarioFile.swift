@@ -20,6 +20,7 @@ extension Scenario {
             "duration": .integer(self.duration), "patience": .integer(self.livenessTimeout),
             "logRetained": .integer(self.logRetained), "losesPower": .bool(self.losesPower),
         ]
+        top["batchingThreshold"] = .integer(self.batchingThreshold)
         top["plan"] = self.plan.json
         top["workload"] = self.workload.json
         top["faults"] = .array(self.faults.map(\.json))
@@ -68,6 +69,10 @@ extension Scenario {
         self.endsWithPowerCut = json["powerCut"]?.bool ?? false
         self.hasVectors = json["vectors"]?.bool ?? false
         self.hasTableLifecycle = json["tableLifecycle"]?.bool ?? false
+        if json["batchingThreshold"] != nil {
+            let bound = Self.batchingThresholds.upperBound + 1
+            self.batchingThreshold = try json.requireIndex("batchingThreshold", below: bound)
+        }
         if let churn = json["churn"] { self.churn = try TableChurnPlan(json: churn) }
         if let plan = json["reshaping"] {
             self.repartitions = try RepartitionWorkloadPlan(json: plan)

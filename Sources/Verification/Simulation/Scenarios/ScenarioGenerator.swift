@@ -24,8 +24,10 @@ public struct ScenarioGenerator: Sendable {
         public var throttles: Bool?
         /// Whether tables are archived and restored, or nil to decide by seed.
         public var archives: Bool?
-        /// Whether the nodes run in immediate mode.
+        /// Whether every seed runs in immediate mode.
         public var isImmediate = false
+        /// The batching threshold, or nil to draw both it and immediate mode, which never batches.
+        public var batchingThreshold: Int?
         /// Whether clients also write and search vectors.
         public var hasVectors = false
         /// Whether clients use caches, which selecting cache faults also enables.
@@ -159,7 +161,7 @@ public struct ScenarioGenerator: Sendable {
         Self.addReplicationDenials(to: &scenario, overrides: given)
         Self.addTargetedFaults(to: &scenario, overrides: given)
         Self.addDisassociations(to: &scenario, overrides: given)
-        if given.isImmediate { scenario.plan.isImmediate = true }
+        Self.chooseWriteMode(for: &scenario, overrides: given)
         scenario.adaptToSleepAndRebootFaults()
         if given.endsWithPowerCut { scenario.addPowerCut() }
         return scenario

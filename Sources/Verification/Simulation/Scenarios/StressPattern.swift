@@ -17,6 +17,8 @@ public enum StressPattern: String, CaseIterable, Sendable {
     case backlog
     /// A region has no majority for most of the run, and others go on sending.
     case leaderless
+    /// All disks of a region but one are full or broken for most of the run.
+    case fullDisks = "full-disks"
     /// Some changes make their function fail every time.
     case poison
     /// A tagged mapping filters on metadata, and discards failed batches to a destination.
@@ -30,7 +32,7 @@ public enum StressPattern: String, CaseIterable, Sendable {
 
     /// The patterns that wild seeds draw; adding one would change every such seed.
     static let drawn = Self.allCases.filter {
-        ![.filters, .kinesis, .tableLifecycle, .clocks].contains($0)
+        ![.filters, .kinesis, .fullDisks, .tableLifecycle, .clocks].contains($0)
     }
 
     /// Whether the pattern needs a second region.
@@ -39,7 +41,7 @@ public enum StressPattern: String, CaseIterable, Sendable {
     /// Returns what the cluster lacks for this pattern, if anything.
     public func unmetClusterRequirement(in plan: ClusterPlan) -> String? {
         if self.isGlobal, plan.regions.count < 2 { return "a second region" }
-        let isAmongNodes = self == .rebuild || self == .lateCatalog || self == .leaderless
+        let isAmongNodes = [.rebuild, .lateCatalog, .leaderless, .fullDisks].contains(self)
         let isAlone = plan.regions.indices.contains { plan.nodes(in: $0).count < 2 }
         return isAmongNodes && isAlone ? "several nodes in each region" : nil
     }
@@ -97,6 +99,7 @@ extension ScenarioGenerator {
                     .init(at: at, lasts: scenario.duration - at, fault: .stall(from: from, to: $0))
                 }
             }
+        case .fullDisks: self.failAllDisksButOne(in: &scenario)
         case .poison:
             scenario.workload.table.stream = .init(
                 hasOldImages: self.random.randomBool(2, outOf: 3),
@@ -137,6 +140,18 @@ extension ScenarioGenerator {
             swarm,
             plan in
             .wipe(node: swarm.randomNode(in: plan))
+        }
+    }
+
+    private mutating func failAllDisksButOne(in scenario: inout Scenario) {
+        let nodes = scenario.plan.nodes(in: self.randomElement(of: scenario.workload.regions))
+        let spared = self.randomElement(of: nodes)
+        let at = self.random.next(below: scenario.duration / 8 + 1)
+        for node in nodes where node != spared {
+            let fault = self.randomElement(of: [
+                Fault.fullDisk(node: node), .brokenDisk(node: node),
+            ])
+            scenario.faults.append(.init(at: at, lasts: scenario.duration - at, fault: fault))
         }
     }
 

@@ -27,8 +27,10 @@ extension SimulatedCluster {
         }
     }
 
+    private static let healthInterval: Nanoseconds = .milliseconds(200)
+
     func scheduleHealthCheck() {
-        self.eventQueue.schedule(.health, 0, at: self.now + .milliseconds(200))
+        self.eventQueue.schedule(.health, 0, at: self.now + Self.healthInterval)
     }
 
     /// Ranks nodes for the gateway: fully reachable, then partly reachable, then frozen or
@@ -43,6 +45,7 @@ extension SimulatedCluster {
             }
             machine.reachability = reachability
         }
+        self.checkResponseTimes(after: Self.healthInterval)
         self.membership.reconcileClusterLayout()
         self.scheduleHealthCheck()
     }

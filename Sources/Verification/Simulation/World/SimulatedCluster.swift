@@ -43,6 +43,8 @@ final class SimulatedCluster {
     @exclusivity(unchecked) private var effectScratch: [NodeSideEffect] = []
     /// Descriptions of messages that a node rejected, each of which indicates a bug.
     @exclusivity(unchecked) var rejections: [String] = []
+    /// A description of the first request that got no response in time.
+    @exclusivity(unchecked) var overdueRequest: String?
     /// Sees every message before it is sent; one that does not pass is lost.
     @exclusivity(unchecked) var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
     /// Handles function calls instead of the simulated functions, if set.
@@ -402,9 +404,11 @@ final class SimulatedCluster {
         var events = exchange(&machine.inbox, with: Deque())
         while !events.isEmpty {
             let event = events.removeFirst()
-            let isTaken = process.loop.submitEvent(event, now: self.uptime, wall: wall)
-            if !isTaken, case .operation(_, .client(let id)) = event {
+            if process.loop.submitEvent(event, now: self.uptime, wall: wall) { continue }
+            switch event {
+            case .operation(_, .client(let id)), .staleRead(_, let id, _, _):
                 self.respond(from: machine, to: id, with: .failure(.internalServer))
+            default: break
             }
         }
     }

@@ -59,7 +59,7 @@ public final class SimulatedMachine {
     /// The turn's commit failed; streams are closed until one succeeds.
     @exclusivity(unchecked) var isSuspended = false
     /// Clients' requests that wait here, oldest first.
-    @exclusivity(unchecked) var requests: [UInt64] = []
+    @exclusivity(unchecked) var requests: [UnansweredRequest] = []
     /// The gateway's view of how many peers reach this node; only the best-connected get requests.
     @exclusivity(unchecked) var reachability = NodeReachability.byAll
     /// The time at which the process was paused, if it is.

@@ -112,6 +112,7 @@ import Testing
         given.duration = .seconds(found.seconds)
         given.tables = found.tables
         given.requests = found.requests
+        given.batchingThreshold = Scenario.defaultBatchingThreshold
         var options = SimulationOptions()
         options.checksInvariants = true
         var scenario = ScenarioGenerator.makeScenario(seed: found.seed, overrides: given)
