@@ -131,6 +131,15 @@ extension ScenarioGenerator.Overrides {
         case .staleLeaderRegroups: .nodeChangesDuringPartition
         case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
         case .tombstoneDroppedByAge: .rebootsAndReplicationFaults
+        default: Self.settingsToExposeFeatureBug(bug)
+        }
+    }
+
+    /// Returns the settings for bugs in splits, throttling, backups, DAX and MRSC tables.
+    ///
+    /// Plain seeds expose every other bug.
+    private static func settingsToExposeFeatureBug(_ bug: InjectedBug) -> Self {
+        switch bug {
         case .splitForgetsMark, .tokensNotInherited: .repartitionedTransactions
         case .parentOwnsOn, .copyMissesChanges: .repartitionedPlainTable
         case .heirOvertakesIndex, .heirOvertakesTrigger: .repartitionedFullTable
@@ -153,14 +162,7 @@ extension ScenarioGenerator.Overrides {
         case .sharedEntryAppliedTwice: .forMRSCTableBugs(faults: [.crash])
         case .stampFromLeadersClock: .forMRSCTableBugs(faults: [.regionClock], requests: .wide)
         case .catalogDissolvesAlone: .forMRSCTableBugs(faults: nil)
-        case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
-            .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
-            .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
-            .readAfterDemotion, .retryAppliedTwice, .acknowledgedBeforeCommit, .refusedBeforeCommit,
-            .staleMapAccepted, .voteNotPersisted, .shorterLogElected, .logCutPastMatch,
-            .batchHalfApplied, .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost,
-            .acknowledgedBeforeSync, .newSegmentUnsynced:
-            Self(tables: .swarm)
+        default: Self(tables: .swarm)
         }
     }
 
