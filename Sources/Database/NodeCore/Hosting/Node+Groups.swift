@@ -96,7 +96,9 @@ extension Node {
         for group in self.context.turn.scheduler.takeReplicasToTick() {
             group.tickRaft(&self.context.turn)
             self.runOutputsAndScheduleFlush(of: group)
-            self.expireCommitWaits(in: group)
+            for (pending, wasRead) in self.context.takeOverdueResponses(in: group) {
+                self.reportUnknownOutcome(pending, wasRead: wasRead)
+            }
         }
     }
 

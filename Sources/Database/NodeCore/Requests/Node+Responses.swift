@@ -58,22 +58,6 @@ extension Node {
         }
     }
 
-    /// Ends the requests whose entries have not committed in time, with an unknown outcome.
-    ///
-    /// A leader can stay in office without committing, for example while the only follower that
-    /// responds needs a snapshot.
-    mutating func expireCommitWaits(in group: RaftGroupReplica) {
-        guard self.context.settings.bug != .commitAwaitedForever else { return }
-        let overdue = group.takeOverdueWaiters(
-            timeout: NodeLimits.commitTimeout,
-            now: self.context.turn.now
-        ) { self.context.requests.pending[$0.number]?.hasTimeout == true }
-        for (ticket, wasRead) in overdue {
-            let pending = self.context.takePendingResponse(ticket, isApplied: false)
-            self.reportUnknownOutcome(pending, wasRead: wasRead)
-        }
-    }
-
     mutating func failRequest(_ origin: OperationOrigin, with error: ServiceError) {
         self.respond(to: origin, with: .failure(error))
     }

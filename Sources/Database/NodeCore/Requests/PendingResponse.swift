@@ -94,6 +94,21 @@ extension NodeContext {
         )
     }
 
+    /// Removes and returns the responses whose entries have not committed in time.
+    ///
+    /// A leader can stay in office without committing, for example while the only follower that
+    /// responds needs a snapshot.
+    mutating func takeOverdueResponses(in group: RaftGroupReplica)
+        -> [(PendingResponse, wasRead: Bool)]
+    {
+        guard self.settings.bug != .commitAwaitedForever else { return [] }
+        let overdue = group.takeOverdueWaiters(
+            timeout: NodeLimits.commitTimeout,
+            now: self.turn.now
+        ) { self.requests.pending[$0.number]?.hasTimeout == true }
+        return overdue.map { (self.takePendingResponse($0.ticket, isApplied: false), $0.wasRead) }
+    }
+
     /// Removes and returns the response whose log entry was applied or lost.
     @inline(__always) mutating func takePendingResponse(
         _ ticket: PendingResponseID,
