@@ -15,7 +15,6 @@ extension NodeHost {
         if self.usageBuffer.hasRoom {
             self.usageBuffer.appendUsageReport(
                 usage: self.core.node.takeUsageMetrics(withKeys: request.keys == true),
-                indexLags: self.core.node.takeIndexLags(),
                 requests: self.server.takeRequestCounts(),
                 regionName: { self.topology.region($0).name },
                 tableName: { self.core.node.reporter.tableName(of: $0) }

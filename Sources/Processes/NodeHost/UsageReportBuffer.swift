@@ -59,12 +59,11 @@ struct UsageReportBuffer {
     /// Adds a page, unless nothing was counted.
     mutating func appendUsageReport(
         usage: NodeUsageBatch,
-        indexLags: [(name: String, lags: Histogram)],
         requests: RequestMetricsRecorder,
         regionName: (RegionID) -> String,
         tableName: (PartitionID) -> String?
     ) {
-        guard !usage.isEmpty || !requests.isEmpty || !indexLags.isEmpty else { return }
+        guard !usage.isEmpty || !requests.isEmpty else { return }
         self.lastNumber += 1
         var writer = JSONWriter(reserving: 1_024)
         writer.beginObject()
@@ -81,7 +80,7 @@ struct UsageReportBuffer {
             $0.writeRequestCounts(of: $1.row, table: $1.table)
         }
         writer.writeObjectArray("rankings", usage.rankings) { $0.writeHotKeys(of: $1) }
-        writer.writeObjectArray("indexLags", indexLags) { writer, index in
+        writer.writeObjectArray("indexLags", usage.indexLags) { writer, index in
             writer.writeMember("name", index.name)
             writer.writeDurations("lags", index.lags)
         }

@@ -109,7 +109,12 @@ extension Node {
         for (table, source, lags) in self.context.turn.inboundLag.takeUnreportedLags() {
             self.context.admission.usage.recordReplicationLag(lags, from: source, of: table)
         }
-        return self.context.admission.usage.takeUsageBatch(withKeys: withKeys, self.context.catalog)
+        var batch = self.context.admission.usage.takeUsageBatch(
+            withKeys: withKeys,
+            self.context.catalog
+        )
+        batch.indexLags = self.context.takeIndexLags()
+        return batch
     }
 
     /// Returns whether this node holds a group's leader lease.

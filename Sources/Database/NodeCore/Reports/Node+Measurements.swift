@@ -1,23 +1,11 @@
 import Catalog
 import DynamoAPI
-public import GlobalReplication
+import GlobalReplication
 public import Primitives
 import RaftGroups
 
 /// Reports the measurements that the supervisor keeps after this node exits.
 extension Node {
-    /// Returns the index lags since the last call, each named `TABLE/INDEX`.
-    public mutating func takeIndexLags() -> [(name: String, lags: Histogram)] {
-        var named: [(name: String, lags: Histogram)] = []
-        for (id, lags) in self.context.turn.indexLag.takeUnreportedLags() {
-            guard let found = self.context.catalog.findTableAndIndex(for: id),
-                let index = found.index
-            else { continue }
-            named.append(("\(found.table.name)/\(index.name)", lags))
-        }
-        return named
-    }
-
     /// When this node last received writes whose lag it may have omitted or understated.
     public var latestLagGap: Instant? { self.context.turn.inboundLag.gaps.latest }
 
@@ -30,5 +18,19 @@ extension Node {
             of: self.context.requests.transactions,
             in: self.context.catalog
         )
+    }
+}
+
+extension NodeContext {
+    /// Returns the index lags since the last call, each named `TABLE/INDEX`.
+    mutating func takeIndexLags() -> [(name: String, lags: Histogram)] {
+        var named: [(name: String, lags: Histogram)] = []
+        for (id, lags) in self.turn.indexLag.takeUnreportedLags() {
+            guard let found = self.catalog.findTableAndIndex(for: id),
+                let index = found.index
+            else { continue }
+            named.append(("\(found.table.name)/\(index.name)", lags))
+        }
+        return named
     }
 }

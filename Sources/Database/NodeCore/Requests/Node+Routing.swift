@@ -104,9 +104,7 @@ extension Node {
         _ operation: Operation,
         _ origin: OperationOrigin,
         _ retryUntil: Instant
-    )
-        throws(ServiceError) -> RequestRoutingAction
-    {
+    ) throws(ServiceError) -> RequestRoutingAction {
         if !self.context.holdsCatalogLease,
             self.context.needsCatalogLease(for: operation, from: origin)
         {

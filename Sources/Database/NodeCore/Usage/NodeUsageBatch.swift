@@ -1,7 +1,7 @@
 import Catalog
 import DataModel
 import DynamoAPI
-import GlobalReplication
+public import GlobalReplication
 import Placement
 import Primitives
 
@@ -9,10 +9,14 @@ import Primitives
 public struct NodeUsageBatch: Sendable {
     public let cells: [UsageCounters]
     public internal(set) var rankings: [HotKeyRanking] = []
+    /// The lags of global indexes, each named `TABLE/INDEX`.
+    public internal(set) var indexLags: [(name: String, lags: Histogram)] = []
     /// Whether earlier usage was dropped because it was not collected.
     public let hasGap: Bool
 
-    public var isEmpty: Bool { self.cells.isEmpty && self.rankings.isEmpty && !self.hasGap }
+    public var isEmpty: Bool {
+        self.cells.isEmpty && self.rankings.isEmpty && self.indexLags.isEmpty && !self.hasGap
+    }
 }
 
 /// The hottest keys of a table or global index, formatted for display.
