@@ -2,6 +2,7 @@ import ClusterReports
 public import CommandKit
 import ControlAPI
 import JSON
+import Primitives
 
 /// The commands that talk to a running supervisor.
 public struct SupervisorCommands {
@@ -154,9 +155,12 @@ public struct SupervisorCommands {
 
     private func showConflicts() throws(ClusterError) -> Int32 {
         if let id = self.command.positional(at: 0) {
-            return try self.callSupervisorAndPrint(SupervisorAPI.conflict, .init { $0.id = id }) {
-                ConflictView(style: $1).renderDetails($0)
-            }
+            let reply = try self.callSupervisor(SupervisorAPI.conflict, .init { $0.id = id })
+            let reasons = try self.findUncertainties(of: [reply.value])
+            let view = ConflictView(style: self.console.style, uncertainties: reasons)
+            let json = view.addingUncertainty(to: reply.json)
+            self.console.print(json, for: self.command, or: view.renderDetails(reply.value))
+            return ExitCode.success
         }
         let limit = self.command.optionValue("--limit") ?? "50"
         guard let number = Int(limit), number > 0 else {
@@ -171,13 +175,15 @@ public struct SupervisorCommands {
             table: table
         )
         if let table, reply.value.total == 0 { self.warnIfMissing(table: table) }
-        let causes = ConflictCauseAnalysis(reply.value)
+        let reasons = try self.findUncertainties(of: reply.value.conflicts)
+        let view = ConflictView(style: self.console.style, uncertainties: reasons)
+        let causes = ConflictCauseAnalysis(reply.value, uncertainties: reasons)
         var json = reply.json.addingMembers(LostWriteCauseView.encodeCauses(causes.causes))
-        json["conflicts"] = .array(Array(reply.json.arrayMember("conflicts").prefix(number)))
+        let listed = reply.json.arrayMember("conflicts").prefix(number)
+        json["conflicts"] = .array(listed.map { view.addingUncertainty(to: $0) })
         json["discarded"] = causes.discarded.map { .integer($0.count) } ?? .null
         json["isDiscardedExact"] = .bool(causes.discarded?.isExact ?? false)
         json["notes"] = .array(causes.notes.map(JSONValue.string))
-        let view = ConflictView(style: self.console.style)
         let text = view.renderList(
             reply.value,
             limit: number,
@@ -187,6 +193,18 @@ public struct SupervisorCommands {
         )
         self.console.print(json, for: self.command, or: text)
         return ExitCode.success
+    }
+
+    /// Returns the reasons why conflicts may be false, by ID.
+    private func findUncertainties(of conflicts: [SupervisorAPI.WriteConflictInfo])
+        throws(ClusterError) -> [String: String]
+    {
+        guard conflicts.contains(where: { $0.isOneSidedDeleteLoss }) else { return [:] }
+        let status = try self.callSupervisor(SupervisorAPI.status).value
+        let scale = TimeScale(factor: status.time ?? 1) ?? .real
+        var reasons: [String: String] = [:]
+        for conflict in conflicts { reasons[conflict.id] = conflict.uncertainty(at: scale) }
+        return reasons
     }
 
     /// Fetches the latest conflicts, in as many responses as they need.

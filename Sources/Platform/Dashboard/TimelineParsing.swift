@@ -27,11 +27,13 @@ extension TimelineSample {
             )
         }
         let unshared = Set((json["unshared"]?.array ?? []).compactMap(\.int))
+        let gaps = Set((json["lagGaps"]?.array ?? []).compactMap(\.int))
         self.links = (0..<links).map { index in
             var pair = RegionLink()
             pair.state = columns["links", index]?.string.flatMap(LinkState.init(rawValue:)) ?? .open
             pair.sharesTable = pair.state != .unused && !unshared.contains(index)
             pair.lag = columns["lag", index]?.uint64
+            pair.hasLagGap = gaps.contains(index)
             pair.arrived = columns["arrived", index]?.uint64
             pair.behind = columns["behind", index] ?? .null
             pair.oldest = columns["oldest", index] ?? .null

@@ -50,6 +50,8 @@ public struct TimelineSample: Sendable {
         public var state = LinkState.open
         /// The maximum lag of the changes that arrived in the last second.
         public var lag: UInt64?
+        /// Whether samples may be missing or too low, which makes ``lag`` a lower bound.
+        public var hasLagGap = false
         public var arrived: UInt64?
         /// Changes that the destination lacks, and the age of the oldest.
         public var behind = JSONValue.null
@@ -109,6 +111,8 @@ public struct TimelineSample: Sendable {
             !self.links[$0].sharesTable && self.links[$0].state != .unused
         }
         if !unshared.isEmpty { json["unshared"] = .array(unshared.map { .integer($0) }) }
+        let gaps = self.links.indices.filter { self.links[$0].hasLagGap }
+        if !gaps.isEmpty { json["lagGaps"] = .array(gaps.map { .integer($0) }) }
         if self.regions.contains(where: { $0.succeeded != nil }) {
             json["succeeded"] = Self.encodeMetricColumn(self.regions.map(\.succeeded))
             json["rejected"] = Self.encodeMetricColumn(self.regions.map(\.rejected))

@@ -1,13 +1,17 @@
+import ClusterProcesses
+import ClusterReports
 import CommandKit
 import ControlAPI
 import Dashboard
 import EventLoop
 import JSON
 import Telemetry
+import Topology
 
 /// Turns new write conflicts between regions into timeline events.
 @MainLoop final class ConflictEventMonitor {
     private let collector: ConflictCollector
+    private let cluster: ClusterContext
     /// The timeline's region names.
     var regions: [String]
     private let loop: EventLoop
@@ -27,8 +31,9 @@ import Telemetry
     /// Limits reading to about a twentieth of the time, because it loads the nodes too.
     private static let share: UInt64 = 20
 
-    init(_ collector: ConflictCollector, _ timeline: ClusterTimeline, on loop: EventLoop) {
-        self.collector = collector
+    init(_ telemetry: Telemetry, _ timeline: ClusterTimeline, on loop: EventLoop) {
+        self.collector = telemetry.conflicts
+        self.cluster = telemetry.cluster
         self.regions = timeline.regions.map(\.name)
         self.loop = loop
     }
@@ -85,10 +90,12 @@ import Telemetry
     private func makeEvent(for conflict: SupervisorAPI.WriteConflictInfo) -> TimelineEvent {
         let (winner, loser) = (conflict.winner.region, conflict.loser.region)
         let (table, key) = (conflict.table, AttributeFormatter.formatKey(conflict.key))
+        let reason: String? = conflict.uncertainty(at: self.cluster.topology.tables.time)
         var event = TimelineEvent(
             at: 0,
             .conflict,
-            "conflict on \(table) \(key): the write in \(loser) lost to \(winner)"
+            reason.map { "uncertain conflict on \(table) \(key): \($0)" }
+                ?? "conflict on \(table) \(key): the write in \(loser) lost to \(winner)"
         )
         let difference = conflict.differences.first
         event.conflict = [

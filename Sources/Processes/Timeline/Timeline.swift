@@ -46,10 +46,8 @@ import Topology
         return TimelineSampler(
             self.makeClusterTimeline(of: members, beganAt: LocalTimeFormat.now / 1_000_000 - ago),
             members,
-            self.telemetry.replication,
-            self.telemetry.conflicts,
+            self.telemetry,
             self.makeDemoItem(),
-            self.telemetry.caches,
             gatewayPort: self.cluster.ports.gateway,
             startedAt: self.cluster.startedAt,
             on: self.cluster.loop

@@ -21,6 +21,7 @@ import Telemetry
     private let sleeper: InterruptibleSleep
     private var gatewayResponses = ResponseCache(GatewayAPI.status)
     private let changes: ReplicationMonitor
+    private let lagGaps: LagGapMonitor
     private let conflicts: ConflictEventMonitor
     private var triggers: TriggerTimelineMonitor
     private let caches: DaxCacheMonitor
@@ -45,10 +46,8 @@ import Telemetry
     init(
         _ recording: ClusterTimeline,
         _ members: TimelineNodesAndRegions,
-        _ changes: ReplicationMonitor,
-        _ conflicts: ConflictCollector,
+        _ telemetry: Telemetry,
         _ demoItem: DashboardDemoItem,
-        _ caches: DaxCacheMonitor,
         gatewayPort: UInt16,
         startedAt: UInt64,
         on loop: EventLoop,
@@ -62,11 +61,12 @@ import Telemetry
         self.recording.details = [.init("startedAtNs", .integer(startedAt))]
         self.members = members
         self.builder = TimelineSampleBuilder(recording, ids: members.nodes)
-        self.changes = changes
-        self.conflicts = ConflictEventMonitor(conflicts, recording, on: loop)
+        self.changes = telemetry.replication
+        self.lagGaps = LagGapMonitor(telemetry)
+        self.conflicts = ConflictEventMonitor(telemetry, recording, on: loop)
         self.triggers = TriggerTimelineMonitor(recording)
         self.demoItem = demoItem
-        self.caches = caches
+        self.caches = telemetry.caches
         self.gatewayPort = gatewayPort
         self.clock = TimelineClock(startedAt: startedAt)
         self.loop = loop
@@ -146,6 +146,7 @@ import Telemetry
         async let status = self.fetchGatewayStatus()
         async let routeStatus = self.route()
         let responseTime = await self.changes.poll()
+        let gaps: Set<String> = await self.lagGaps.regionsWithGaps()
         let (gateway, route) = await (status, routeStatus)
         let now = self.loop.now
         self.clock.detectSystemSuspend(now: now)
@@ -156,6 +157,9 @@ import Telemetry
             localState: self.localState(self.recording, self.members),
             now: now
         )
+        for (index, link) in self.recording.links.enumerated() where point.links[index].lag != nil {
+            point.links[index].hasLagGap = gaps.contains(self.recording.regions[link.to].name)
+        }
         point.conflicts = self.addConflictEvents(until: point.at)
         let triggers = self.triggers.sampleTriggers(self.changes.summary, now: now)
         point.triggers = triggers.metrics

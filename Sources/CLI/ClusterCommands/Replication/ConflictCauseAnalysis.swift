@@ -19,12 +19,18 @@ struct ConflictCauseAnalysis {
     /// The number of acknowledged versions that conflicts discarded; nil without a recording.
     private(set) var discarded: (count: Int, isExact: Bool)?
 
-    init(_ report: SupervisorAPI.WriteConflictList) {
-        var losses = report.conflicts.map(Self.classifyLostWrite)
-        if report.available ?? report.total > losses.count {
+    /// Groups the conflicts, except those whose IDs are in `uncertainties`.
+    init(_ report: SupervisorAPI.WriteConflictList, uncertainties: [String: String]) {
+        let listed = report.conflicts
+        var losses = listed.filter { uncertainties[$0.id] == nil }.map(Self.classifyLostWrite)
+        if report.available ?? report.total > listed.count {
             self.notes.append(
-                "grouped from the latest \(losses.count) conflicts; --limit includes more"
+                "grouped from the latest \(listed.count) conflicts; --limit includes more"
             )
+        }
+        for reason in Set(uncertainties.values).sorted() {
+            let count = uncertainties.values.count { $0 == reason }
+            self.notes.append("\(DisplayFormat.pluralize(count, "uncertain conflict")): \(reason)")
         }
         let isComplete = report.total == losses.count && report.silent.isEmpty && !report.forgotten
         if isComplete, losses.isEmpty, report.recording != nil { self.discarded = (0, true) }

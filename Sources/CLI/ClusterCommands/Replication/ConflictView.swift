@@ -8,6 +8,13 @@ public struct ConflictView {
     public typealias Conflict = SupervisorAPI.WriteConflictInfo
 
     let style: TextStyle
+    /// The reasons why conflicts may be false, by ID.
+    let uncertainties: [String: String]
+
+    func addingUncertainty(to conflict: JSONValue) -> JSONValue {
+        guard let reason = self.uncertainties[conflict["id"]?.string ?? ""] else { return conflict }
+        return conflict.addingMembers(["uncertainty": .string(reason)])
+    }
 
     /// Lists the first `limit` conflicts, then the causes, which stay visible above the prompt.
     func renderList(
@@ -43,10 +50,7 @@ public struct ConflictView {
                 .plain(Self.summarizeWrite(of: conflict, won: true)),
                 .plain(Self.summarizeWrite(of: conflict, won: false)),
                 .number(Self.formatTimestampGap(conflict)),
-                .warning(
-                    Self.clockSkewNote(conflict) ?? Self.tornTransactionNote(conflict)
-                        ?? (conflict.hasEqualItems ? "equal items" : "")
-                ),
+                .warning(self.listNote(conflict)),
             ])
         }
         var text = table.rendered(self.style)
@@ -58,7 +62,7 @@ public struct ConflictView {
         if let id = conflicts.first?.id {
             text += self.style.dim("details: atoll conflicts \(id)\(clusterOption)\n")
         }
-        text += "\n" + self.style.bold("By cause") + "\n"
+        if !causes.causes.isEmpty { text += "\n" + self.style.bold("By cause") + "\n" }
         text += LostWriteCauseView.render(
             LostWriteCauseView.encodeCauses(causes.causes),
             max: 20,
@@ -73,6 +77,12 @@ public struct ConflictView {
             self.style.dim(TextEscaper.escapeForTerminal($0, max: 500)) + "\n"
         }.joined()
         return text + self.renderCaveats(report)
+    }
+
+    private func listNote(_ conflict: Conflict) -> String {
+        guard self.uncertainties[conflict.id] == nil else { return "uncertain" }
+        return Self.clockSkewNote(conflict) ?? Self.tornTransactionNote(conflict)
+            ?? (conflict.hasEqualItems ? "equal items" : "")
     }
 
     /// Explains why the list may be incomplete.
@@ -104,10 +114,13 @@ public struct ConflictView {
         let regions = conflict.decidedIn
         var text = self.style.bold(conflict.id)
         text += " \(conflict.table) \(AttributeFormatter.formatKey(conflict.key))\n"
-        text +=
-            conflict.relation == "concurrent"
-            ? "  the writes were concurrent; the later timestamp won\n"
-            : "  the losing write came later, but clock skew gave it the earlier timestamp\n"
+        if let reason = self.uncertainties[conflict.id] {
+            text += "  " + self.style.yellow("uncertain: \(reason)") + "\n"
+        } else if conflict.relation == "concurrent" {
+            text += "  the writes were concurrent; the later timestamp won\n"
+        } else {
+            text += "  the losing write came later, but clock skew gave it the earlier timestamp\n"
+        }
         text += "  resolved \(LocalTimeFormat.localTime(conflict.decidedAtNs)) in "
         text += regions.joined(separator: ", ") + ", margin \(Self.formatTimestampGap(conflict))\n"
         for note in [Self.clockSkewNote(conflict), Self.tornTransactionNote(conflict)] {

@@ -190,6 +190,9 @@ struct ClusterStatusSummary {
         guard let slowest = self.sample.links.compactMap(\.lag).max(), slowest > 0 else {
             return "replication caught up"
         }
+        if self.sample.links.contains(where: \.hasLagGap) {
+            return "replication lag at least \(TopNumberFormat.formatLag(slowest))"
+        }
         let steps: [UInt64] = [50, 100, 200, 300, 500, 1_000, 2_000, 5_000, 10_000]
         guard let step = steps.first(where: { slowest <= $0 * 1_000 }) else {
             return "replication lag \(TopNumberFormat.formatLag(slowest))"

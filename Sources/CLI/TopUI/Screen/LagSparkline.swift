@@ -67,7 +67,8 @@ extension TimelineSample.RegionLink {
     var effectiveLag: ExactOrBoundedValue {
         let waiting = ExactOrBoundedValue(timeline: self.oldest)
         guard let age = waiting.number, age > max(self.lag ?? 0, LagSparkline.usualMax) else {
-            return self.lag.map { .exact($0) } ?? .unknown
+            guard let lag = self.lag else { return .unknown }
+            return self.hasLagGap ? .atLeast(lag) : .exact(lag)
         }
         // An upper bound is accurate to the second, which is all that is displayed.
         return waiting == .atLeast(age) ? waiting : .exact(age)

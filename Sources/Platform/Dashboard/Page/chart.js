@@ -1,6 +1,6 @@
 // How late each region's changes arrive in the others, over time. Stands still under the pointer.
 
-import { isKnown, isOff, lagText, offsetText, sharesTable } from "atoll/film.js";
+import { isKnown, isOff, lagText, linkLagText, offsetText, sharesTable } from "atoll/film.js";
 import { make, put, putWhole, regionColour, shape, wayDash } from "atoll/elements.js";
 import { drawPlot, gutter } from "atoll/plot.js";
 import { viewOf } from "atoll/scales.js";
@@ -114,7 +114,8 @@ class Chart {
     this.ways.forEach((way, index) => {
       const { row, delay, behind, clocks } = this.rows.ways[index];
       const isUsed = sharesTable(moment, way);
-      show(delay, film.delayOf(moment, way), isUsed ? lagText : () => "no shared table");
+      show(delay, film.delayOf(moment, way), (lag) => isUsed ? linkLagText(lag, moment, way) : "no shared table");
+      explain(delay, moment?.lagGaps?.includes(way) ? "Lag samples may be missing or too low. For the causes, run atoll lag." : "");
       show(behind, moment?.behind?.[way], amountText);
       explain(behind, uncertainty(film, moment, way));
       [delay.colSpan, behind.hidden] = [isUsed ? 1 : 2, !isUsed];
@@ -162,7 +163,8 @@ class Chart {
     const way = this.#picked ?? this.ways.reduce((worst, way) =>
       (film.delayOf(moment, way) ?? 0) > (film.delayOf(moment, worst) ?? 0) ? way : worst, this.ways[0]);
     const faults = film.faultsAt(time).map(({ title }) => title);
-    const text = [film.timeText(time), isKnown(way) && sharesTable(moment, way) && `${film.wayName(way)} ${lagText(film.delayOf(moment, way))}`, ...faults];
+    const text = [film.timeText(time), isKnown(way) && sharesTable(moment, way)
+      && `${film.wayName(way)} ${linkLagText(film.delayOf(moment, way), moment, way)}`, ...faults];
     const { from, to } = this.#plot.view;
     this.place.setAttribute("aria-valuemax", Math.round((to - from) / 1e6));
     this.place.setAttribute("aria-valuenow", Math.round((Math.min(time, to) - from) / 1e6));

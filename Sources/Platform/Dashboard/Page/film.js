@@ -189,6 +189,12 @@ export class Film {
 const formats = [0, 1].map((places) => new Intl.NumberFormat("en", { maximumFractionDigits: places }));
 const digits = (value, places = 0) => formats[places].format(value);
 
+/** The lag of these directions, marked as a lower bound if one of them may lack samples. */
+export function linkLagText(time, moment, ...ways) {
+  const hasGap = isKnown(time) && ways.some((way) => moment?.lagGaps?.includes(way));
+  return `${hasGap ? "at least " : ""}${lagText(time)}`;
+}
+
 /** A length of time in microseconds, with two or three digits. */
 export function lagText(time) {
   if (!isKnown(time)) return "unknown";

@@ -1,7 +1,7 @@
 // The link between two regions: a stroke each way, a label that opens its faults, and its pending changes.
 
 import { make, put, putWhole, shape } from "atoll/elements.js";
-import { isKnown, lagText, numberOf, sharesTable } from "atoll/film.js";
+import { isKnown, linkLagText, numberOf, sharesTable } from "atoll/film.js";
 import { pointOn } from "atoll/layout.js";
 import { makeTray } from "atoll/pending.js";
 import { isLate, linkState } from "atoll/state.js";
@@ -43,7 +43,8 @@ export function makeLine(film, a, b, actions) {
     const lags = ways.map(({ way }) => moment?.lag?.[way]).filter(isKnown);
     const isCaughtUp = ways.every(({ way }) => moment?.behind?.[way] === 0);
     put(brief, state === "no table" ? noTable : state !== "open" ? state
-      : isWaiting ? "behind" : lags.length ? lagText(Math.max(...lags)) : isCaughtUp ? "caught up" : "unknown");
+      : isWaiting ? "behind" : lags.length ? linkLagText(Math.max(...lags), moment, ...ways.map(({ way }) => way))
+      : isCaughtUp ? "caught up" : "unknown");
     const [word, doing] = state === "cut" ? ["heal", "healing …"] : ["cut this link", "cutting …"];
     put(act, label.ariaBusy ? doing : word);
     const sentences = !ways.some(({ way }) => sharesTable(moment, way))
@@ -61,7 +62,8 @@ export function wayWords(film, moment, way) {
   const [lag, behind] = [moment?.lag?.[way], moment?.behind?.[way]];
   const isWaiting = numberOf(behind) > 0 && (isLate(moment, way) || !isKnown(lag));
   const hasLag = isKnown(lag) && !["cut", "paused"].includes(link);
-  const state = [!["open", "unknown"].includes(link) && link, hasLag && `${lagText(lag)} lag`].filter(Boolean).join(", ");
+  const state = [!["open", "unknown"].includes(link) && link, hasLag && `${linkLagText(lag, moment, way)} lag`]
+    .filter(Boolean).join(", ");
   const waiting = isWaiting ? waitingText(behind, film.regions[film.ways[way][1]].name)
     : !isCounted(behind) ? hasLag ? "" : "backlog unknown" : state ? "" : "caught up";
   return { link, state, waiting };

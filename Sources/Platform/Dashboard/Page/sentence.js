@@ -87,6 +87,7 @@ function calm(film, moment) {
   if (isUnlinked(film, moment)) return ["no global tables"];
   const slowest = Math.max(0, ...(moment.lag ?? []).filter(isKnown));
   if (slowest === 0) return ["replication caught up"];
+  if (moment.lagGaps) return [`replication lag at least ${lagText(slowest)}`];
   // Rounded up, so that it stays the same while all is well.
   const limit = [50e3, 100e3, 200e3, 300e3, 500e3, 1e6, 2e6, 5e6, 10e6].find((step) => slowest <= step);
   return [limit ? `replication lag within ${lagText(limit)}` : `replication lag ${lagText(slowest)}`];
