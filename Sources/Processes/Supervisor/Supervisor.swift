@@ -127,9 +127,7 @@ import Timeline
             DisplayFormat.pluralize(cluster.regionNames.count, "region") + " ready"
         )
         self.timeline.sampler.run { cluster.isStopping }
-        MainLoop.startTask {
-            await DroppedSpanMonitor(cluster: cluster, processes: processes).run()
-        }
+        self.startMonitors()
         services.startTicking { cluster.isStopping }
         self.telemetry.start()
         if cluster.options.restartsNodes {
@@ -138,6 +136,15 @@ import Timeline
         cluster.loop.startTimer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
             if !cluster.isStopping { processes.reconcile() }
         }
+    }
+
+    /// Starts the monitors that log warnings.
+    private func startMonitors() {
+        MainLoop.startTask {
+            await DroppedSpanMonitor(cluster: self.cluster, processes: self.processes).run()
+        }
+        MainLoop.startTask { await StalledReplicaMonitor(self.telemetry).run() }
+        MainLoop.startTask { await TombstoneClockMonitor(self.telemetry).run() }
     }
 
     /// Opens the control port; of two simultaneous starts, one fails here before it touches data.

@@ -94,6 +94,13 @@ import Topology
                 hint: "Wait: atoll cluster wait"
             )
         }
+        // A snapshot omits the watermark, without which the node would accept a short journal.
+        if let node = self.processes.members.first(where: { $0.hasCorruptData && !$0.isErased }) {
+            throw ClusterError(
+                "the data of \(node.name) is corrupt",
+                hint: "First \(node.recoveryHint)"
+            )
+        }
         let idle = [self.processes.gateway.pid] + self.processes.dax.nodes.map(\.pid)
         let writers = self.children.filter { !idle.contains($0) }
         let running = writers.filter { !ProcessTable.isStopped($0) }
