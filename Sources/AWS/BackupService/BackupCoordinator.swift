@@ -218,6 +218,12 @@ public struct BackupCoordinator: Sendable {
                     "the backup lacks any writes made since the machine's clock was set back"
                 ]
             }
+            if let key = record.table["SSEDescription"]?["KMSMasterKeyArn"]?.string {
+                let text =
+                    "\(backup.name) in \(region) needs the KMS key \(key); keep that key, even if "
+                    + "the table's key changed just before its deletion"
+                self.effects.append(.logEvent(text))
+            }
             self.startBackupTask(backup, of: id, spec: spec)
         case .lost(let id):
             guard let record = self.archives[id] else { return }

@@ -98,6 +98,7 @@ struct KeysCommand {
             file[group] = members
         }
         try self.reloadGatewayKeys()
+        self.warnOfUnenforcedDenies(in: grants)
         if !dropped.isEmpty {
             self.console.printError(
                 "removed from \(name), because this command did not specify them: "
@@ -155,6 +156,7 @@ struct KeysCommand {
     func loadKeyFile(_ path: String) throws(ClusterError) {
         let json = try TextFile.readJSON(path, limit: KeyStore.limit)
         let keyring = try self.store.update(discardingExisting: true) { $0 = json }
+        self.warnOfUnenforcedDenies(in: json)
         try self.reloadGatewayKeys()
         self.console.print(
             "keys: \(keyring.keys.count), roles: \(keyring.roles.count); "
@@ -233,6 +235,7 @@ struct KeysCommand {
         session["expires"] = .integer(self.now + span / 1_000_000_000)
         session["context"] = try self.parseKeyValueOption("--context")
         if self.command.hasOption("--policy") { session["policies"] = try self.readPolicyFiles() }
+        self.warnOfUnenforcedDenies(in: session)
         return session
     }
 
@@ -290,6 +293,15 @@ struct KeysCommand {
                 hint: ClusterSecurityContext.enableSettingHint("policies: enforced")
             )
         }
+    }
+
+    private func warnOfUnenforcedDenies(in json: JSONValue) {
+        let calls = UnenforcedDenyFinder.unaffectedCalls(in: json).sorted()
+        guard !calls.isEmpty else { return }
+        self.console.printError(
+            "a Deny on an ARN does not stop \(calls.joined(separator: ", "))",
+            hint: "Atoll authorizes them on the resource \"*\"; deny their actions on \"*\"."
+        )
     }
 
     private func unknownPrincipalError(_ name: String) -> ClusterError {

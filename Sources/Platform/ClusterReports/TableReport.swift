@@ -72,6 +72,8 @@ public struct TableReport: Sendable {
     /// Whether the table's KMS key is unusable, which denies a replica without any injected fault.
     public var isKeyless: Bool { self.status == Self.keyless }
 
+    public var isDeleting: Bool { self.status == "DELETING" }
+
     public static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 
     /// The status to display, including pending regions and missing leaders.

@@ -125,7 +125,9 @@ struct UpgradeCommand {
 
     private mutating func printResult(_ failure: ClusterError?) {
         self.report.done = failure == nil
-        self.printText(BinaryVersionView(self.report.programs.flatMap { $0 } ?? []).text)
+        let versions = BinaryVersionView(self.report.programs.flatMap { $0 } ?? [])
+        self.printText(versions.text)
+        self.console.printToStandardError(versions.renderGatewayWarning(self.console.errorStyle))
         if let failure {
             (self.report.error, self.report.hint) = (failure.message, failure.hint)
             self.console.printError(failure.message, hint: failure.hint)

@@ -38,6 +38,7 @@ public struct StatusView {
             text += self.style.red("no leader: ") + group.text + "\n"
             if let hint = group.hint { text += self.style.dim("  \(hint)\n") }
         }
+        text += self.blockedDeletions
         text += BinaryVersionView(self.status.programs).renderMixedVersionNotice(self.style)
         text += self.status.change?.renderProgress(self.style) ?? ""
         text += self.status.route.map { GlobalEndpointView($0, self.style).summary } ?? ""
@@ -57,6 +58,26 @@ public struct StatusView {
             let ago = DisplayFormat.duration(event.agoMs * 1_000_000)
             let line = event.text.split(separator: "\n").first ?? ""
             text += self.style.dim("\(ago) ago: ") + line + "\n"
+        }
+        return text
+    }
+
+    /// Explains why tables stay DELETING in regions that lack leaders.
+    private var blockedDeletions: String {
+        var text = ""
+        for region in self.status.regions where !region.unled.isEmpty {
+            let tables = TableReport.collectTables(in: region)
+            let unavailable = tables.filter { !$0.isDeleting && $0.ledCount < $0.partitions.count }
+            let names = NameListFormatter.format(unavailable.map(\.name), max: 3)
+            let reason =
+                region.unled.contains(0) || unavailable.isEmpty
+                ? "the region lacks leaders; bring its nodes back"
+                : "tables without leaders may need its transaction outcomes; bring their nodes "
+                    + "back, or also delete \(names)"
+            for table in tables where table.isDeleting {
+                text += self.style.yellow("\(table.name) in \(region.name) may stay DELETING: ")
+                text += reason + "\n"
+            }
         }
         return text
     }
