@@ -17,6 +17,8 @@ extension ScenarioGenerator {
         self.scaleTimeAndSkewClocks(&scenario)
         scenario.plan.isImmediate = self.random.randomBool(1, outOf: 2)
         scenario.workload.regions = Array(scenario.plan.regions.indices)
+        // Only a region without clients may delete its replica and rejoin.
+        scenario.faults.removeAll { $0.fault.kind == .rejoin }
         scenario.workload.keysHaveHomeRegions = false
         (scenario.workload.keys, scenario.workload.hotPercent) = (40, 0)
         scenario.workload.mix.delete += 40
