@@ -27,7 +27,7 @@ extension InjectedBug {
         case .conditionOnStaleCopy: 2
         case .readWithoutLease: 2
         case .leaseFromArrival: 146
-        case .readAfterDemotion: 65
+        case .readAfterDemotion: 8
         case .readWhileFilled: 4
         case .retryAppliedTwice: 6
         case .acknowledgedBeforeCommit: 2
@@ -61,10 +61,10 @@ extension InjectedBug {
         case .snapshotWithoutEntries: 7
         case .expiryWaitsForClock: 22
         case .expiryOfRenewed: 3
-        case .namesakeConfirmed: 25
+        case .namesakeConfirmed: 48
         case .namesakeFed: 15
         case .replicaUnasked: 16
-        case .endUnheard: 11
+        case .endUnheard: 14
         case .scanEndsWithTable: 2
         case .changeHalfMade: 115
         case .decisionDeletedWithTable: 4
@@ -100,7 +100,7 @@ extension InjectedBug {
         case .shardsShareNumbers: 1
         case .poisonKept: 1
         case .callWithoutLease: 3
-        case .callAfterStall: 18
+        case .callAfterStall: 8
         case .openShardLost: 2
         case .splitForgetsMark: 3
         case .parentOwnsOn: 1
@@ -117,7 +117,7 @@ extension InjectedBug {
         case .partsCountApart: 1
         case .watermarkPassesMarks: 56
         case .cacheFillOverwritesWrite: 2
-        case .cacheLastAnswerWins: 4
+        case .cacheLastAnswerWins: 2
         case .cacheStoresRefusedWrite: 1
         case .cacheHitRenews: 2
         case .cacheAnswersStrongReads: 2
