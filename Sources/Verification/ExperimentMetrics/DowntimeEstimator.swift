@@ -72,7 +72,9 @@ struct DowntimeEstimator {
     private func isInterruption(_ period: HistoryInterval, pause: HistoryTime) -> Bool {
         guard self.partCausedByFault(period) == period else { return false }
         // A few random arrivals overstate the normal rate too often to prove an outage alone.
-        if !self.traffic.context.isDisturbed, self.traffic.baseline?.isSmallSample == true {
+        if !self.faults.affectsClients, self.traffic.failures.length == 0,
+            self.traffic.baseline?.isSmallSample == true
+        {
             return false
         }
         if period.until < self.end || self.hasFailure(period) { return true }

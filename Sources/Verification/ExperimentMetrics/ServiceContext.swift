@@ -9,7 +9,7 @@ struct ServiceContext {
     /// The time in which the program waited for unusually slow responses that succeeded in time.
     var slowResponses: IntervalSet
     /// Whether a fault was aimed at clients, or any later request had no timely effect.
-    let isDisturbed: Bool
+    private let isDisturbed: Bool
 
     /// Whether the program ran for long enough before the first fault to show its normal rates.
     var hasBaselineTime: Bool { self.faults.start >= self.span.from + TrafficBaseline.lengthMin }

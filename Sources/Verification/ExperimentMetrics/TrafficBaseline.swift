@@ -99,7 +99,7 @@ struct TrafficBaseline {
         return (stride, Double(stride) / mean, max(estimate, cautious))
     }
 
-    var isSmallSample: Bool { !self.isPeriodic && self.successes.count < 100 }
+    var isSmallSample: Bool { !self.isPeriodic && self.successes.count < 30 }
     var isRandom: Bool { self.dispersion > Self.randomMin }
 
     /// The variance of the number of successes, per nanosecond.
