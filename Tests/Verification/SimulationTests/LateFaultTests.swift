@@ -37,15 +37,17 @@ import Testing
         }
     }
 
-    @Test("a share of the seeds has them")
+    @Test("about a quarter of the seeds draw these faults")
     func swarmVaries() {
         let count = (1...100).count { seed in
-            let faults = ScenarioGenerator.makeScenario(
+            let scenario = ScenarioGenerator.makeScenario(
                 seed: UInt64(seed),
                 overrides: SeedRuns.given(60)
-            ).faults
-            // Where nodes come and go more of them are aimed at these.
-            return faults.contains { FaultKind.drawnLast.contains($0.fault.kind) }
+            )
+            let faults = scenario.faults
+            // Membership changes and time scales add such faults of their own.
+            return scenario.plan.time == .real
+                && faults.contains { FaultKind.drawnLast.contains($0.fault.kind) }
                 && !faults.contains { $0.fault.kind == .nodes }
         }
         #expect((15...35).contains(count))
