@@ -38,18 +38,23 @@ public enum DemoCommand {
             isLive: isLive,
             // The prompt for a key appears only in a terminal.
             isAutomatic: command.hasOption("--auto") || !isLive,
-            pace: try self.parsePace(command)
+            pace: try self.parsePace(command, console: console)
         )
         let failure = try MainLoop.run { loop in await demoRun.run(on: loop) }
         if let failure { throw failure }
         return ExitCode.success
     }
 
-    private static func parsePace(_ command: ParsedCommand) throws(UsageError) -> Int {
+    private static func parsePace(_ command: ParsedCommand, console: Console) throws(UsageError)
+        -> Int
+    {
         let text = command.optionValue("--pace") ?? "100"
-        guard let pace = Int(text.last == "%" ? text.dropLast() : text[...]),
-            (0...100_000).contains(pace)
-        else {
+        guard let pace = Int(text.last == "%" ? text.dropLast() : text[...]) else {
+            // Released versions ignore such a value.
+            console.printError("warning: --pace \(text) is not a whole percentage; using 100")
+            return 100
+        }
+        guard (0...100_000).contains(pace) else {
             throw UsageError(
                 "--pace \(text) is not a percentage from 0 to 100000",
                 hint: "For example: --pace 50"
