@@ -65,20 +65,12 @@ func module(_ name: String, _ dependencies: [Target.Dependency] = [], files: Str
     )
 }
 
-/// Sends reference counting through `CThreads`, which avoids atomic instructions when it can.
-let referenceCounting = [
-    "retain", "release", "retain_n", "release_n", "bridgeObjectRetain", "bridgeObjectRelease",
-    "unownedRetain", "unownedRelease", "unownedRetainStrong",
-    "isUniquelyReferenced_nonNull_native",
-].flatMap { ["-Xlinker", "--wrap=swift_\($0)"] }
-
 func executable(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     .executableTarget(
         name: name,
         dependencies: dependencies,
         exclude: ["README.md"],
-        swiftSettings: settings,
-        linkerSettings: [.unsafeFlags(referenceCounting)]
+        swiftSettings: settings
     )
 }
 
@@ -126,7 +118,6 @@ let shims = folder(
         .systemLibrary(name: "CText"),
         .systemLibrary(name: "CProcessTrace"),
         .target(name: "CEmbedded"),
-        .target(name: "CThreads", cSettings: [.unsafeFlags(["-fno-plt"])]),
         // RocksDB has a place for a cipher, but only in C++.
         .target(name: "CRocksCipher", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
         .target(name: "CRocksRecovery", cxxSettings: [.unsafeFlags(["-std=c++17"])]),
@@ -393,7 +384,7 @@ let platform = folder(
         module(
             "RocksStore",
             [
-                "CRocksCipher", "CRocksDB", "CRocksRecovery", "CThreads", "Ciphers", "Journaling",
+                "CRocksCipher", "CRocksDB", "CRocksRecovery", "Ciphers", "Journaling",
                 "PartitionStore", "Primitives",
             ]
         ),
@@ -714,7 +705,7 @@ let cli = folder(
         executable(
             "atoll",
             [
-                "Agent", "CThreads", "ClusterCommands", "ClusterFiles", "CommandKit",
+                "Agent", "ClusterCommands", "ClusterFiles", "CommandKit",
                 "DataCommands", "DaxControl", "DaxHost", "DaxWire", "Demos", "DeployManifests",
                 "DynamoAPI", "Emulators", "EventLoop", "Experiments", "Explore", "Gateway",
                 "GatewayAuth", "HTTPClient", "JSON", "Migration", "NodeHost", "Primitives",

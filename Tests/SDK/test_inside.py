@@ -5,7 +5,6 @@ import os
 import socket
 import stat
 import subprocess
-import sys
 
 import pytest
 from botocore.auth import SigV4Auth
@@ -168,24 +167,6 @@ def test_a_peer_without_the_key_is_not_heard(closed):
             pass
     log = closed.cluster_directory / "nodes" / node["name"] / "node.log"
     wait_until(lambda: "not encrypted with the cluster's key" in log.read_text(), 20, "a word of it")
-
-
-def counts_references_atomically(pid):
-    """Reads `running` of CThreads from a process, because the race itself is too rare to test."""
-    symbols = subprocess.check_output(["nm", "--no-sort", BINARY])
-    address = int(symbols[:symbols.index(b" d running\n")][-16:], 16)
-    with open(f"/proc/{pid}/maps") as maps, open(f"/proc/{pid}/mem", "rb", 0) as memory:
-        program = os.readlink(f"/proc/{pid}/exe")
-        base = int(next(line for line in maps if program in line).split("-")[0], 16)
-        # Only a position-independent binary has addresses below its base.
-        memory.seek(base + address if address < base else address)
-        return int.from_bytes(memory.read(4), sys.byteorder) > 0
-
-
-def test_encrypted_storage_makes_reference_counts_atomic(closed):
-    """RocksDB's threads call the cipher, which is Swift code. The gateway has no such threads."""
-    assert all(counts_references_atomically(node["pid"]) for node in closed.state["nodes"])
-    assert not counts_references_atomically(closed.state["gatewayPid"])
 
 
 def test_no_file_tells_an_item_and_all_come_back(closed):

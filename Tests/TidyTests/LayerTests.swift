@@ -116,25 +116,6 @@ import Testing
         }
     }
 
-    @Test("no thread starts unknown to CThreads, on which nonatomic reference counts depend")
-    func threadsAreCounted() throws {
-        let threads = #"pthread_create|uv_thread_create|uv_queue_work|\bDispatch(Queue)?\b"#
-        let tasks = #"|\b(Task|MainLoop|async)\b"#
-        let synchronous = [
-            "Ciphers", "EventLoop", "Gateway", "GatewayAuth", "NodeHost", "Recorder", "RocksStore",
-            "SimCommands", "TLS", "Tracing",
-        ]
-        for target in SourceTree.targets {
-            let banned = threads + (synchronous.contains(target.name) ? tasks : "")
-            for file in try SourceTree.swiftFiles(of: target) {
-                for (number, line) in file.codeLines
-                where line.range(of: banned, options: .regularExpression) != nil {
-                    Issue.record("\(file.path):\(number) may start a thread: \(line)")
-                }
-            }
-        }
-    }
-
     @Test("only HTTPClient and the gateway's hot path parse HTTP responses")
     func oneHTTPClient() throws {
         let allowed = [

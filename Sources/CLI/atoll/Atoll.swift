@@ -1,5 +1,4 @@
 import Agent
-import CThreads
 import ClusterCommands
 import ClusterFiles
 import CommandKit
@@ -70,9 +69,6 @@ import TopUI
         ]
     }
 
-    /// The commands that start no task, and so need no atomic reference counts.
-    private static let synchronousCommands = ["node", "gateway", "sim"]
-
     static var commands: [CommandSpec] { self.handlers.flatMap(\.commands) }
 
     static func main() {
@@ -106,7 +102,6 @@ import TopUI
             case .run(let command):
                 try FrozenClockCheck.run(before: command.spec.name)
                 ClusterLocator.locateCluster(command, console)
-                if self.synchronousCommands.contains(command.spec.name) { atoll_forgo_tasks() }
                 let handler = self.handlers.first {
                     $0.commands.contains { $0.path == command.spec.path }
                 }

@@ -3,9 +3,6 @@
 #include <rocksdb/env_encryption.h>
 #include <rocksdb/options.h>
 
-// Defined in CThreads.
-extern "C" void atoll_allow_foreign_threads(void);
-
 using namespace rocksdb;
 
 namespace {
@@ -64,8 +61,6 @@ class Provider : public EncryptionProvider {
 }  // namespace
 
 void *atoll_encrypt_files(void *options, atoll_cipher cipher) {
-  // RocksDB's flush and compaction threads call the cipher, which is Swift code.
-  atoll_allow_foreign_threads();
   Env *environment = NewEncryptedEnv(Env::Default(), std::make_shared<Provider>(cipher));
   // A rocksdb_options_t is a struct around Options, and the C interface wraps no Env of ours.
   static_cast<Options *>(options)->env = environment;

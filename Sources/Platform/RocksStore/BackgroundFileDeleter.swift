@@ -1,4 +1,3 @@
-import CThreads
 import Glibc
 import Synchronization
 
@@ -23,9 +22,13 @@ final class BackgroundFileDeleter: Sendable {
         guard isFirst else { return }
         var thread = pthread_t()
         let context = Unmanaged.passRetained(self)
-        let status = atoll_start_thread(
+        let status = pthread_create(
             &thread,
-            { BackgroundFileDeleter.threadMain($0) },
+            nil,
+            {
+                BackgroundFileDeleter.threadMain($0)
+                return nil
+            },
             context.toOpaque()
         )
         if status == 0 {

@@ -1,4 +1,3 @@
-import CThreads
 import Glibc
 import PartitionStore
 import Synchronization
@@ -14,8 +13,16 @@ final class BackgroundRocksCall: Sendable {
         self.call = call
         var thread = pthread_t()
         let context = Unmanaged.passUnretained(self).toOpaque()
-        guard atoll_start_thread(&thread, { BackgroundRocksCall.threadMain($0) }, context) == 0
-        else {
+        let status = pthread_create(
+            &thread,
+            nil,
+            {
+                BackgroundRocksCall.threadMain($0)
+                return nil
+            },
+            context
+        )
+        guard status == 0 else {
             self.result.withLock { $0 = .failure(.io("cannot create a thread")) }
             return
         }
