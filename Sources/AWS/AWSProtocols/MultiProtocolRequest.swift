@@ -47,9 +47,9 @@ public struct MultiProtocolRequest: Sendable {
         if segments.dropLast().last == "operation", let operation = segments.last {
             self.wire = .cbor
             self.operation = operation
-            var reader = CBORReader(call.body[...])
-            let json = call.body.isEmpty ? [:] : (try? reader.readNextItem())?.json
-            self.input = reader.rest.isEmpty && json?.members != nil ? json : nil
+            let decoded = try? CBOR.decode(call.body)
+            let json = decoded?.length == call.body.count ? decoded?.item.json : nil
+            self.input = call.body.isEmpty ? [:] : json?.members != nil ? json : nil
         } else if !call.target.isEmpty {
             self.wire = .json
             self.operation = call.operation

@@ -1,3 +1,4 @@
+import AWSProtocols
 import DynamoAPI
 import Primitives
 

@@ -1,3 +1,4 @@
+import AWSProtocols
 public import DynamoAPI
 
 /// The methods of the DAX protocol and their wire IDs.

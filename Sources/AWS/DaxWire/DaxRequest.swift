@@ -1,3 +1,4 @@
+import AWSProtocols
 public import DataModel
 public import DynamoAPI
 

@@ -1,3 +1,4 @@
+import AWSProtocols
 import DataModel
 import DynamoAPI
 import Expressions
@@ -15,7 +16,7 @@ enum DaxDocumentPathStep: Equatable, Sendable {
         var steps = [DaxDocumentPathStep.name(Array(try cursor.readString(.text)))]
         while steps.count < count {
             var ahead = cursor
-            if let head = try ahead.readHeaderIfComplete(), head.major == .tag,
+            if let head = try ahead.readDaxHeaderIfComplete(), head.major == .tag,
                 head.argument == DaxCBORTag.position
             {
                 steps.append(.position(try ahead.readInt()))

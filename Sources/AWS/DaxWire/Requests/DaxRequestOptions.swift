@@ -1,3 +1,4 @@
+import AWSProtocols
 import DynamoAPI
 
 /// The last argument of an item operation, which is null or an integer-keyed map.

@@ -1,3 +1,4 @@
+import AWSProtocols
 import DataModel
 public import DynamoAPI
 

@@ -1,81 +1,26 @@
+import AWSProtocols
 import DynamoAPI
 
-/// CBOR's major types (RFC 8949).
-enum CBORMajorType: UInt8 {
-    case unsigned, negative, bytes, text, array, map, tag, simple
-}
-
-/// Single-byte CBOR values and delimiters.
-enum CBORMarker {
-    static let openMap: UInt8 = 0xBF
-    static let no: UInt8 = 0xF4
-    static let yes: UInt8 = 0xF5
-    static let null: UInt8 = 0xF6
-    static let stop: UInt8 = 0xFF
-}
-
-/// A zero-copy CBOR reader that returns views into its input.
-struct CBORCursor {
-    struct ItemHeader {
-        var first: UInt8
-        var argument: UInt64
-
-        var major: CBORMajorType { CBORMajorType(rawValue: self.first >> 5) ?? .simple }
-        /// Whether this starts an indefinite-length array or map, or is the break code that ends
-        /// one.
-        var isIndefinite: Bool { self.first & 31 == 31 }
-    }
-
-    /// The count that represents an indefinite-length array or map.
-    static let indefiniteCount = -1
-
-    let bytes: UnsafeRawBufferPointer
-    var offset = 0
-
-    init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
-
-    var remaining: Int { self.bytes.count - self.offset }
-
-    /// Reads the next head, or returns nil and consumes nothing if it is incomplete.
-    mutating func readHeaderIfComplete() throws(ServiceError) -> ItemHeader? {
-        guard self.remaining > 0 else { return nil }
-        var head = ItemHeader(first: self.bytes[self.offset], argument: 0)
-        let info = head.first & 31
-        var width = 0
-        if info < 24 {
-            head.argument = UInt64(info)
-        } else if info < 28 {
-            width = 1 << Int(info - 24)
-            guard self.remaining > width else { return nil }
-            for index in 1...width {
-                head.argument = head.argument << 8 | UInt64(self.bytes[self.offset + index])
-            }
-        } else if head.first != CBORMarker.stop {
-            guard head.isIndefinite, head.major == .array || head.major == .map else {
-                throw .malformed
-            }
-        }
-        self.offset += 1 + width
+/// Reads the subset of CBOR that DAX uses, and reports DAX's errors.
+extension CBORCursor {
+    /// Rejects reserved heads and indefinite-length strings.
+    mutating func readDaxHeaderIfComplete() throws(ServiceError) -> ItemHeader? {
+        guard let head = self.readHeaderIfComplete() else { return nil }
+        guard
+            head.hasArgument || head.first == CBORMarker.stop
+                || head.isIndefinite && (head.major == .array || head.major == .map)
+        else { throw .malformed }
         return head
     }
 
     mutating func readHeader() throws(ServiceError) -> ItemHeader {
-        guard let head = try self.readHeaderIfComplete() else { throw .malformed }
+        guard let head = try self.readDaxHeaderIfComplete() else { throw .malformed }
         return head
     }
 
-    /// Consumes the next byte if it equals `marker`.
-    mutating func consume(_ marker: UInt8) -> Bool {
-        guard self.remaining > 0, self.bytes[self.offset] == marker else { return false }
-        self.offset += 1
-        return true
-    }
-
     mutating func readBytes(_ count: UInt64) throws(ServiceError) -> UnsafeRawBufferPointer {
-        guard count <= UInt64(self.remaining) else { throw .malformed }
-        let start = self.offset
-        self.offset += Int(count)
-        return UnsafeRawBufferPointer(rebasing: self.bytes[start..<self.offset])
+        guard let bytes = self.readBytesIfComplete(count) else { throw .malformed }
+        return bytes
     }
 
     mutating func readInt() throws(ServiceError) -> Int {
@@ -115,7 +60,7 @@ struct CBORCursor {
         self.consume(CBORMarker.null) ? nil : CBORCursor(try self.readString(.bytes))
     }
 
-    /// Begins an array or map and returns the count to pass to ``hasNextElement(_:)``.
+    /// Begins an array or map and returns the count to pass to `hasNextElement`.
     mutating func beginContainer(_ major: CBORMajorType) throws(ServiceError) -> Int {
         let head = try self.readHeader()
         guard head.major == major else { throw .malformed }
@@ -125,14 +70,6 @@ struct CBORCursor {
     func elementCount(of head: ItemHeader) throws(ServiceError) -> Int {
         guard head.argument <= UInt64(self.remaining) else { throw .malformed }
         return head.isIndefinite ? Self.indefiniteCount : Int(head.argument)
-    }
-
-    /// Whether another element or entry follows.
-    mutating func hasNextElement(_ count: inout Int) -> Bool {
-        if count == Self.indefiniteCount { return !self.consume(CBORMarker.stop) }
-        guard count > 0 else { return false }
-        count -= 1
-        return true
     }
 
     /// Skips one item and returns a cursor at its start.
@@ -161,7 +98,7 @@ struct CBORScanner {
     mutating func scanToEndOfItems(_ cursor: inout CBORCursor) throws(ServiceError) -> Bool {
         while self.pendingItems > 0 || !self.outer.isEmpty {
             let start = cursor.offset
-            guard let head = try cursor.readHeaderIfComplete() else { return false }
+            guard let head = try cursor.readDaxHeaderIfComplete() else { return false }
             if head.first == CBORMarker.stop {
                 guard self.pendingItems == 0, let pendingItems = self.outer.popLast() else {
                     throw .malformed
