@@ -21,14 +21,13 @@ public import JSON
     public func findTable(_ table: String, in region: String) async throws(ClusterError)
         -> JSONValue?
     {
-        let deadline = self.loop.now + Self.timeout
-        while true {
-            let found = try await self.describeTable(table, in: region)
-            guard found?["TableStatus"]?.string == "DELETING", self.loop.now < deadline else {
-                return found
-            }
-            await self.loop.sleep(milliseconds: 20)
+        var found: JSONValue?
+        _ = try await self.loop.retry(for: Self.timeout, every: 20) {
+            () async throws(ClusterError) in
+            found = try await self.describeTable(table, in: region)
+            return found?["TableStatus"] == "DELETING" ? nil : true
         }
+        return found
     }
 
     /// `DescribeTable`; nil where there is none.
@@ -60,25 +59,20 @@ public import JSON
         in region: String,
         replicas: [String]
     ) async throws(ClusterError) {
-        let deadline = self.loop.now + Self.timeout
-        while true {
+        let isActive = await self.loop.retry(for: Self.timeout, every: 20) { () -> Bool? in
             let description = try? await self.describeTable(table, in: region)
             let active =
                 (description?.arrayMember("Replicas") ?? []).filter {
                     $0["ReplicaStatus"]?.string == "ACTIVE"
                 }.compactMap { $0["RegionName"]?.string } + [region]
-            if description?["TableStatus"]?.string == "ACTIVE",
-                replicas.allSatisfy(active.contains)
-            {
-                return
-            }
-            guard self.loop.now < deadline else {
-                throw ClusterError(
-                    "\(table) in \(region) is not active after a minute",
-                    hint: "Check the cluster: atoll status"
-                )
-            }
-            await self.loop.sleep(milliseconds: 20)
+            guard description?["TableStatus"] == "ACTIVE" else { return nil }
+            return replicas.allSatisfy(active.contains) ? true : nil
+        }
+        guard isActive == true else {
+            throw ClusterError(
+                "\(table) in \(region) is not active after a minute",
+                hint: "Check the cluster: atoll status"
+            )
         }
     }
 
@@ -96,17 +90,14 @@ public import JSON
     public func callWithRetries(_ operation: String, _ body: JSONValue, in region: String)
         async throws(ClusterError) -> JSONValue
     {
-        let deadline = self.loop.now + Self.timeout
-        while true {
-            switch try await self.send(operation, body, in: region) {
-            case .success(let response): return response.json
-            case .failure(let error):
-                guard error.isTransient, self.loop.now < deadline else {
-                    throw Self.commandError(error, of: operation, in: region)
-                }
-                await self.loop.sleep(milliseconds: 200)
-            }
+        var result = Result<DynamoDBResponse, DynamoDBError>.failure(.noResponse)
+        _ = try await self.loop.retry(for: Self.timeout, every: 200) {
+            () async throws(ClusterError) -> Bool? in
+            result = try await self.send(operation, body, in: region)
+            if case .failure(let error) = result, error.isTransient { return nil }
+            return true
         }
+        return try result.mapError { Self.commandError($0, of: operation, in: region) }.get().json
     }
 
     private func send(

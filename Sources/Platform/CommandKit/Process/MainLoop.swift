@@ -71,13 +71,22 @@ extension MainLoop {
         every milliseconds: UInt64,
         _ check: @escaping @MainLoop () -> Found?
     ) throws(ClusterError) -> Found? {
-        try self.run { loop in
-            let deadline = loop.now + timeout
-            while true {
-                if let found = check() { return found }
-                guard loop.now < deadline else { return nil }
-                await loop.sleep(milliseconds: milliseconds)
-            }
+        try self.run { loop in await loop.retry(for: timeout, every: milliseconds) { check() } }
+    }
+}
+
+extension EventLoop {
+    /// Repeats `attempt` until it returns a value; returns nil after `timeout` nanoseconds.
+    @MainLoop public func retry<Value, Failure>(
+        for timeout: UInt64,
+        every milliseconds: UInt64,
+        _ attempt: @MainLoop () async throws(Failure) -> Value?
+    ) async throws(Failure) -> Value? {
+        let deadline = self.now + timeout
+        while true {
+            if let value = try await attempt() { return value }
+            guard self.now < deadline else { return nil }
+            await self.sleep(milliseconds: milliseconds)
         }
     }
 }

@@ -30,18 +30,18 @@ extension Supervisor {
         try self.cluster.validateRegions(demo.regions)
         // This fails if there is no cache, and then there is nothing to flush.
         _ = try? await self.telemetry.cacheController.flush(.init { $0.table = demo.table })
-        let loop = self.cluster.loop
-        let deadline = loop.now + .seconds(Self.demoCleanupSeconds)
-        while let blocker = try await self.runDemoTableDeletionStep(demo) {
-            guard loop.now < deadline else {
-                throw APIError(
-                    503,
-                    "cannot delete \(TextEscaper.escapeForTerminal(demo.table)): \(blocker)",
-                    hint: "Heal the active faults, and try again."
-                )
-            }
-            await loop.sleep(milliseconds: 40)
+        var blocker: String?
+        _ = try await self.cluster.loop.retry(for: .seconds(Self.demoCleanupSeconds), every: 40) {
+            () async throws(APIError) in
+            blocker = try await self.runDemoTableDeletionStep(demo)
+            return blocker == nil ? true : nil
         }
+        guard let blocker else { return }
+        throw APIError(
+            503,
+            "cannot delete \(TextEscaper.escapeForTerminal(demo.table)): \(blocker)",
+            hint: "Heal the active faults, and try again."
+        )
     }
 
     /// Takes the next step in the last region that has the table.

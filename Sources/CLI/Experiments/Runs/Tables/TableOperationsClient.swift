@@ -43,20 +43,14 @@ public import TemporaryClusters
         let specification: JSONValue = [
             "PointInTimeRecoverySpecification": ["PointInTimeRecoveryEnabled": true]
         ]
-        var response = try await self.callOperation(
-            "UpdateContinuousBackups",
-            name.addingMembers(specification)
-        )
-        let deadline = self.loop.now + Self.restoreTimeout
-        while response["ContinuousBackupsDescription"]?["PointInTimeRecoveryDescription"]?[
-            "EarliestRestorableDateTime"
-        ] == nil {
-            try await self.sleep(
-                milliseconds: 50,
-                until: deadline,
-                timeoutMessage: "\(table) has no backup yet"
-            )
-            response = try await self.callOperation("DescribeContinuousBackups", name)
+        var (operation, body) = ("UpdateContinuousBackups", name.addingMembers(specification))
+        try await self.retry(every: 50, orFail: "\(table) has no backup yet") {
+            () async throws(ClusterError) in
+            let backups = try await self.callOperation(operation, body)[
+                "ContinuousBackupsDescription"
+            ]
+            (operation, body) = ("DescribeContinuousBackups", name)
+            return backups?["PointInTimeRecoveryDescription"]?["EarliestRestorableDateTime"] != nil
         }
     }
 
@@ -74,9 +68,10 @@ public import TemporaryClusters
             order["UseLatestRestorableTime"] = true
         }
         _ = try await self.callOperation("RestoreTableToPointInTime", order)
-        let deadline = self.loop.now + Self.restoreTimeout
         let client = TableClient(self.cluster.state, on: self.loop)
-        while (try? await client.describeTable(name, in: self.region))?["TableStatus"] != "ACTIVE" {
+        try await self.retry(orFail: "\(name) is not active yet") { () async throws(ClusterError) in
+            let description = try? await client.describeTable(name, in: self.region)
+            if description?["TableStatus"] == "ACTIVE" { return true }
             // DynamoDB's API only drops the table of a failed restore, so get the reason from the
             // supervisor.
             let jobs = try? await self.cluster.callControlAPI(SupervisorAPI.backups).jobs
@@ -84,11 +79,7 @@ public import TemporaryClusters
             if let job, job.status == "failed" {
                 throw ClusterError(job.failure?.message ?? "the job failed", hint: "")
             }
-            try await self.sleep(
-                milliseconds: 20,
-                until: deadline,
-                timeoutMessage: "\(name) is not active yet"
-            )
+            return false
         }
     }
 
@@ -142,19 +133,14 @@ public import TemporaryClusters
 
     /// Waits until a table is no longer UPDATING, and returns its description.
     private func waitUntilUpdated(_ table: String) async throws(ClusterError) -> JSONValue {
-        let deadline = self.loop.now + Self.restoreTimeout
-        while true {
-            let response = try await self.callOperation(
-                "DescribeTable",
-                ["TableName": .string(table)]
-            )
-            if let found = response["Table"], found["TableStatus"] != "UPDATING" { return found }
-            try await self.sleep(
-                milliseconds: 20,
-                until: deadline,
-                timeoutMessage: "\(table) is still UPDATING"
-            )
+        let name: JSONValue = ["TableName": .string(table)]
+        var found: JSONValue?
+        try await self.retry(orFail: "\(table) is still UPDATING") {
+            () async throws(ClusterError) in
+            found = try await self.callOperation("DescribeTable", name)["Table"]
+            return found != nil && found?["TableStatus"] != "UPDATING"
         }
+        return found ?? .null
     }
 
     // MARK: Items
@@ -286,8 +272,9 @@ public import TemporaryClusters
         var responses = [JSONValue](repeating: .null, count: bodies.count)
         for first in stride(from: 0, to: bodies.count, by: Self.inFlightMax) {
             var open = Array(first..<min(bodies.count, first + Self.inFlightMax))
-            let deadline = self.loop.now + Self.timeout
-            while true {
+            let message = "\(self.region) does not serve \(operation)"
+            try await self.retry(for: Self.timeout, every: 100, orFail: message) {
+                () async throws(ClusterError) in
                 guard !self.isStopped() else { throw Self.stop }
                 let calls = open.map { DynamoDBRequest(operation, bodies[$0], port: port) }
                 let results = zip(open, await self.dynamoDB.sendAll(calls))
@@ -296,9 +283,7 @@ public import TemporaryClusters
                     let response = try self.finalResult(of: operation, try? result.get())
                     if let response { responses[index] = response } else { open.append(index) }
                 }
-                if open.isEmpty { break }
-                let message = "\(self.region) does not serve \(operation)"
-                try await self.sleep(milliseconds: 100, until: deadline, timeoutMessage: message)
+                return open.isEmpty
             }
         }
         return responses
@@ -321,15 +306,19 @@ public import TemporaryClusters
         ClusterError("the run ended before this step finished", hint: "")
     }
 
-    private func sleep(
-        milliseconds: UInt64,
-        until deadline: Nanoseconds,
-        timeoutMessage message: String
-    )
-        async throws(ClusterError)
-    {
-        guard !self.isStopped(), !self.cluster.isGone else { throw Self.stop }
-        guard self.loop.now < deadline else { throw ClusterError(message, hint: "") }
-        await self.loop.sleep(milliseconds: milliseconds)
+    /// Repeats `attempt` until it returns true; throws on a timeout or when the run ends.
+    private func retry(
+        for timeout: Nanoseconds = restoreTimeout,
+        every milliseconds: UInt64 = 20,
+        orFail message: String,
+        _ attempt: @MainLoop () async throws(ClusterError) -> Bool
+    ) async throws(ClusterError) {
+        let isDone = try await self.loop.retry(for: timeout, every: milliseconds) {
+            () async throws(ClusterError) -> Bool? in
+            if try await attempt() { return true }
+            guard !self.isStopped(), !self.cluster.isGone else { throw Self.stop }
+            return nil
+        }
+        guard isDone == true else { throw ClusterError(message, hint: "") }
     }
 }
