@@ -664,7 +664,7 @@ let cli = folder(
         module(
             "Explore",
             [
-                "ClusterCommands", "ClusterFiles", "CommandKit", "ControlAPI", "DynamoAPI",
+                "ClusterFiles", "CommandKit", "ControlAPI", "DynamoAPI",
                 "Emulators", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "JSON",
                 "Primitives", "RequestFaults", "TemporaryClusters", "Topology", "UserText",
             ]

@@ -75,11 +75,12 @@ public struct RegionDiagram: Sendable {
         }
         for fault in faults where !fault.healing && fault.active != false {
             let words = fault.title.split(separator: " ").map(String.init)
-            switch fault.kind {
-            case "partition": self.link.fault = "cut"
-            case "pause-replication": self.link.fault = "paused"
-            case "region-down", "clock":
-                let prefix = fault.kind == "clock" ? "clock " : ""
+            let kind = FaultSpec.Kind(rawValue: fault.kind)
+            switch kind {
+            case .partition: self.link.fault = "cut"
+            case .pauseReplication: self.link.fault = "paused"
+            case .regionDown, .clock:
+                let prefix = kind == .clock ? "clock " : ""
                 let text = prefix + words.dropFirst(2).joined(separator: " ")
                 if self.left.name == words[1] { self.left.fault = text }
                 if self.right?.name == words[1] { self.right?.fault = text }

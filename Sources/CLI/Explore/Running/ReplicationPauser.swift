@@ -1,4 +1,3 @@
-import ClusterCommands
 import CommandKit
 import ControlAPI
 import JSON
@@ -34,11 +33,10 @@ import TemporaryClusters
         else {
             return
         }
-        let words = ["pause-replication", name.region, "--table=\(name.table)"]
-        let request = try CommandCatalog.parseFault(words)
+        let pause = FaultSpec.PauseReplication { ($0.a, $0.tables) = (name.region, [name.table]) }
         self.pauses[name] = try await self.cluster.callControlAPI(
             SupervisorAPI.injectFault,
-            request
+            FaultRequest(.pauseReplication(pause))
         ).id
         try await self.deliverAllChanges(of: name)
     }

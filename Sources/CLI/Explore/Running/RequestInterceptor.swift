@@ -1,4 +1,3 @@
-import ClusterCommands
 import CommandKit
 import ControlAPI
 import Emulators
@@ -373,10 +372,9 @@ import TemporaryClusters
             let injection = injections.first(where: { $0.effect == duplicate })
         {
             do throws(ClusterError) {
-                let request = try CommandCatalog.parseFault(["request", "--effect", duplicate.name])
                 let fault = try await self.cluster.callControlAPI(
                     SupervisorAPI.injectFault,
-                    request
+                    FaultRequest(.request(.init { $0.effect = duplicate.name }))
                 )
                 self.duplicateDelivery = (injection, fault.id)
             } catch {

@@ -1,4 +1,5 @@
 import CommandKit
+import ControlAPI
 import Dashboard
 
 /// Summarizes a cluster's state in one sentence.
@@ -61,7 +62,7 @@ struct ClusterStatusSummary {
     }
 
     private var clockSkewText: String? {
-        let faults = self.timeline.activeFaults.filter { $0.kind == "clock" }
+        let faults = self.timeline.activeFaults.filter { $0.kind == FaultSpec.Kind.clock.rawValue }
         return faults.count > 1 ? "\(faults.count) clocks skewed" : faults.first?.title
     }
 
@@ -205,8 +206,10 @@ extension TimelineFault {
     /// Whether the fault may be what blocks replication between two regions.
     fileprivate func mayBlockReplication(between line: (Int, Int)) -> Bool {
         let ends = [line.0, line.1].filter { self.regions.contains($0) }.count
-        return self.kind == "region-down"
-            ? ends > 0
-            : ["partition", "slow", "pause-replication"].contains(self.kind) && ends == 2
+        switch FaultSpec.Kind(rawValue: self.kind) {
+        case .regionDown: return ends > 0
+        case .partition, .slow, .pauseReplication: return ends == 2
+        default: return false
+        }
     }
 }
