@@ -13,10 +13,10 @@ extension Harness {
         Harness("cbor", "AWS/AWSProtocols") { input in
             let call = AWSServiceRequest(region: "r", path: "/service/S/operation/O", body: input)
             try? Self.echo(call)
-            var reader = CBORReader(input[...])
-            let written = try reader.readNextItem().encoded
-            reader = CBORReader(written[...])
-            hold("it is read as it was written") { try reader.readNextItem().encoded == written }
+            let written = try CBOR.decode(input).item.encoded
+            hold("it is read as it was written") {
+                try CBOR.decode(written).item.encoded == written
+            }
         },
         Harness("query-form", "AWS/AWSProtocols AWS/CloudWatchService") { input in
             let call = AWSServiceRequest(region: "r", body: input)

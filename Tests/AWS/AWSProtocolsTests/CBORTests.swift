@@ -9,8 +9,7 @@ func bytes(hex: String) -> [UInt8] {
 /// The examples are those of RFC 8949, appendix A.
 @Suite("CBOR") struct CBORTests {
     private func read(_ hex: String) throws(CBORError) -> CBOR {
-        var reader = CBORReader(bytes(hex: hex)[...])
-        return try reader.readNextItem()
+        try CBOR.decode(bytes(hex: hex)).item
     }
 
     static let shortest: [(String, CBOR)] = [
