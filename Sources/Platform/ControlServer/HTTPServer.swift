@@ -63,6 +63,17 @@ public enum ServerResponse {
     case service(ServiceReply)
     /// An event stream, which lasts until the client disconnects.
     case events((EventStream) -> Void)
+
+    private static let warningsMax = 8
+
+    /// Adds a header for each of the first warnings, which must not contain line breaks.
+    public func addingWarnings(_ warnings: [String]) -> Self {
+        guard case .control(var response) = self else { return self }
+        for warning in warnings.prefix(Self.warningsMax) {
+            response.fields += "\r\nx-atoll-warning: \(warning)"
+        }
+        return .control(response)
+    }
 }
 
 /// A small HTTP server for the control API and the dashboard, on loopback by default.

@@ -6,8 +6,8 @@ import JSON
 /// The route table of a control API, which feeds a `RouteDispatcher` and describes itself.
 @MainLoop public struct Router {
     private enum Handler {
-        /// A handler that responds through the dispatcher.
-        case typed(@MainLoop (RouteDispatcher, ControlRequest) async -> Void)
+        /// A handler that responds through the dispatcher, and returns its warnings.
+        case typed(@MainLoop (RouteDispatcher, ControlRequest) async -> [String])
         case raw(RawHandler)
     }
 
@@ -26,10 +26,13 @@ import JSON
         handler: @escaping @MainLoop (Request, ControlRequest) async throws(APIError) -> Response
     ) {
         let serve = Handler.typed { dispatcher, http in
-            await dispatcher.serveMatched(route, invalid: invalid) {
+            var warnings: [String] = []
+            let warn: (String) -> Void = { warnings.append($0) }
+            await dispatcher.serveMatched(route, invalid: invalid, warn: warn) {
                 (request) async throws(APIError) in
                 try await handler(request, http)
             }
+            return warnings
         }
         self.entries.append((RouteDescription(route), serve))
     }
@@ -88,13 +91,14 @@ import JSON
             let message = "\(request.method.name) \(request.path) is served only on loopback"
             return .control(.error(403, message, hint: "Send it from the cluster's machine."))
         }
+        var warnings: [String] = []
         switch entry?.handler {
-        case .typed(let serve): await serve(dispatcher, request)
+        case .typed(let serve): warnings = await serve(dispatcher, request)
         case .raw(let handle): return await handle(request, self)
         case nil: dispatcher.rejectIfUnmatched(indexPath: Self.indexPath)
         }
         guard let outcome else { preconditionFailure("no response to \(request.path)") }
-        return Self.makeResponse(outcome)
+        return Self.makeResponse(outcome).addingWarnings(warnings)
     }
 
     private mutating func registerRoute(_ route: RouteDescription, handler: @escaping RawHandler) {

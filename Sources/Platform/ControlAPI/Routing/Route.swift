@@ -48,12 +48,14 @@ public struct Route<Request: ControlAPIMessage, Response: Codable & Sendable>: S
 
     /// Decodes a request whose method and path match this route.
     ///
-    /// An unknown member is ignored, because a later version may have added it. It is rejected if
-    /// it resembles a member that the request lacks, so that a typo never selects a default.
+    /// An unknown member is ignored, because a later version may have added it. A likely typo, and
+    /// an invalid optional number or flag of a GET request, are errors without `warn`. With it they
+    /// are reported and ignored, because released programs may send them.
     public func decodeRequest(
         path: String,
         query: [(name: String, value: String)],
-        body: [UInt8]
+        body: [UInt8],
+        warn: ((String) -> Void)? = nil
     ) throws(APIError) -> Request {
         guard Request.self != NoParameters.self else { return Request() }
         let members = self.shape.members(of: Request.self)
@@ -72,11 +74,34 @@ public struct Route<Request: ControlAPIMessage, Response: Codable & Sendable>: S
             guard let meant = SpellingSuggestion.nearest(to: member.name, among: absent) else {
                 continue
             }
-            throw APIError(400, "unknown field \"\(member.name)\"; did you mean \"\(meant)\"?")
+            let name = PercentCoding.encoded(member.name)
+            let message = "unknown field \"\(name)\"; did you mean \"\(meant)\"?"
+            guard let warn else { throw APIError(400, message) }
+            warn("ignored the " + message)
         }
+        return try Self.decode(json, members: members, warn: self.method == .get ? warn : nil)
+    }
+
+    /// Decodes `json`; with `warn`, invalid numbers and flags are dropped if they are optional.
+    private static func decode(
+        _ json: JSONValue,
+        members: [JSONTypeSchema.Member],
+        warn: ((String) -> Void)?
+    ) throws(APIError) -> Request {
         do throws(JSONDecodingError) {
             return try json.decoded()
         } catch {
+            switch members.first(where: { $0.name == error.path })?.shape.nonNull {
+            case .integer, .number, .boolean:
+                var rest = json
+                rest[error.path] = nil
+                guard let warn, rest != json,
+                    let request = try? Self.decode(rest, members: members, warn: warn)
+                else { break }
+                warn("ignored a parameter: \(error.description)")
+                return request
+            default: break
+            }
             throw APIError(400, error.description)
         }
     }

@@ -126,13 +126,15 @@ public struct RouteDispatcher {
 
     /// Serves the route that has matched with a handler that can suspend.
     ///
-    /// `invalid` can replace the error of a request that does not decode.
+    /// `invalid` can replace the error of a request that does not decode. `warn` receives a
+    /// message for each mistake in the request that is ignored.
     public func serveMatched<Request, Response>(
         _ route: Route<Request, Response>,
         invalid: (APIError) -> APIError,
+        warn: @escaping (String) -> Void,
         handle: (Request) async throws(APIError) -> Response
     ) async {
-        guard let request = self.decodeOrReject(route, invalid: invalid) else { return }
+        guard let request = self.decodeOrReject(route, invalid: invalid, warn: warn) else { return }
         let reply = RouteReply<Response>(respond: self.respond)
         do throws(APIError) { reply.send(try await handle(request)) } catch { reply.fail(error) }
     }
@@ -162,10 +164,16 @@ public struct RouteDispatcher {
 
     private func decodeOrReject<Request, Response>(
         _ route: Route<Request, Response>,
-        invalid: (APIError) -> APIError = { $0 }
+        invalid: (APIError) -> APIError = { $0 },
+        warn: ((String) -> Void)? = nil
     ) -> Request? {
         do throws(APIError) {
-            return try route.decodeRequest(path: self.path, query: self.query, body: self.body)
+            return try route.decodeRequest(
+                path: self.path,
+                query: self.query,
+                body: self.body,
+                warn: warn
+            )
         } catch {
             self.reject(invalid(error))
             return nil
