@@ -46,6 +46,9 @@ extension NodeHost {
         {
             warnings.append("its failure destination receives nothing: \(destination.missingPort)")
         }
+        if trigger.settings.filters.count > 5 {
+            warnings.append("AWS needs a quota increase for more than 5 filters")
+        }
         if !trigger.settings.metrics.isEmpty {
             warnings.append("MetricsConfig has no effect: Atoll publishes no Lambda metrics")
         }

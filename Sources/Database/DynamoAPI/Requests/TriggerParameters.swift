@@ -16,9 +16,6 @@ enum TriggerParameters {
             KMSKeyArn string(0..2048), MetricsConfig
         """
 
-    /// Lambda's default quota of filters per mapping.
-    private static let filtersMax = 5
-
     /// The members that Lambda has only for other event sources.
     private static let foreignMembers = [
         "Topics", "Queues", "SourceAccessConfigurations", "SelfManagedEventSource", "ScalingConfig",
@@ -114,12 +111,6 @@ enum TriggerParameters {
             var filters: [EventPattern] = []
             for filter in criteria.structures(named: "Filters") ?? [] {
                 filters.append(try EventPattern(parsing: filter.string(named: "Pattern") ?? ""))
-            }
-            guard filters.count <= self.filtersMax else {
-                throw .invalidTrigger(
-                    "\(filters.count) filters exceed Lambda's default quota of \(self.filtersMax) "
-                        + "per mapping; combine patterns with $or"
-                )
             }
             changes.append(.filters(filters))
         }
