@@ -58,12 +58,25 @@ extension TableFileReader {
     }
 
     /// Reports a loop or a macro that is left after the local files were included.
-    mutating func reportMacro(_ entry: YAMLEntry, in owner: String) {
+    ///
+    /// Outside a table, a macro is external unless it includes a local file.
+    mutating func reportMacro(_ entry: YAMLEntry, in owner: String, isInTable: Bool = true) {
+        let macros = [entry.value] + entry.value.elements
+        let includesLocalFile = macros.contains {
+            $0["Name"]?.text == "AWS::Include"
+                && $0["Parameters"]?["Location"]?.text?.hasPrefix("s3://") == false
+        }
+        let isExternal = !isInTable && entry.key.hasSuffix("Transform") && !includesLocalFile
         let reason =
             entry.value["Name"]?.text == "AWS::Include"
             ? "its Location must be a local YAML or JSON file of at most 1 MiB, without includes"
             : "loops and macros are not evaluated; write out each table"
-        self.reportUnreadable(at: entry.keyNode, "\(entry.key) in \(owner)", reason: reason)
+        self.reportUnreadable(
+            at: entry.keyNode,
+            "\(entry.key) in \(owner)",
+            reason: reason,
+            isExternal: isExternal
+        )
     }
 
     /// Reports the macros of a whole template.
@@ -74,7 +87,7 @@ extension TableFileReader {
             for macro in entry.value.elements.isEmpty ? [entry.value] : entry.value.elements {
                 guard let name = (macro["Name"] ?? macro).text, !macro.isNull else { continue }
                 if name == "AWS::Include" {
-                    self.reportMacro(entry, in: "the template")
+                    self.reportMacro(entry, in: "the template", isInTable: false)
                 } else if !name.hasPrefix("AWS::") {
                     self.addNote("the macro \(name) is not applied")
                 }
@@ -107,9 +120,19 @@ extension TableFileReader {
         {
             return self.addNote("skipped \(id): condition \(name) is false")
         }
-        if id.hasPrefix("Fn::") { return self.reportMacro(resource, in: "Resources") }
-        let part = Self.stackTypes.contains(type) ? "the nested stack \(id)" : id
-        self.reportUnreadable(at: resource.keyNode, part, reason: reason)
+        if id.hasPrefix("Fn::") {
+            return self.reportMacro(resource, in: "Resources", isInTable: false)
+        }
+        let isStack = Self.stackTypes.contains(type)
+        let hasKeySchema = (properties?["KeySchema"] ?? properties?["keySchema"]) != nil
+        let runsOnAWS = type.hasSuffix("::MODULE") || type.hasPrefix("Custom::")
+        let containsTable = resource.value.entries.contains { Self.isTable($0.value) }
+        self.reportUnreadable(
+            at: resource.keyNode,
+            isStack ? "the nested stack \(id)" : id,
+            reason: reason,
+            isExternal: (isStack || runsOnAWS) && !hasKeySchema && !containsTable
+        )
     }
 
     /// Returns why a resource may define tables or items, or nil if skipping it loses none.

@@ -31,7 +31,12 @@ extension TableFileReader {
                     reason = Self.findTables(inBody: body)
                 }
                 if let reason {
-                    self.reportUnreadable(at: values, resource.address, reason: reason)
+                    self.reportUnreadable(
+                        at: values,
+                        resource.address,
+                        reason: reason,
+                        isExternal: true
+                    )
                 }
             } else if type.hasPrefix("aws_dynamodb_")
                 || values["service_namespace"]?.text == "dynamodb"

@@ -121,16 +121,26 @@ struct TableFileReader {
     }
 
     /// Reports a part that may define tables or items but cannot be read.
-    mutating func reportUnreadable(at node: YAMLNode, _ part: String, reason: String) {
-        if self.settings.skipsUnreadable { return self.addNote("skipped \(part): \(reason)") }
+    ///
+    /// An external part, such as a nested stack, has its content elsewhere. It gets only a note,
+    /// because the file's own tables are complete without it.
+    mutating func reportUnreadable(
+        at node: YAMLNode,
+        _ part: String,
+        reason: String,
+        isExternal: Bool = false
+    ) {
+        if isExternal || self.settings.skipsUnreadable {
+            return self.addNote("skipped \(part): \(reason)")
+        }
         self.hasUnreadable = true
         self.reportError(at: node, "cannot read \(part): \(reason)")
     }
 
     /// Reports a setting that fills a table from S3 or from another table's backup.
     mutating func reportRemoteItems(at node: YAMLNode, _ setting: String) {
-        let reason = "its items are on AWS; remove it, and load a copy with: atoll table import"
-        self.reportUnreadable(at: node, setting, reason: reason)
+        let reason = "its items are on AWS; load a copy with: atoll table import"
+        self.reportUnreadable(at: node, setting, reason: reason, isExternal: true)
     }
 
     /// Records an error, unless it concerns an optional value.
