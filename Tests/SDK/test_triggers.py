@@ -189,8 +189,8 @@ def test_the_api_keeps_mappings(cluster, function):
 @pytest.mark.parametrize("wrong, code", [
     ({"EventSourceArn": "arn:aws:sqs:us-east-1:000000000000:q"}, "InvalidParameterValueException"),
     ({"EventSourceArn": ""}, "ValidationException"),
-    ({"FilterCriteria": {"Filters": [{"Pattern": f'{{"eventID": ["{n}"]}}'} for n in range(6)]}},
-     "InvalidParameterValueException"),
+    ({"FilterCriteria": {"Filters": [{"Pattern": f'{{"eventID": ["{n}"]}}'} for n in range(11)]}},
+     "ValidationException"),
     ({"StartingPosition": "NEWEST"}, "ValidationException"),
     ({"BatchSize": 10_001}, "ValidationException"),
     ({"MaximumRecordAgeInSeconds": 59}, "InvalidParameterValueException"),

@@ -197,7 +197,7 @@ import UserText
         #expect(folder.fault(in: text + "  - ${file(lost.yml)}").contains("cannot read a part"))
     }
 
-    @Test("tables in a loop or a local nested stack are not skipped")
+    @Test("tables in a loop or a local nested stack are reported")
     func unreadTables() throws {
         let folder = try TemplateFolder()
         let loop = "  Fn::ForEach::All: [X, [a], {U: {Type: 'AWS::DynamoDB::Table'}}]"
@@ -205,13 +205,13 @@ import UserText
         let child = try folder.write(template("TableName: two"), as: "c.yml")
         let stack = "  C: {Type: 'AWS::CloudFormation::Stack', Properties: {TemplateURL: c.yml}}"
         let text = template("TableName: one", head: stack)
-        #expect(folder.fault(in: text).contains("pass its template too: c.yml"))
+        #expect(try folder.read(text).notes.contains { $0.hasSuffix("its template too: c.yml") })
         let parent = try folder.write(text, as: "p.yml")
         #expect(try folder.read(paths: [parent, child]).tables.count == 2)
     }
 
     @Test(
-        "a part that only AWS expands is an error if it may define tables or items",
+        "a part that only AWS expands is reported if it may define tables or items",
         arguments: [
             ("C: {Type: 'AWS::Serverless::Application', Properties: {Location: 's3://b/c'}}", true),
             ("C: {Type: 'AWS::CloudFormation::Stack', Condition: Never}", false),
@@ -227,10 +227,15 @@ import UserText
             ("A: {Type: 'Custom::Store', Properties: {keySchema: []}}", true),
         ]
     )
-    func remoteParts(resource: String, isError: Bool) throws {
+    func remoteParts(resource: String, isReported: Bool) throws {
         let head = "  \(resource)\nConditions: {Never: !Equals [a, b]}"
-        let result = try TemplateFolder().fault(in: template("TableName: one", head: head))
-        #expect(result.contains(isError ? "cannot read" : #"read: ["one"]"#))
+        let (folder, text) = (try TemplateFolder(), template("TableName: one", head: head))
+        if resource.contains("keySchema") {
+            #expect(folder.fault(in: text).contains("cannot read"))
+        } else {
+            let notes = try folder.read(text).notes.filter { !$0.contains("condition Never") }
+            #expect(notes.contains { $0.hasPrefix("skipped") && $0.contains(": ") } == isReported)
+        }
     }
 
     @Test("local files stand in for includes and remote stacks")
