@@ -31,7 +31,7 @@ class Group:
     paths: tuple[str, ...] = ()
 
     def is_touched_by(self, path: str) -> bool:
-        own_tests = [f"Tests/SDK/{entry.partition('::')[0]}" for entry in self.sdk]
+        own_tests = [f"Tests/SDK/*/{entry.partition('::')[0]}" for entry in self.sdk]
         patterns = [*self.paths, *own_tests, *(f"Tests/*{target}/" for target in self.swift)]
         return any(fnmatch.fnmatchcase(path, pattern + "*") for pattern in patterns)
 

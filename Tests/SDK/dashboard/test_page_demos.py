@@ -1,0 +1,148 @@
+"""The presenter layout, with the demos that need more than two plain regions of one node."""
+
+import contextlib
+import re
+
+import pytest
+from conftest import Cluster, regions_text, wait_until
+from playwright.sync_api import Error, expect
+from surface.tour import request
+
+from dashboard.test_page import EU, US, Page, address, browser  # noqa: F401
+from dashboard.test_page_steps import TIMEOUT_MS, appears, leftovers
+
+DEMOS = {
+    "A hot partition": r"^[1-9]\d? of 30 votes were throttled.* \d+ votes in all",
+    "A bad deployment": f"{EU} has 0 rings.* It has 3 rings.* all 4 rings",
+    "A migration": "has 3 orders.* 1 order differs.* 0 orders differ.* all 6 orders",
+    "A stale cache": "has 12, but its cache returns 10.* The cache returns 12",
+    "Strong or fast": r"took \d.* took \d.* the stale 10.* Both tables return 12",
+    "Half a transaction": "is 60, not 100",
+}
+RING_DEMOS = {
+    "A node joins": rf"hash [0-9a-f]{{16}}.* \d of 12 replicas moved to {US}-a2.* all 4 items",
+    "A leader dies": r"resumed within \d.* acknowledged 100.* alice has 120",
+    "A hot key": r"All 4 partitions.* one of 5 partitions still takes \d+ of \d+",
+}
+# Lists the visible texts that are outside the window or smaller than 20 px.
+UNREADABLE = """() => [...document.querySelectorAll("#demos :not(svg *)")].filter((element) => {
+    if (!element.checkVisibility() || !element.innerText) return false;
+    const { left, top, right, bottom } = element.getBoundingClientRect();
+    return left < 0 || top < 0 || right > innerWidth || bottom > innerHeight
+        || parseFloat(getComputedStyle(element).fontSize) < 20;
+}).map((element) => element.innerText)"""
+
+
+@contextlib.contextmanager
+def open_page(browser, url):  # noqa: F811
+    page = Page(browser, url)
+    page.tab.set_viewport_size({"width": 1024, "height": 768})
+    page.tab.set_default_timeout(TIMEOUT_MS)
+    try:
+        yield page
+    finally:
+        # Closing a context can hang and has no timeout, so the browser's exit closes this one.
+        # One test closes its tab, which Playwright notices only in the next call.
+        with contextlib.suppress(Error):
+            page.tab.goto("about:blank")
+
+
+def present(page, title):
+    """Steps through a demo by key, checks that each step is readable, and returns the results."""
+    page.button(f"Start: {title}").click()
+    label, results = None, []
+    while label != "Clean up and finish":
+        label = appears(page, "#demos .primary:not([aria-busy])")
+        assert "cannot continue" not in page.text, page.text
+        assert page.tab.evaluate(UNREADABLE) == []
+        results += page.tab.locator(".demo-result:visible").all_inner_texts()
+        page.tab.keyboard.press("ArrowRight")
+    expect(page.tab.locator(".demo-list")).to_be_visible()
+    return " ".join(results)
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    settings = {"network": "{latency: 1ms}", "dax": "{nodes: 1}", "capacity": "x0.01"}
+    cluster = Cluster(text=regions_text(US, EU, "ap-northeast-1", **settings))
+    yield cluster
+    cluster.close()
+
+
+@pytest.fixture(scope="module")
+def page(cluster, browser):  # noqa: F811
+    # Earlier versions linked to the view by this name.
+    with open_page(browser, address(cluster) + "#stories?present") as page:
+        yield page
+
+
+@pytest.mark.parametrize("title", DEMOS)
+def test_a_demo_runs_and_cleans_up(cluster, page, title):
+    results = present(page, title)
+    assert re.search(DEMOS[title], results), results
+    assert leftovers(cluster) == []
+    assert cluster.client(US).list_backups(BackupType="ALL")["BackupSummaries"] == []
+    assert not page.complaints
+
+
+def test_cleanup_deletes_only_the_tables_of_demos(cluster):
+    body = f'{{"table": "orders", "regions": ["{US}"]}}'
+    status, text = request(cluster, "POST", "/v1/stories/cleanup", body)
+    assert status == 400 and "atoll-demo-" in text
+    former = body.replace("orders", "atoll-story-orders")
+    assert request(cluster, "POST", "/v1/stories/cleanup", former)[0] == 200
+
+
+def test_keys_choose_a_demo_and_switch_the_layout(page):
+    expect(page.button("Start: A lost update")).to_be_enabled()
+    page.tab.keyboard.press("Escape")
+    expect(page.tab).to_have_url(re.compile("#demos$"))
+    expect(page.tab.locator("#map")).to_be_visible()
+    page.tab.keyboard.press("p")
+    expect(page.tab.locator("#map")).to_be_hidden()
+    expect(page.button("Start: A lost update")).to_be_enabled()
+    page.button("Start: A stale read").focus()
+    page.tab.keyboard.press("ArrowDown")
+    expect(page.button("Start: A lost update")).to_be_focused()
+    assert page.tab.evaluate(UNREADABLE) == []
+    page.tab.keyboard.press("Enter")
+    expect(page.button("Cut and count")).to_be_visible()
+    page.tab.keyboard.press("PageDown")
+    expect(page.tab.locator(".is-latest")).to_contain_text("17 visitors")
+    expect(page.tab.locator(".demo-link")).to_have_text("cut")
+    page.check()
+    page.button("End the demo").click()
+    expect(page.tab.locator(".demo-list")).to_be_visible()
+
+
+@pytest.mark.parametrize("title", RING_DEMOS)
+def test_a_ring_demo_leaves_the_cluster_as_it_was(cluster_factory, browser, title):  # noqa: F811
+    cluster = cluster_factory("one-region")
+    with open_page(browser, address(cluster) + "#demos?present") as page:
+        results = present(page, title)
+    assert re.search(RING_DEMOS[title], results), results
+    assert leftovers(cluster) == [] and not cluster.json("load", "status")["isRunning"]
+    assert len(cluster.json("ring")["nodes"]) == 3
+
+
+def test_ending_early_removes_the_added_node(cluster_factory, browser):  # noqa: F811
+    cluster = cluster_factory("one-region")
+    with open_page(browser, address(cluster) + "#demos") as page:
+        for name in ("Start: A node joins", "Locate the key", "Add a node"):
+            page.button(name).click()
+        page.shows("atoll node add", seconds=90)
+        page.button("End the demo").click()
+        expect(page.tab.locator(".demo-list")).to_be_visible()
+    wait_until(lambda: len(cluster.json("ring")["nodes"]) == 3, 90, "the node's removal")
+    assert leftovers(cluster) == []
+
+
+def test_closing_the_page_cleans_up(cluster, page):
+    """This is the last test because it closes the file's tab."""
+    page.button("Start: A migration").click()
+    page.button("Create the new table").click()
+    expect(page.button("Start dual writes")).to_be_visible()
+    assert len(leftovers(cluster)) == 4
+    page.tab.close(run_before_unload=True)
+    wait_until(lambda: not leftovers(cluster), 90, "the cleanup")
+    assert cluster.client(US).list_backups(BackupType="ALL")["BackupSummaries"] == []

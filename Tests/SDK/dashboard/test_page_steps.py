@@ -1,0 +1,236 @@
+"""The dashboard's navigation, outage labels, pending changes and demos, in Chromium."""
+
+import itertools
+import json
+import re
+
+import pytest
+from conftest import Cluster, regions_text, wait_until
+from playwright.sync_api import expect
+from surface.tour import request
+
+from dashboard.test_page import EU, US, Page, address, browser  # noqa: F401
+
+TABLE = "shop"
+TIMEOUT_MS = 90_000
+expect.set_options(timeout=TIMEOUT_MS)
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    cluster = Cluster(text=regions_text(US, EU, network="{latency: 1ms}", partitions_per_table=1))
+    yield cluster
+    cluster.close()
+
+
+@pytest.fixture(scope="module")
+def shared_page(cluster, browser):  # noqa: F811
+    page = Page(browser, address(cluster) + "#demos")
+    page.tab.set_default_timeout(TIMEOUT_MS)
+    yield page
+    page.context.close()
+
+
+@pytest.fixture
+def page(cluster, shared_page):
+    """The file's one tab, at the list of demos; loading it takes longer than most tests."""
+    shared_page.tab.get_by_role("link", name="Demos").click()
+    expect(shared_page.tab.locator(".demo-list")).to_be_visible()
+    yield shared_page
+    cluster.heal()
+
+
+@pytest.fixture(scope="module")
+def shop(cluster):
+    cluster.create_table(TABLE, regions=[EU])
+
+
+def overview(page):
+    page.tab.get_by_role("link", name="Overview").click()
+    # Until the page has seen a table, a click on the link cuts it instead of opening its menu.
+    expect(page.tab.get_by_role("heading", name="Replication lag", exact=True)).to_be_visible()
+    expect(page.tab.locator("body.is-beginning")).to_have_count(0)
+    return page.tab.locator("button.line")
+
+
+def leftovers(cluster):
+    """The demos' tables, once per region, and the active faults."""
+    regions = [region["name"] for region in cluster.state["regions"]]
+    names = [name for each in regions for name in cluster.client(each).list_tables()["TableNames"]]
+    faults = json.loads(request(cluster, "GET", "/v1/faults")[1])["faults"]
+    return [name for name in names if name.startswith("atoll-demo")] + faults
+
+
+def test_an_empty_cluster_shows_how_to_connect(cluster, page):
+    expect(page.tab.locator("button.line")).to_contain_text("no shared table")
+    page.tab.keyboard.press("1")
+    expect(page.tab).to_have_url(re.compile("#overview$"))
+    connect = page.tab.get_by_role("region", name="Connect")
+    expect(connect).to_contain_text(f"export AWS_ENDPOINT_URL_DYNAMODB={cluster.endpoint}")
+    connect.get_by_label("Client").select_option("Python")
+    expect(connect).to_contain_text("import boto3")
+    snippet = {}
+    exec(connect.locator("pre").inner_text(), snippet)
+    assert snippet["dynamodb"].meta.endpoint_url == cluster.endpoint
+    page.tab.go_back()
+    expect(page.tab.get_by_role("link", name="Demos")).to_have_attribute("aria-current", "page")
+    expect(connect).to_be_hidden()
+
+
+def test_a_click_delivers_one_pending_change(cluster, shop, page):
+    overview(page).click()
+    page.button("Pause replication", page.tab.locator("#menu")).click()
+    link = page.tab.locator(".link")
+    expect(link).to_contain_text("nothing pending")
+    for key in ("first", "<b>second</b>", "third"):
+        cluster.put(TABLE, US, key)
+    expect(link).to_contain_text("3 pending")
+    expect(page.tab.locator("h1")).to_contain_text(f"3 writes waiting for {EU}")
+    page.button("pk=<b>second</b>", link).press("Enter")
+    expect(link).to_contain_text("2 pending")
+    assert cluster.get(TABLE, EU, "<b>second</b>") is not None
+    assert cluster.get(TABLE, EU, "first") is None
+    expect(page.button("pk=third", link)).to_be_focused()
+    expect(link.locator("[aria-busy]")).to_have_count(0)
+    page.button("Deliver all", link).click()
+    expect(link).to_contain_text("nothing pending")
+    assert None not in [cluster.get(TABLE, EU, key) for key in ("first", "third")]
+
+
+def test_an_outage_is_in_plain_words(cluster, shop, page):
+    line = overview(page)
+    cluster.fault("region-down", US)
+    for number in range(3):
+        cluster.put(TABLE, EU, f"order-{number}")
+    expect(page.tab.locator("h1")).to_contain_text(f"about 3 writes waiting for {US}")
+    expect(line).to_contain_text("backlog unknown")
+    assert not re.search("[≤≥–]|leads ", page.tab.inner_text("main"))
+    tip = page.tab.get_by_role("tooltip")
+    line.hover()
+    expect(tip).to_contain_text(f"At most 3 writes from {EU}")
+    page.tab.keyboard.press("Escape")
+    expect(tip).to_be_hidden()
+    page.tab.locator("h1").focus()
+    expect(tip).to_contain_text(f"{US} has not reported its backlog")
+
+
+def test_request_disk_and_repeating_faults_are_shown(cluster, shop, page):
+    overview(page)
+    cluster.fault("request", "--effect", "throttle", "--table", TABLE, "--nth", "1")
+    cluster.fault("disk", f"{EU}-a", "--latency", "5ms")
+    cluster.fault("pause-replication", US, "--for", "100ms", "--every", "1h")
+    cluster.put(TABLE, US, "throttled")
+    active = page.tab.get_by_role("region", name="Active faults")
+    expect(active).to_contain_text("hit 1 request")
+    expect(page.button(f"{EU}-a", page.tab.locator("#map"))).to_contain_text("slow disk")
+    expect(page.tab.locator("h1")).to_contain_text("waiting to repeat")
+    page.button("Heal", active.locator("li", has_text="waiting to repeat")).click()
+    expect(active.locator("li")).to_have_count(2)
+    assert [fault["kind"] for fault in cluster.json("faults")["faults"]] == ["request", "disk"]
+    page.tab.get_by_role("link", name="Demos").click()
+    expect(page.tab.locator("#demos")).to_contain_text("Heal the active faults first.")
+    expect(page.button("Start: A lost update")).to_be_disabled()
+
+
+def appears(page, selector):
+    """Returns the text of an element as soon as it exists; Playwright polls up to 1 s apart."""
+    script = """([selector, timeoutMs]) => new Promise((resolve, reject) => {
+        const observer = new MutationObserver(look);
+        function look() {
+            const element = document.querySelector(selector);
+            if (element) { observer.disconnect(); resolve(element.textContent); }
+        }
+        observer.observe(document, {subtree: true, childList: true, attributes: true});
+        setTimeout(() => reject(new Error(`${selector}: ${document.body.innerText}`)), timeoutMs);
+        look();
+    })"""
+    return page.tab.evaluate(script, [selector, TIMEOUT_MS])
+
+
+def play(page, title, by_hand=False):
+    """Runs a demo by keyboard, and returns its results; `by_hand` clicks the pending changes."""
+    start = f"[aria-label='Start: {title}']:enabled"
+    appears(page, start)
+    page.tab.press(start, "Enter")
+    for step in itertools.count(1):
+        label = appears(page, "#demos .primary:not([aria-busy])")
+        if label == "Clean up and finish":
+            assert "cannot continue" not in page.text, page.text
+            return " ".join(page.tab.locator(".demo-result").all_inner_texts())
+        if by_hand and label.startswith("Deliver"):
+            appears(page, "body:not(:has(.pending-tray[aria-busy]))")
+            page.tab.locator("#map .pending:visible").first.click()
+            appears(page, f".demo-steps > :nth-child({step}) .demo-result:not(:empty)")
+        else:
+            page.tab.press("#demos .primary", "Enter")
+
+
+def finish(page):
+    page.tab.press("#demos .primary", "Enter")
+    appears(page, "#demos:not(:has(.demo-steps))")
+
+
+DEMOS = {
+    "A lost update": (False, "(10|7), not 17"),
+    "Half a transaction": (True, f"The sum in {EU} is (60|140), not 100.* is 100 again"),
+    "A stale index": (True, "the query finds 0.* The query finds 1 order"),
+    "A lost response": (False, "already 5.* The stock is 10, not 5.* The stock is 5"),
+    "A stale read": (False, f"{US} returns 12, and {EU} returns 10"),
+    "Cut and heal": (False, f"{EU} knows 2.* all 5 orders"),
+    "Lose a region": (False, "had 1 of 3.* all 4 orders"),
+    "Two e-mails for one order": (False, "made 2 stream records.* 1 of 2 records"),
+    "Clock skew": (False, "Both regions have 10.* 22 wins"),
+}
+
+
+def test_the_terminal_and_the_dashboard_list_the_same_demos(cluster, page):
+    demos = re.findall(r"^  ([a-z-]+)  ", cluster.atoll("demo").stdout, re.M)
+    rows = page.tab.locator(".demo-list li")
+    assert sorted(rows.evaluate_all("rows => rows.map(row => row.dataset.demo)")) == sorted(demos)
+
+
+def test_a_demo_names_what_the_cluster_lacks(page):
+    for demo, text, topology in (
+        ("hot-partition", "Needs capacity ×0.01; this cluster's is off.", "throttled"),
+        ("stale-cache", f"Needs a DAX cache in {US}.", "cached"),
+        ("strong-or-fast", "Needs 3 regions; this cluster has 2.", "three-regions"),
+        ("leader-dies", f"Needs 3 nodes in {US}.", "three-regions"),
+    ):
+        row = page.tab.locator(f"[data-demo={demo}]")
+        expect(row).to_contain_text(f"{text} Stop this cluster and run atoll up {topology}")
+        expect(row.locator("button")).to_be_disabled()
+
+
+def test_each_demo_runs_and_cleans_up(cluster, page):
+    """test_page_demos.py runs the other demos."""
+    for title, (by_hand, results) in DEMOS.items():
+        assert re.search(results, play(page, title, by_hand)), page.text
+        finish(page)
+        assert leftovers(cluster) == []
+    assert not page.complaints
+
+
+def test_a_demo_reports_what_really_happened(cluster, page):
+    """Without the demo's pause the read is not stale, and the page must not claim that it is."""
+    page.button("Start: A stale read").click()
+    page.button("Set the price to 12").click()
+    expect(page.button("Read both")).to_be_visible()
+    cluster.heal()
+    expect(
+        page.tab.get_by_role("region", name=EU, exact=True).locator(".readings dd")
+    ).to_have_text("12")
+    page.button("Read both").click()
+    page.shows(f"{EU} GetItem ring → 12, but the demo expects 10.", seconds=90)
+    page.check()
+    finish(page)
+    # The cleanup got a 404 for the fault that this test has healed.
+    page.complaints.clear()
+
+
+def test_a_reload_cleans_up_a_running_demo(cluster, page):
+    page.button("Start: A stale index").click()
+    page.button("Store the order").click()
+    expect(page.button("Query the index")).to_be_visible()
+    assert leftovers(cluster)
+    page.tab.reload()
+    wait_until(lambda: not leftovers(cluster), 90, "the cleanup")

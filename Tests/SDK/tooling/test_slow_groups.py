@@ -1,0 +1,72 @@
+"""scripts/test selects the right slow groups."""
+
+import fnmatch
+import importlib
+import subprocess
+
+import pytest
+from conftest import ROOT
+
+
+@pytest.fixture
+def groups(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "scripts" / "test.d")
+    return importlib.import_module("groups")
+
+
+@pytest.fixture
+def git(groups, tmp_path, monkeypatch):
+    """Runs git in a new repository, which the selection then reads."""
+
+    def git(*words):
+        identity = ["-c", "user.name=test", "-c", "user.email=test@localhost"]
+        subprocess.run(["git", *identity, *words], cwd=tmp_path, check=True, capture_output=True)
+
+    monkeypatch.setattr(groups, "ROOT", tmp_path)
+    git("init")
+    git("commit", "--allow-empty", "-m", "base")
+    return git
+
+
+def test_every_path_of_a_group_matches_a_file(groups):
+    files = groups.git("ls-files").splitlines()
+    for group in groups.read():
+        assert group.sdk or group.swift or group.run, group.name
+        for pattern in group.paths:
+            assert fnmatch.filter(files, pattern + "*"), f"{group.name}: {pattern}"
+
+
+def test_each_test_file_has_a_feature_folder_and_a_unique_name():
+    folder = ROOT / "Tests" / "SDK"
+    assert not list(folder.glob("test_*.py")), "move these to a folder; see Tests/SDK/README.md"
+    names = [path.name for path in folder.glob("*/test_*.py")]
+    repeated = {name for name in names if names.count(name) > 1}
+    assert not repeated, "rename these, because Tests/Tiers selects files by base name"
+
+
+def test_changes_select_their_groups(groups, git, tmp_path):
+    def write(name):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(name)
+
+    def selected(base):
+        return {group.name for group in groups.changed_since(base)}
+
+    write("scripts/soak.d/README.md")
+    assert selected("HEAD") == set()
+    write("scripts/soak")
+    assert selected("HEAD") == {"soak"}
+    git("add", ".")
+    git("commit", "-m", "soak")
+    assert (selected("HEAD"), selected("HEAD~1")) == (set(), {"soak"})
+    git("mv", "scripts/soak", "scripts/campaign")
+    write("Tests/SDK/client_libraries/test_terraform.py")
+    assert selected("HEAD") == {"soak", "campaigns", "terraform"}
+    with pytest.raises(groups.UsageError, match="nowhere is not a commit"):
+        selected("nowhere")
+
+
+def test_commits_select_every_group(groups, monkeypatch):
+    monkeypatch.setattr(groups, "commit", lambda revision: revision)
+    every = groups.read()
+    assert [groups.of_commit(f"{number:040x}") for number in range(len(every))] == every
