@@ -50,9 +50,9 @@ extension AutoScaling {
 
     /// Gives the writes of a provisioned global table, and of each new index, a target and policy.
     ///
-    /// Call this after each ``observeTable(_:as:_:at:)``. An existing policy stays. A missing one
-    /// is copied from another replica, or for a new index from its table. After a switch from
-    /// on-demand mode, defaults apply.
+    /// Call this after each ``recordTableCapacity(_:as:_:at:)``. An existing policy stays. A
+    /// missing one is copied from another replica, or for a new index from its table. After a
+    /// switch from on-demand mode, defaults apply.
     ///
     /// - Returns: the errors of the targets that could not be created.
     public mutating func setUpWriteScaling(

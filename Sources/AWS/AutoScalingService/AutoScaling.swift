@@ -5,7 +5,7 @@ public import Primitives
 
 /// Application Auto Scaling for the DynamoDB tables and global indexes of one region.
 ///
-/// It performs no I/O. The host reports tables (``observeTable(_:as:_:at:)``), sends updates
+/// It performs no I/O. The host reports tables (``recordTableCapacity(_:as:_:at:)``), sends updates
 /// (``nextCapacityUpdate(of:)``) and passes in the region's CloudWatch, which holds the alarms.
 public struct AutoScaling: Sendable {
     public let region: String

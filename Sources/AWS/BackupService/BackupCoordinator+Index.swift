@@ -11,7 +11,8 @@ public struct BackupStoreEntry: Sendable {
     let kind: Kind
     let id: UInt64
     let region: String
-    /// The folder's last ``BackupEffect/writeRecord(_:folder:)``, or nil if missing or unreadable.
+    /// The folder's last ``BackupCoordinatorAction/writeRecord(_:folder:)``, or nil if missing or
+    /// unreadable.
     let record: JSONValue?
 
     /// Describes a folder and the record that it holds.

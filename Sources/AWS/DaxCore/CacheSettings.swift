@@ -17,7 +17,7 @@ public struct CacheSettings: Equatable, Sendable {
 public enum CacheLimits {
     /// The maximum cluster size, as in DAX, which also bounds node positions.
     public static let nodesMax = 11
-    /// The interval between ``CacheEvent/tick`` events, each of which sends a heartbeat.
+    /// The interval between ``CacheNodeInput/tick`` events, each of which sends a heartbeat.
     public static let tick: Nanoseconds = .milliseconds(100)
     /// The time without a message after which a peer is considered dead.
     public static let peerTimeout: Nanoseconds = .seconds(2)

@@ -12,7 +12,7 @@ public enum BillingDimension: String, CaseIterable, Sendable {
     case replicatedWriteCapacity = "replicatedWriteUnitHour"
     case storage = "gigabyteMonth"
     case streamReads = "millionGetRecords"
-    /// One hour of a node of type ``CacheBill/nodeType``.
+    /// One hour of a node of type ``DaxCostComparison/nodeType``.
     case cacheNode = "daxNodeHour"
 
     /// Whether the price differs between table classes.

@@ -11,7 +11,7 @@ import Throttling
 ///
 /// The same inputs produce the same effects on any host. The node routes operations to partitions,
 /// hosts Raft replicas of the region's catalog and of its assigned partitions, sends committed
-/// changes to other regions, and applies theirs. See ``Effect`` for the contract of a turn.
+/// changes to other regions, and applies theirs. See ``NodeSideEffect`` for the contract of a turn.
 ///
 /// The node is a dispatcher. Each stored property below is a component that owns its state and
 /// gets the ``NodeContext`` as a parameter. Components return what must happen next, such as a
@@ -106,7 +106,7 @@ public struct Node {
     /// The time of the latest event without injected clock skew.
     public var unskewedTime: WallTime { self.context.turn.clocks.unskewed }
 
-    /// Processes one event; see ``Effect`` for what the host does with the effects.
+    /// Processes one event; see ``NodeSideEffect`` for what the host does with the effects.
     public mutating func step(
         _ event: NodeEvent,
         now: Instant,

@@ -34,7 +34,8 @@ public enum NodeEvent: Sendable {
     case pauseTables([TableReplicationPause])
     /// Replaces the pauses of keys, indexes and streams.
     indirect case pauseFeeds(ChangeFeedPauses)
-    /// Lets pending changes through; one ``Effect/delivered(_:_:)`` with this number follows.
+    /// Lets pending changes through; one ``NodeSideEffect/delivered(_:_:)`` with this number
+    /// follows.
     indirect case deliver(UInt64, PausedChangeSelection)
     /// Replaces the rules for duplicate deliveries; a rule that stays keeps its counters.
     case duplicateDeliveries([DuplicateDeliveryRule])
@@ -91,13 +92,13 @@ public enum OperationOutcome: Sendable {
 /// An action that the host performs for its node once the turn's writes are durable.
 ///
 /// In each turn, the host passes all ready events to ``Node/step(_:now:wall:into:)``, calls
-/// ``Node/endTurn(now:wall:into:)``, and commits the store's pending batch. Only then does it
-/// perform the effects in order and call ``Node/turnCommitted()``. If the commit fails, nothing is
-/// sent: the batch is retried later and the effects stay queued.
+/// ``Node/endEventLoopTurn(now:wall:into:)``, and commits the store's pending batch. Only then does
+/// it perform the effects in order and call ``Node/storeDidCommit()``. If the commit fails, nothing
+/// is sent: the batch is retried later and the effects stay queued.
 public enum NodeSideEffect: Sendable {
     case send(Message, to: NodeID)
     case respond(OperationOrigin, OperationOutcome)
-    /// The next response to this ``Event/staleRead(_:_:_:_:)`` shows an earlier state.
+    /// The next response to this ``NodeEvent/staleRead(_:_:_:_:)`` shows an earlier state.
     case servedStale(RequestID)
     /// The destinations have applied these changes.
     indirect case delivered(UInt64, Result<[UndeliveredChange], ChangeDeliveryError>)
@@ -105,7 +106,7 @@ public enum NodeSideEffect: Sendable {
     indirect case forward(RequestID, Operation, to: NodeID, call: UInt64)
     /// Write the incarnation to the data directory's identity before anything else uses it.
     case adoptIncarnation(UInt32)
-    /// Invoke a function and report the result with ``Event/functionReturned(_:_:)``.
+    /// Invoke a function and report the result with ``NodeEvent/functionReturned(_:_:)``.
     indirect case invokeFunction(LambdaInvocation)
     /// The invocation's result is no longer needed.
     case cancelInvocation(UInt64)

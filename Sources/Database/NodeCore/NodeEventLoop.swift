@@ -6,7 +6,7 @@ import RaftGroups
 /// In each turn, the host calls ``submitEvent(_:now:wall:)`` for every ready event, calls
 /// ``endTurn(now:wall:)``, commits the store, calls ``commitSucceeded(now:into:)``, and performs
 /// the effects in order. If the commit fails, it calls ``commitFailed()``. The turn then stalls: no
-/// request enters and no effect leaves until a later commit succeeds. See ``Effect``.
+/// request enters and no effect leaves until a later commit succeeds. See ``NodeSideEffect``.
 public struct NodeEventLoop: ~Copyable {
     public var node: Node
     /// The turn's effects, in order.
@@ -91,10 +91,10 @@ public struct NodeEventLoop: ~Copyable {
         self.effects.clearKeepingCapacity()
     }
 
-    /// Returns when the host must offer the next ``Event/tick``, which may be in the past.
+    /// Returns when the host must offer the next ``NodeEvent/tick``, which may be in the past.
     ///
     /// Hosts call this after they have performed a turn's effects. Between two ticks the deadline
-    /// only moves earlier. A host may instead offer a tick every ``NodeTiming/tick``.
+    /// only moves earlier. A host may instead offer a tick every ``FailoverTiming/tick``.
     public mutating func nextTickDeadline(now: Instant) -> Instant {
         self.node.scheduleNextTick(now: now, hasEffects: !self.effects.isEmpty)
     }

@@ -3,8 +3,8 @@ import RaftGroups
 
 /// Decides which periodic work a tick does, and when the node needs its next tick.
 ///
-/// The monotonic clock is divided into slots of ``NodeTiming/tick``. Work with a period of n slots
-/// is due in the first tick at or after each multiple of n, so skipped ticks do not delay it.
+/// The monotonic clock is divided into slots of ``FailoverTiming/tick``. Work with a period of n
+/// slots is due in the first tick at or after each multiple of n, so skipped ticks do not delay it.
 ///
 /// An active node's slots begin early by a random `lead`: followers that tick at the same instant
 /// would split their votes. Idle nodes tick without it, so the heartbeats of a region coincide.
@@ -39,7 +39,7 @@ struct NodeTimers {
 
     func isReconcilingEagerly(now: Instant) -> Bool { now < self.eagerUntil }
 
-    /// Keeps heartbeats and reconcile rounds at their full rate for ``NodeTiming/idleDelay``.
+    /// Keeps heartbeats and reconcile rounds at their full rate for ``FailoverTiming/idleDelay``.
     mutating func recordActivity(now: Instant) { self.activeUntil = now + FailoverTiming.idleDelay }
 
     // MARK: During a tick

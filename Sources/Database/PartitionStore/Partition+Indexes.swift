@@ -309,8 +309,8 @@ public struct IndexBackfillChunk: Equatable, Sendable {
 extension Partition {
     /// Reads the next bounded chunk of stored items as index entries.
     ///
-    /// The store must have committed ``MaintainedIndex/start``, so that any change the scan misses
-    /// is in the log after it.
+    /// The store must have committed ``GlobalIndexFeedState/start``, so that any change the scan
+    /// misses is in the log after it.
     public func readIndexBackfillChunk(
         _ definition: IndexDefinition,
         after: ItemKey?,

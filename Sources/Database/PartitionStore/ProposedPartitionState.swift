@@ -5,7 +5,7 @@ import Primitives
 /// A partition's state as it will be once all of its leader's proposals are applied.
 ///
 /// The leader evaluates requests against this state, so it need not wait for earlier writes to
-/// commit. It is never stored. A new leader calls ``discard()`` and ``resetToAppliedState(on:)``; a
+/// commit. It is never stored. A new leader calls ``discard()`` and ``resetToAppliedState(of:)``; a
 /// leader that steps down calls ``discard()``. On a follower the overlays are empty and the rest
 /// may be stale.
 public struct ProposedPartitionState: Sendable {

@@ -7,7 +7,7 @@ public final class BlockingSocket {
 
     /// Connects to 127.0.0.1.
     ///
-    /// `ofAnyUser` overrides ``DialPolicy/restrictToOwnUser()``.
+    /// `ofAnyUser` overrides ``OutboundConnectionPolicy/restrictToOwnUser()``.
     public init(port: UInt16, timeoutMilliseconds: Int, ofAnyUser: Bool = false) throws(LoopError) {
         self.port = port
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)

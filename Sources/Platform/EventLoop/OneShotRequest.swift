@@ -12,8 +12,8 @@ extension EventLoop {
     /// Sends one request on a new connection, and returns a handle that can cancel it.
     ///
     /// `timeout` is in nanoseconds and covers both connecting and the response. `ofAnyUser`
-    /// overrides ``DialPolicy/restrictToOwnUser()``. `read` receives bytes until it returns true
-    /// for a complete response. `done` is called exactly once, with nil on success.
+    /// overrides ``OutboundConnectionPolicy/restrictToOwnUser()``. `read` receives bytes until it
+    /// returns true for a complete response. `done` is called exactly once, with nil on success.
     @discardableResult
     public func sendRequest(
         port: UInt16,

@@ -222,7 +222,7 @@ extension EventLoop {
     /// Connects to a local port, or to one in the ``HostPortMap``.
     ///
     /// `done` is called from the loop and sets the callbacks. `ofAnyUser` overrides
-    /// ``DialPolicy/restrictToOwnUser()``.
+    /// ``OutboundConnectionPolicy/restrictToOwnUser()``.
     public func connect(
         port: UInt16,
         at address: ListenAddress = .loopback,

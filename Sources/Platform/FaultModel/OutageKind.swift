@@ -37,11 +37,11 @@ public enum InFlightWritePolicy: String, CaseIterable, Sendable {
 /// An outage shape with its parameters.
 public struct Outage: Equatable, Sendable {
     public var shape: OutageKind
-    /// The HTTP status or error name for ``OutageShape/errors``.
+    /// The HTTP status or error name for ``OutageKind/errors``.
     public var error: String?
-    /// The delay for ``OutageShape/slow``.
+    /// The delay for ``OutageKind/slow``.
     public var latency: Nanoseconds = 0
-    /// Applies only to ``OutageShape/silent`` and ``OutageShape/cut``.
+    /// Applies only to ``OutageKind/silent`` and ``OutageKind/cut``.
     public var inFlight = InFlightWritePolicy.drop
 
     private static let errorDefault = "ServiceUnavailableException"

@@ -43,8 +43,8 @@ public struct ClockSettings: Hashable, Sendable {
 
 /// A validated cluster description: regions, nodes, network, clocks and ports.
 ///
-/// Region ranks and node ids are positions in the file, until ``applying(_:)`` replaces them with
-/// those of the cluster's membership.
+/// Region ranks and node ids are positions in the file, until ``withMembership(_:)`` replaces them
+/// with those of the cluster's membership.
 public struct Topology: Equatable, Sendable {
     /// One region: nodes that replicate among themselves, reached at one endpoint.
     public struct Region: Equatable, Sendable {

@@ -14,7 +14,7 @@ struct ZipArchiveEntry {
     /// The member's bytes in the archive.
     let range: Range<Int>
     /// Whether the member is not compressed, so that its pieces need
-    /// ``makeStoredDeflateBlock(_:)``.
+    /// ``makeStoredDeflateBlock(_:isLast:)``.
     let isStored: Bool
     let gzipTrailer: [UInt8]
 

@@ -218,7 +218,7 @@ final class AppliedWriteLog {
         if self.writer.pendingBytes > AppendOnlyFile.bytesMax { self.flush() }
     }
 
-    /// Formats a key as ``ItemKey/text(_:)`` does, or as hex bytes if its table is gone.
+    /// Formats a key as ``ItemKey/formatted(schema:)`` does, or as hex bytes if its table is gone.
     private static func formatKey(_ key: [UInt8], schema: KeySchema?) -> String {
         let key = ItemKey(trusted: key)
         guard let schema else {

@@ -22,7 +22,7 @@ struct CallSite: Codable, Hashable, Sendable {
     var callers: [SourceStackFrame]?
     /// The number of innermost frames that only pass on a request which their caller has built.
     var helperCount: Int?
-    /// The position in ``Run/calls`` of the call from the test into the program.
+    /// The position in ``RecordedTestRun/calls`` of the call from the test into the program.
     var call: Int?
     /// What the test has passed in for the request: `update`, `condition` or `return-values`.
     var testExpressions: [String]?

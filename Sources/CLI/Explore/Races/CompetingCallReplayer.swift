@@ -216,7 +216,8 @@ extension JSONValue {
 }
 
 extension InterceptedRequest {
-    /// The operation and the code that sends it; unlike ``role``, it ignores the expressions.
+    /// The operation and the code that sends it; unlike ``kindAndSite``, it ignores the
+    /// expressions.
     var stackSignature: String {
         self.site.map { self.id.operation + $0.frames.map(\.text).joined(separator: " ") }
             ?? self.kind

@@ -5,7 +5,7 @@ import UserText
 /// The requests of several callers in the order of their execution, to be shown side by side.
 struct RequestInterleaving: Codable, Sendable {
     struct Step: Codable, Sendable {
-        /// The position in ``Interleaving/callers``.
+        /// The position in ``RequestInterleaving/callers``.
         var caller: Int
         var text: String
         var isWrite = false

@@ -6,7 +6,7 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// A function invocation that the host makes and reports with ``Event/functionReturned(_:_:)``.
+/// A function invocation that the host makes and reports with ``NodeEvent/functionReturned(_:_:)``.
 public struct LambdaInvocation: Sendable {
     public var id: UInt64
     /// Its address or name.

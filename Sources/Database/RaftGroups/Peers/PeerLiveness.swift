@@ -4,9 +4,9 @@ public import Primitives
 ///
 /// One heartbeat exchange per pair of nodes serves all Raft groups that they share, so idle groups
 /// cost nothing. By acknowledging a heartbeat, a node promises not to elect another leader for
-/// ``NodeTiming/lease`` in any group in which it follows the sender. A leader with such promises
-/// from a majority may serve consistent reads locally (Ongaro's thesis §6.4.1, with one lease per
-/// pair of nodes as in CockroachDB's node liveness).
+/// ``FailoverTiming/lease`` in any group in which it follows the sender. A leader with such
+/// promises from a majority may serve consistent reads locally (Ongaro's thesis §6.4.1, with one
+/// lease per pair of nodes as in CockroachDB's node liveness).
 ///
 /// Three rules make a node-level lease valid for each group. First, a follower that moves to a
 /// higher term notifies its former leader on the same ordered stream before its next

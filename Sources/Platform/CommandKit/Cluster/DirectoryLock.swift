@@ -4,7 +4,7 @@ import Glibc
 ///
 /// The directory itself is locked, so a crash leaves no stale lock file.
 public struct DirectoryLock: Sendable {
-    /// The locked descriptor, for a child's ``ChildProcess/Command/inheritedDescriptor``.
+    /// The locked descriptor, for a child's ``ChildProcess/Command/shared``.
     public let file: Int32
     /// The directories that were created only for the lock, innermost first.
     private let createdDirectories: [String]

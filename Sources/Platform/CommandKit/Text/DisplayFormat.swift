@@ -22,7 +22,7 @@ public enum DisplayFormat {
         }
     }
 
-    /// `19h 58m`, `7d 2h`; shorter ones as ``awsAndRealDuration(_:)`` has them.
+    /// `19h 58m`, `7d 2h`; shorter ones as ``duration(_:)`` has them.
     public static func longDuration(_ value: Nanoseconds) -> String {
         let minutes = value / .seconds(60)
         switch minutes / 60 {

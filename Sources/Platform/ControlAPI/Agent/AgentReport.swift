@@ -20,7 +20,7 @@ public struct AgentReport: ControlAPIMessage, Equatable {
     public var shape = ""
     /// The digest of the agent's topology file.
     public var file = ""
-    /// The ``SavedKeys/savedAt`` of the agent's KMS keys.
+    /// The ``KMSKeyState/savedAt`` of the agent's KMS keys.
     public var keysAtNs: UInt64 = 0
     /// The ID of the node's disk; a replaced disk gets a new ID.
     public var disk = ""

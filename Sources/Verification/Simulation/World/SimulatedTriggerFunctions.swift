@@ -37,7 +37,7 @@ struct SimulatedTriggerFunctions {
     /// The name of the function that reports batch item failures.
     static let reportsItemFailures = "careful"
 
-    /// As ``TablePlan/Stream/poisonsOneOf``.
+    /// As ``SimulatedTableConfig/Stream/poisonsOneOf``.
     var poisonsOneOf: UInt64?
     /// Whether the mappings are ``TriggerEventFilterFixture``s.
     var isFiltered = false
