@@ -209,6 +209,6 @@ struct PartitionMapTests {
             #expect(decoded.checkInvariants().isEmpty)
             accepted += 1
         }
-        #expect(accepted < 500)
+        #expect((1..<500).contains(accepted), "both outcomes must occur")
     }
 }
