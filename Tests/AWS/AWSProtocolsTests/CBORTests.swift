@@ -25,7 +25,7 @@ func bytes(hex: String) -> [UInt8] {
         ("a1616182 02 03", .map([CBOR.MapEntry(.text("a"), .array([.integer(2), .integer(3)]))])),
     ]
 
-    @Test(arguments: shortest) func isReadAndWritten(hex: String, item: CBOR) throws {
+    @Test(arguments: shortest) func canonicalEncodingsRoundTrip(hex: String, item: CBOR) throws {
         #expect(try self.read(hex) == item)
         #expect(item.encoded == bytes(hex: hex))
     }
@@ -39,7 +39,7 @@ func bytes(hex: String) -> [UInt8] {
         ("bf616101ff", .map([CBOR.MapEntry(.text("a"), .integer(1))])),
     ]
 
-    @Test(arguments: others) func isRead(hex: String, item: CBOR) throws {
+    @Test(arguments: others) func alternativeEncodingsAreDecoded(hex: String, item: CBOR) throws {
         #expect(try self.read(hex) == item)
     }
 
@@ -51,7 +51,10 @@ func bytes(hex: String) -> [UInt8] {
         (String(repeating: "c1", count: 10_000), .tooDeep),
     ]
 
-    @Test(arguments: broken) func isRefused(hex: String, error: CBORError) {
+    @Test(arguments: broken) func invalidEncodingsThrowTheExpectedError(
+        hex: String,
+        error: CBORError
+    ) {
         #expect(throws: error) { try self.read(hex) }
     }
 }

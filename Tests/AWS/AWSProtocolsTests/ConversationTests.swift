@@ -24,7 +24,7 @@ import Testing
         return MultiProtocolRequest(call, Self.model)
     }
 
-    @Test func aFormIsATreeWithListsInTheOrderOfTheirNumbers() {
+    @Test func aQueryFormDecodesToATreeWithListsInIndexOrder() {
         let talk = self.query("Action=Get&L.member.10.N=c&L.member.9.N=a+b%26&Empty=")
         #expect(talk.operation == "Get")
         #expect(talk.input == ["Action": "Get", "Empty": "", "L": [["N": "a b&"], ["N": "c"]]])
@@ -66,7 +66,7 @@ import Testing
         #expect(self.cbor("80").input == nil)
     }
 
-    @Test func anErrorHasItsShapeAndItsOldCode() {
+    @Test func anErrorReplyHasItsTypeAndLegacyQueryCode() {
         let talk = MultiProtocolRequest(AWSServiceRequest(region: "r", target: "S.Get"), Self.model)
         let reply = talk.makeErrorReply(ServiceFailure("Old", "no"), requestID: "1")
         #expect(reply.json == ["__type": "com.example#NewException", "message": "no"])
@@ -81,7 +81,10 @@ import Testing
         ("2024-02-29T24:00:00Z", nil), ("2024-02-29T12:00:00Zx", nil), ("", nil),
     ]
 
-    @Test(arguments: times) func timesAreRead(text: String, seconds: Double?) {
+    @Test(arguments: times) func timestampsParseAndRoundTripAsISO8601(
+        text: String,
+        seconds: Double?
+    ) {
         #expect(CivilTime.parseISO8601(text) == seconds)
         if let seconds {
             #expect(CivilTime.parseISO8601(CivilTime.formatISO8601(seconds)) == seconds)

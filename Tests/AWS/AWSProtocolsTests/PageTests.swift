@@ -2,7 +2,7 @@ import AWSProtocols
 import Testing
 
 @Suite("Pages of lists") struct PageTests {
-    @Test func whatComesAndGoesMovesNoOtherEntry() {
+    @Test func changesBetweenPagesNeitherSkipNorRepeatEntries() {
         let first = PaginatedList(of: [-9, -7, 1, 5], after: nil, size: 2) { $0 }
         let second = PaginatedList(of: [-20, -9, 1, 5], after: first?.token, size: 2) { $0 }
         #expect(first?.entries == [-9, -7])

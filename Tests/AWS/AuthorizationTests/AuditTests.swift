@@ -37,7 +37,10 @@ import Testing
         """#
     )
 
-    @Test("of items only keys and names are kept", arguments: Self.parameters)
+    @Test(
+        "audit events keep keys and attribute names, and redact other values",
+        arguments: Self.parameters
+    )
     func values(_ row: Row) throws {
         let kept = AuditRedactor.redactDataEvent(try Scene.json(row.testDescription)) {
             $0 == "Things" ? ["pk", "sk"] : []

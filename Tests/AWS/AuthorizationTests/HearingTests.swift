@@ -22,7 +22,7 @@ import Testing
         """
     )
 
-    @Test("no spelling of a table leads past a Deny", arguments: Self.forged)
+    @Test("a Deny applies however the request names the table", arguments: Self.forged)
     func forgery(_ row: Row) throws {
         let deny = #"{"Effect":"Deny","Action":"*","Resource":["$ARN","$ARN/*"]}"#
         let user = try Scene.user(Scene.allowAll + "," + deny)
@@ -36,7 +36,7 @@ import Testing
         #expect(hearing.denialError(for: user)?.message.hasSuffix("identity-based policy") == true)
     }
 
-    @Test("one key of somebody else's refuses a whole transaction") func leadingKeys() throws {
+    @Test("one unauthorized key denies the whole transaction") func leadingKeys() throws {
         let user = try Scene.user(
             """
             {"Effect":"Allow","Action":"dynamodb:PutItem","Resource":"$ARN","Condition":
@@ -67,7 +67,8 @@ import Testing
         #expect(delete.denialError(for: try Scene.user(Scene.allowAll)) != nil)
     }
 
-    @Test("nobody locks themselves out without saying so") func lockingOut() throws {
+    @Test("a policy that locks out its author requires ConfirmRemoveSelfResourceAccess")
+    func lockingOut() throws {
         let user = try Scene.user(Scene.allowAll)
         let start = #"PutResourcePolicy {"ResourceArn":"$ARN","Policy":"# + NeedTests.policy
         let rejection = try Scene.hearing(start + "}").denialError(for: user)

@@ -32,7 +32,9 @@ import Testing
         """
     )
 
-    @Test("a fault says whose it is", arguments: Self.faults) func fault(_ row: Row) throws {
+    @Test("a keyring error names the invalid entry", arguments: Self.faults) func fault(_ row: Row)
+        throws
+    {
         let json = try Scene.json(row.testDescription)
         let fault = #expect(throws: KeyringError.self) { try Keyring(json) }
         #expect(fault?.message.hasPrefix(row.expected) == true)

@@ -103,7 +103,7 @@ import Testing
             statement("Deny", "IpAddress", #""aws:SourceIp":"10.0.0.0/8""#),
         ].map { Scene.allowAll + "," + $0 }
 
-    @Test("it allows nothing that a hearing refuses", arguments: policies)
+    @Test("the fast path allows nothing that full authorization denies", arguments: policies)
     func agrees(statements: String) throws {
         let user = try Scene.user(statements)
         for request in Self.requests {
@@ -114,7 +114,8 @@ import Testing
         }
     }
 
-    @Test("it allows what is plain, once a hearing has been") func allows() throws {
+    @Test("the fast path allows a simple request after one full authorization") func allows() throws
+    {
         let user = try Scene.user(Self.ownKeys)
         var door = try Door()
         for request in [
@@ -127,7 +128,7 @@ import Testing
         }
     }
 
-    @Test("other policies or other facts begin anew") func isNeverStale() throws {
+    @Test("new policies or context invalidate the fast path") func isNeverStale() throws {
         let user = try Scene.user(Self.ownKeys)
         var (door, renewed) = (try Door(), try Door())
         #expect(try door.hears(Self.get, of: user))
@@ -137,7 +138,7 @@ import Testing
     }
 
     @Test(
-        "what it could take for something else, no node carries out",
+        "requests that the fast path could misread are rejected as invalid",
         arguments: [
             #"GetItem {$TABLE,"Key":{"pk":{"S":"ann"},"pk":{"S":"bob"}}}"#,
             #"PutItem {$TABLE,"Item":{"pk":{"S":"ann"},"p\u006b":{"S":"bob"}}}"#,

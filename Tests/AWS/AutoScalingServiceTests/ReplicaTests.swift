@@ -48,7 +48,7 @@ import Testing
         #expect(plan.map(\.region) == ["eu-west-1", "us-east-1", "eu-west-1"])
     }
 
-    @Test("a policy of another name takes the place of the last; disabled, nothing is left")
+    @Test("a new policy replaces the previous one, and disabling scaling removes it")
     func life() throws {
         var rig = Self.rig()
         func names(_ rig: inout Rig, after settings: JSONValue) throws -> [String] {
@@ -93,7 +93,10 @@ import Testing
         ),
     ]
 
-    @Test("is refused", arguments: Self.rejections) func refused(input: JSONValue, part: String) {
+    @Test(
+        "invalid replica scaling settings are rejected with the cause",
+        arguments: Self.rejections
+    ) func refused(input: JSONValue, part: String) {
         let failure = #expect(throws: ServiceFailure.self) {
             try Self.rig().scaling.planReplicaScaling(input, of: "orders")
         }
@@ -119,7 +122,7 @@ import Testing
         #expect(try rig.scaling.planReplicaScaling(input, of: "orders").count == 2)
     }
 
-    @Test("on demand it can only be disabled") func onDemand() throws {
+    @Test("an on-demand table accepts only settings that disable scaling") func onDemand() throws {
         let scaling = Self.rig(isOnDemand: true).scaling
         let failure = #expect(throws: ServiceFailure.self) {
             try scaling.planReplicaScaling(Self.writes(Self.settings()), of: "orders")

@@ -52,7 +52,7 @@ import Testing
         ("cron(0 9 * * ? *)", "Australia/Sydney", "2027-07-04", "23:00"),
     ]
 
-    @Test("are due", arguments: Self.cases)
+    @Test("scheduled actions run at the right times in their time zone", arguments: Self.cases)
     func due(schedule: String, zone: String, day: String, times: String) throws {
         var rig = Rig(units: 20)
         rig.second = Int(try #require(CivilTime.parseISO8601(day))) - Rig.start
@@ -69,7 +69,8 @@ import Testing
         #expect(found.joined(separator: " ") == times)
     }
 
-    @Test("keep their order where clocks leap over them") func leap() throws {
+    @Test("scheduled actions keep their order when daylight saving time starts") func leap() throws
+    {
         var rig = Rig(units: 20)
         rig.second = Int(try #require(CivilTime.parseISO8601("2027-03-28"))) - Rig.start
         try rig.register(1, 100)
@@ -87,7 +88,7 @@ import Testing
         )
     }
 
-    @Test("between their start and their end, and not while they are suspended") func window()
+    @Test("scheduled actions run only between their start and end, unless suspended") func window()
         throws
     {
         var rig = Rig()
@@ -112,7 +113,9 @@ import Testing
         #expect(rig.changes == ["3: 10 → 20"])
     }
 
-    @Test("one whose minimum is above the target's maximum fails") func inverted() throws {
+    @Test("a scheduled action fails if its minimum exceeds the target's maximum") func inverted()
+        throws
+    {
         var rig = Rig()
         try rig.register(1, 15)
         try rig.ask("PutScheduledAction", Self.action("rate(1 day)"))
@@ -146,7 +149,8 @@ import Testing
         (["ScheduledActionName": "action"], "Schedule must be set"),
     ]
 
-    @Test("are refused", arguments: Self.rejections) func refused(input: JSONValue, part: String)
+    @Test("invalid scheduled actions are rejected with the cause", arguments: Self.rejections)
+    func refused(input: JSONValue, part: String)
         throws
     {
         var rig = Rig()

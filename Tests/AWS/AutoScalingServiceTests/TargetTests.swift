@@ -36,7 +36,9 @@ import Testing
         )
     }
 
-    @Test("it is overridden by newer bounds, and by another writer") func overridden() throws {
+    @Test("an activity is overridden by newer bounds or by a manual change") func overridden()
+        throws
+    {
         var rig = Rig()
         try rig.register(20, 30)
         try rig.register(25, 30)
@@ -49,7 +51,10 @@ import Testing
         )
     }
 
-    @Test("one that waits does not undo what is set meanwhile", arguments: [(25, 25), (40, 30)])
+    @Test(
+        "a pending activity does not undo a manual capacity change",
+        arguments: [(25, 25), (40, 30)]
+    )
     func overtaken(byHand: Int, units: Int) throws {
         var rig = Rig()
         try rig.register(20, 30)
@@ -58,7 +63,7 @@ import Testing
         #expect(rig.units == units && rig.news.first?.status == .overridden)
     }
 
-    @Test("it fails when its table is deleted, or its region silent for five minutes") func lost()
+    @Test("an activity fails if its table is deleted or unreachable for five minutes") func lost()
         throws
     {
         var rig = Rig()
@@ -133,7 +138,7 @@ import Testing
         ("GetPredictiveScalingForecast", [:], "Atoll's Application Auto Scaling has no operation"),
     ]
 
-    @Test("what is refused changes nothing", arguments: Self.rejections)
+    @Test("a rejected request leaves the scaling state unchanged", arguments: Self.rejections)
     func refused(operation: String, input: JSONValue, start: String) throws {
         var rig = Rig()
         try rig.register(5, 30)
@@ -162,7 +167,10 @@ import Testing
         #expect(texts == (21...1_020).reversed().map { "Setting write capacity units to \($0)." })
     }
 
-    @Test("the reads of a replica are its own, its writes those of all", arguments: [false, true])
+    @Test(
+        "read scaling updates one replica, and write scaling updates all",
+        arguments: [false, true]
+    )
     func replicas(isOfWrites: Bool) throws {
         var rig = Rig()
         rig.table?.replicas = ["eu-west-1"]
@@ -188,8 +196,7 @@ import Testing
         )
     }
 
-    @Test("new bounds are held against what an update under way comes to") func boundsWait() throws
-    {
+    @Test("new bounds apply to the result of an update in progress") func boundsWait() throws {
         var rig = Rig(units: 10)
         rig.table?.isActive = false
         rig.look()

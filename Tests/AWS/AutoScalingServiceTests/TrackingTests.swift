@@ -12,7 +12,9 @@ import Testing
         return rig
     }
 
-    @Test("has four alarms, and three where it may not scale in") func alarms() throws {
+    @Test("a tracking policy has four alarms, or three if scale-in is disabled") func alarms()
+        throws
+    {
         var rig = try self.rig(units: 1)
         let shapes = rig.watch.alarms.map(\.definition).map {
             "\($0.threshold) \($0.evaluationPeriods)"
@@ -86,13 +88,15 @@ import Testing
         ),
     ]
 
-    @Test("follows the load", arguments: Self.courses) func follows(course: Course) throws {
+    @Test("target tracking adjusts capacity to the load", arguments: Self.courses) func follows(
+        course: Course
+    ) throws {
         var rig = try self.rig(course.options)
         for (minutes, load) in course.loads { rig.pass(minutes: minutes, load: load) }
         #expect(rig.changes == course.changes)
     }
 
-    @Test("names the alarm that called, and makes its alarms anew for the new capacity")
+    @Test("scaling names the triggering alarm and recreates the alarms for the new capacity")
     func renews() throws {
         var rig = try self.rig()
         let names = rig.watch.alarms.map(\.definition.name)
@@ -103,8 +107,8 @@ import Testing
         #expect(rig.watch.alarms.allSatisfy { !names.contains($0.definition.name) })
     }
 
-    @Test("learns of a change by hand from its alarms on what is provisioned") func byHand() throws
-    {
+    @Test("provisioned-capacity alarms detect a manual change and update the thresholds")
+    func byHand() throws {
         var rig = try self.rig()
         rig.pass(minutes: 20, load: 6)
         rig.units = 11
@@ -114,7 +118,7 @@ import Testing
         #expect(rig.thresholds == [462, 330, 11, 11] && rig.changes == [])
     }
 
-    @Test("what is suspended is done when it is resumed") func suspended() throws {
+    @Test("a suspended scale-out runs when scaling resumes") func suspended() throws {
         var rig = try self.rig()
         try rig.ask(
             "RegisterScalableTarget",
@@ -129,7 +133,8 @@ import Testing
         #expect(rig.changes == ["11: 10 → 20"])
     }
 
-    @Test("at the maximum it says so once, to those who ask") func atMaximum() throws {
+    @Test("AlreadyAtMaxCapacity is recorded once, as a not-scaled activity") func atMaximum() throws
+    {
         var rig = try self.rig(max: 10)
         rig.pass(minutes: 10, load: 14)
         #expect(try rig.activities() == [] && rig.news == [])
@@ -137,7 +142,7 @@ import Testing
         #expect(reasons == [[["Code": "AlreadyAtMaxCapacity", "MaxCapacity": 10]]])
     }
 
-    @Test("a refusal is told once, and the update is tried again every minute") func refused()
+    @Test("a rejected update is reported once and retried every minute") func refused()
         throws
     {
         var rig = try self.rig()
@@ -152,7 +157,7 @@ import Testing
         #expect(rig.changes == ["31: 10 → 2"])
     }
 
-    @Test("rests while its table is on demand or gone", arguments: [true, false])
+    @Test("tracking pauses while the table is on demand or deleted", arguments: [true, false])
     func rests(isGone: Bool) throws {
         var rig = try self.rig()
         let table = rig.table
@@ -180,7 +185,7 @@ import Testing
         #expect(rig.units == 10)
     }
 
-    @Test("goes on after a restart") func restored() throws {
+    @Test("policies and scheduled actions continue after a restart") func restored() throws {
         var rig = try self.rig(["ScaleInCooldown": 5])
         try rig.ask(
             "PutScheduledAction",

@@ -4,7 +4,10 @@ import Primitives
 import Testing
 
 @Suite("A lost index deletes nothing") struct IndexTests {
-    @Test("it is rebuilt from the folders", arguments: [nil, [:], [1]] as [JSONValue?])
+    @Test(
+        "the backup index is rebuilt from the backup folders",
+        arguments: [nil, [:], [1]] as [JSONValue?]
+    )
     func rebuilt(index: JSONValue?) {
         let world = World(days: 7)
         let backup = world.backUp()

@@ -27,7 +27,8 @@ import Testing
         return world.call("RestoreTableToPointInTime", input, in: region)
     }
 
-    @Test("the window is as long as its days, and more days bring nothing back") func days() {
+    @Test("the PITR window follows the retention period, and extending it recovers nothing")
+    func days() {
         let world = World(days: 2)
         #expect(self.window(world) == [0, 0])
         world.pass(3 * Self.day, step: .seconds(3_600))
@@ -38,7 +39,7 @@ import Testing
         #expect(self.window(world) == [172_800, 259_200])
     }
 
-    @Test("off and on begins a new window, and the old archive goes") func again() {
+    @Test("re-enabling PITR starts a new window and deletes the old archive") func again() {
         let world = World(days: 35)
         let first = Set(world.folders.keys)
         world.pass(.seconds(100))
@@ -52,7 +53,7 @@ import Testing
     }
 
     @Test(
-        "a time is taken as it is, or refused with the bounds",
+        "a restore time outside the window is rejected with the window's bounds",
         arguments: [
             (5.000_123, 5_000_123_000), (0, 100_000_000), (0.05, nil), (-1, nil), (10.2, nil),
             (1e300, nil), (-1e300, nil),
@@ -74,7 +75,7 @@ import Testing
         #expect(world.orders.last?["source"]?["moment"]?.uint64 == .seconds(World.start) + moment)
     }
 
-    @Test("of a region that is down, what the vault has is restored elsewhere") func outage() {
+    @Test("the archive of a region that is down can be restored in another region") func outage() {
         let world = World(days: 35)
         world.pass(.seconds(20))
         #expect(self.window(world) == [0, 20])
@@ -93,7 +94,7 @@ import Testing
         #expect(world.reported("windows", "trouble") == ["us-east-1 is not responding"])
     }
 
-    @Test("nothing that a restore reads is dropped, even when recovery is off")
+    @Test("an archive is kept while a restore reads it, even if PITR is disabled")
     func readers() {
         let world = World(days: 1)
         world.durations["restore"] = .seconds(200)
@@ -125,7 +126,7 @@ import Testing
         #expect(world.folders.isEmpty && world.reported("backups", "arn") == [])
     }
 
-    @Test("off and on while the archive is pruned begins a window at once") func whilePruned() {
+    @Test("re-enabling PITR during pruning starts a new window at once") func whilePruned() {
         let world = World(days: 35)
         world.durations["tend"] = .seconds(5)
         world.pass(.seconds(62))
@@ -144,7 +145,7 @@ import Testing
         #expect(world.folders.count == 1)
     }
 
-    @Test("more archives than can be pruned in a minute all have their turn") func turns() {
+    @Test("every archive is pruned even if pruning takes longer than its interval") func turns() {
         let world = World()
         let desired: JSONValue = ["PointInTimeRecoveryEnabled": true]
         for number in 0..<12 {
@@ -161,7 +162,7 @@ import Testing
         #expect(Set(pruned).count == 12)
     }
 
-    @Test("a full disk puts a system backup off, and does not lose it") func fullDisk() {
+    @Test("a system backup is retried while the disk is full") func fullDisk() {
         let world = World(days: 7)
         let failure: JSONValue = ["code": "FileError", "message": "No space left on device"]
         world.failures["copy"] = Array(repeating: failure, count: 7)
@@ -170,7 +171,7 @@ import Testing
         #expect(world.reported("backups", "status") == ["AVAILABLE"])
     }
 
-    @Test("an archive that nodes have lost is not gone on with") func lost() {
+    @Test("the PITR window restarts when the nodes lose their archive") func lost() {
         let world = World(days: 7)
         let first = world.tables["us-east-1/orders"]?.archive
         world.tables["us-east-1/orders"]?.archive = nil

@@ -10,7 +10,7 @@ import Testing
         return response["ExportDescription"] ?? response
     }
 
-    @Test("a client token stands for its request for eight hours") func tokens() {
+    @Test("an export's client token is idempotent for eight hours") func tokens() {
         let world = World(days: 35)
         let arn = self.export(world, ["ClientToken": "t"])["ExportArn"]
         world.pass(.seconds(7 * 3_600), step: .seconds(3_600))
@@ -53,7 +53,7 @@ import Testing
         #expect(world.orders.last?["source"]?["moment"]?.int == to * 1_000_000_000)
     }
 
-    @Test("lists have the latest first, in pages, and are bounded") func lists() {
+    @Test("ListExports pages through the latest 200 exports, newest first") func lists() {
         let world = World(days: 35)
         let made = (0..<205).compactMap { _ in self.export(world)["ExportArn"] }
         world.pass(.seconds(60))
@@ -69,7 +69,7 @@ import Testing
         #expect(world.call("ListExports")["ExportSummaries"] == [])
     }
 
-    @Test("an import into a name that is taken has never been; one that fails leaves no table")
+    @Test("an import into an existing table is not listed, and a failed import leaves no table")
     func imports() {
         let world = World(days: nil)
         func start(_ name: JSONValue) -> JSONValue {

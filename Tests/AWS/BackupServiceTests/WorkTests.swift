@@ -26,7 +26,7 @@ import Testing
     }
 
     @Test(
-        "what passes is tried five times; a failed restore deletes its table and says why",
+        "transient errors get five attempts; a failed restore deletes its table and is reported",
         arguments: [(4, true, 5, "ACTIVE"), (5, true, 5, nil), (1, false, 1, nil)]
             as [(Int, Bool, Int, String?)]
     )
@@ -56,7 +56,7 @@ import Testing
         #expect(world.tables["us-east-1/orders"]?.archive == nil)
     }
 
-    @Test("what nodes of an earlier version refuse, the client is told") func refused() {
+    @Test("a rejection by nodes of an earlier version reaches the client") func refused() {
         let world = World(days: nil)
         world.isOld = true
         #expect(world.backUp() == "ValidationException: too old")
@@ -95,7 +95,7 @@ import Testing
         }
     }
 
-    @Test("fifty restores are taken, and four run at a time") func quota() {
+    @Test("up to 50 restores are accepted, and four run at a time") func quota() {
         let world = World(days: 1)
         world.durations["restore"] = .seconds(1)
         let responses = (0...50).map { number in
@@ -110,7 +110,7 @@ import Testing
         #expect(world.reported("jobs", "status") == Array(repeating: "done", count: 50))
     }
 
-    @Test("lists go on behind a backup that is deleted meanwhile") func pages() {
+    @Test("ListBackups pagination continues after a deleted backup") func pages() {
         let world = World(days: nil)
         let all = (0..<5).map { _ in world.backUp() }
         let first = world.call("ListBackups", ["Limit": 2, "TableName": World.arn("orders")])
@@ -150,7 +150,10 @@ import Testing
         (["OnDemandThroughputOverride": ["MaxReadRequestUnits": 0]], "Requested MaxReadRequest"),
     ]
 
-    @Test("overrides are refused, or leave these attributes defined", arguments: Self.overrides)
+    @Test(
+        "restore overrides are validated and determine the attribute definitions",
+        arguments: Self.overrides
+    )
     func overridden(members: JSONValue, expected: String) {
         let world = World(
             days: nil,

@@ -15,7 +15,11 @@ import Testing
         ("---X-", 2, "AKAO"), ("XXX00", 2, "OOOO"),
     ]
 
-    @Test(arguments: guide) func missingData(points: String, needed: Int, outcomes: String) throws {
+    @Test(arguments: guide) func missingDataIsTreatedAsConfigured(
+        points: String,
+        needed: Int,
+        outcomes: String
+    ) throws {
         let states: [Character: AlarmState] = ["O": .ok, "A": .alarm, "I": .insufficientData]
         let treatments: [JSONValue] = ["missing", "ignore", "breaching", "notBreaching"]
         for (treatment, outcome) in zip(treatments, outcomes) {
@@ -115,7 +119,7 @@ import Testing
         return Bench.alarm(["MetricName": .null, "Metrics": metrics])
     }
 
-    @Test func anExpressionIsJudgedAndNotItsInputs() throws {
+    @Test func anAlarmEvaluatesItsExpressionNotTheInputs() throws {
         var bench = Bench()
         bench.feed("bad", [50, 3])
         bench.feed("all", [1_000, 20])
@@ -188,7 +192,10 @@ import Testing
         (math("SUM(SEARCH('x', 'Sum'))"), "SEARCH is not supported on Metric Alarms."),
     ]
 
-    @Test(arguments: refused) func isRefused(input: JSONValue, message: String) {
+    @Test(arguments: refused) func invalidAlarmsAreRejectedAndNotStored(
+        input: JSONValue,
+        message: String
+    ) {
         var bench = Bench()
         let rejection = bench.rejection("PutMetricAlarm", input)
         #expect(rejection.hasPrefix("ValidationError: " + message), "\(rejection)")

@@ -43,7 +43,10 @@ import Testing
         ("SEARCH('{Shop,Table}', 'Sum')", ""),
     ]
 
-    @Test(arguments: cases) mutating func comesTo(expression: String, expected: String) throws {
+    @Test(arguments: cases) mutating func expressionsEvaluateToTheExpectedSeries(
+        expression: String,
+        expected: String
+    ) throws {
         let output = try self.bench.call("GetMetricData", self.input(expression))
         let found = (output["MetricDataResults"]?.array ?? []).map { result in
             var minutes = ["-", "-", "-", "-"]
@@ -70,7 +73,10 @@ import Testing
         ("FILL(m1, 0)", "more than 1000000 datapoints"),
     ]
 
-    @Test(arguments: refused) mutating func isRefused(expression: String, message: String) {
+    @Test(arguments: refused) mutating func invalidExpressionsAreRejectedWithTheCause(
+        expression: String,
+        message: String
+    ) {
         let rejection = self.bench.rejection(
             "GetMetricData",
             self.input(expression, minutes: 9_000_000)
@@ -82,7 +88,7 @@ import Testing
     }
 
     @Test(arguments: [("Sum", true), ("p99", false)])
-    mutating func whatAPercentileMergesIsWorkToo(statistic: String, isAccepted: Bool) {
+    mutating func percentileMergesCountTowardTheWorkLimit(statistic: String, isAccepted: Bool) {
         self.bench.feedSpread("wide", minutes: 1_440)
         var input = self.input("m1", minutes: 1_440)
         let stat: JSONValue = [

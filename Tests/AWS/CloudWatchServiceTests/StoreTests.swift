@@ -46,7 +46,7 @@ import Testing
         #expect(Statistic("p0.00001") == nil)
     }
 
-    @Test func noPercentileIsMadeUp() {
+    @Test func percentilesAreAbsentWhenSamplesCannotDetermineThem() {
         var tally = StatisticSet(count: 3, sum: 6, minimum: 1, maximum: 3)
         #expect(tally.value(of: .percentile(50)) == nil)
         tally.add(2)
@@ -57,7 +57,7 @@ import Testing
         )
     }
 
-    @Test func whatIsOldIsKeptCoarserAndNothingTwice() {
+    @Test func oldSamplesAreDownsampledWithoutDoubleCounting() {
         var bench = Bench()
         let end = 3 * 86_400
         for second in stride(from: 0, to: end, by: 10) {
@@ -99,7 +99,7 @@ import Testing
         #expect((900 * 5..<900 * 20).contains(bench.watch.metricBytes))
     }
 
-    @Test func aFloodOfMetricsPushesOutThoseWrittenLongestAgo() {
+    @Test func theLeastRecentlyWrittenMetricsAreEvictedAtTheLimit() {
         var bench = Bench()
         for number in 0...20_000 {
             bench.watch.recordSamples(

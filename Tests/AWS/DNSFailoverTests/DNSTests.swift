@@ -36,14 +36,14 @@ import Testing
         ("dynamodb.d.atoll.test", 1, [3, 0, 1]), ("example.com", 1, [5, 0, 0]), ("", 2, [5, 0, 0]),
     ]
 
-    @Test func statusAndRecords() throws {
+    @Test func eachQueryGetsTheExpectedStatusAndRecordCounts() throws {
         for (name, type, expected) in Self.outcomes {
             let reply = try #require(Self.reply(Self.query(name, type: type)))
             #expect([reply[3], reply[7], reply[9]] == expected, "\(name) \(type)")
         }
     }
 
-    @Test("what is cut short, too long or points to itself is a format error")
+    @Test("a truncated, oversized or self-referencing query is a format error")
     func malformed() {
         let query = Self.query("dynamodb.global.atoll.test")
         for cut in query.indices {
@@ -53,7 +53,7 @@ import Testing
         #expect(Self.reply(Array(query[..<12]) + [0xC0, 12, 0, 1, 0, 1])?[3] == 1)
     }
 
-    @Test("whatever arrives, a reply is short and is not replied to")
+    @Test("replies to mutated queries are under 512 bytes and trigger no further reply")
     func hostile() {
         var chance = SplitMix64(seed: 7)
         let long = String(repeating: "a.", count: 121) + "atoll.test"

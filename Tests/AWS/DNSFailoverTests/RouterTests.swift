@@ -33,7 +33,7 @@ extension FailoverRouter {
 }
 
 @Suite("Router") struct RouterTests {
-    @Test("a region is called otherwise after a run of checks, either way")
+    @Test("a region's health changes only after consecutive checks agree")
     func threshold() {
         var router = makeRouter()
         let checks = [false, false, true, false, false, false, true, true, false, true, true, true]
@@ -110,7 +110,7 @@ extension FailoverRouter {
         #expect(router.resolve(.regional("a"), from: "b") == "a")
     }
 
-    @Test("an empty record fails checks and new connections, and is remembered after its end")
+    @Test("an empty DNS record fails checks and new connections until its negative TTL expires")
     func emptyRecord() {
         var router = makeRouter { $0.negativeTimeToLive = .seconds(100) }
         func route(_ time: UInt64, on connection: String? = nil) -> String {
@@ -125,7 +125,7 @@ extension FailoverRouter {
         #expect([route(159), route(160)] == ["-", "a"])
     }
 
-    @Test("a region that leaves takes the answers that lead to it along")
+    @Test("removing a region invalidates cached DNS responses that point to it")
     func leaving() {
         var router = makeRouter()
         router.fail("b")
@@ -143,7 +143,7 @@ extension FailoverRouter {
         #expect(router.events.last?.at == second(998))
     }
 
-    @Test("the safety rule judges how switches stand in the end, and can be overridden")
+    @Test("the safety rule checks the final routing control states and can be overridden")
     func safetyRule() throws {
         var controls = RoutingControls(off: ["b"])
         #expect(throws: RoutingControls.UpdateError.noneWouldBeOn) {

@@ -93,7 +93,8 @@ private struct Bench {
         #expect(code == "InvalidClusterStateFault")
     }
 
-    @Test("what cannot be made is refused by its name") func rejections() throws {
+    @Test("an invalid CreateCluster request gets the matching error code") func rejections() throws
+    {
         var bench = Bench()
         try bench.makeShop()
         let invalid = "InvalidParameterValueException"
@@ -116,7 +117,7 @@ private struct Bench {
         }
     }
 
-    @Test("the quotas are of all regions together") func quotas() throws {
+    @Test("DAX quotas apply across all regions") func quotas() throws {
         var bench = Bench()
         try bench.makeShop()
         let other = Bench.creation(["ClusterName": "other", "ReplicationFactor": 11])
@@ -135,7 +136,7 @@ private struct Bench {
         #expect(code == "InsufficientClusterCapacityFault")
     }
 
-    @Test("all that was defined comes back, and groups in use stay as they are")
+    @Test("saved definitions are restored, and groups in use cannot be changed or deleted")
     func saving() throws {
         var bench = Bench()
         let group: JSONValue = ["ParameterGroupName": "short"]
@@ -164,7 +165,7 @@ private struct Bench {
         #expect(codes == ["InvalidParameterGroupStateFault", "SubnetGroupInUseFault"])
     }
 
-    @Test("the topology's cluster is described and rebooted, and neither changed nor saved")
+    @Test("the topology's DAX cluster can be described and rebooted, but not changed or saved")
     func declared() throws {
         var bench = Bench()
         let nodes = [DaxClusterSpec.Node(position: 0, zone: "a")]

@@ -4,7 +4,7 @@ import Primitives
 import Testing
 
 @Suite("A primary and its replicas") struct ClusterTests {
-    @Test("what one node was asked for, all have; it counts once") func follow() {
+    @Test("an item cached through one node reaches all nodes and is counted once") func follow() {
         var bench = Bench(nodes: 3)
         bench.warm("a", 1, at: 2)
         bench.send(.put("b", 2), to: 1)
@@ -20,7 +20,7 @@ import Testing
         )
     }
 
-    @Test("the next takes over at once, with all entries but those that were being written")
+    @Test("a new primary takes over at once and drops only entries with writes in flight")
     func death() {
         var bench = Bench(nodes: 3)
         for name in ["a", "b"] { bench.warm(name, 1) }
@@ -32,7 +32,7 @@ import Testing
         }
     }
 
-    @Test("one that comes back follows, and is given what it is asked for") func comeback() {
+    @Test("a restarted primary becomes a replica and fetches entries on demand") func comeback() {
         var bench = Bench(nodes: 3)
         bench.warm("a", 1)
         bench.kill(0)
@@ -43,7 +43,7 @@ import Testing
         #expect(bench.replies[read]?.source == .hit(age: .seconds(3)) && bench.held("a") == 1)
     }
 
-    @Test("a primary that stands still is replaced; nobody goes on waiting for it") func freeze() {
+    @Test("a frozen primary is replaced, and requests stop waiting for it") func freeze() {
         var bench = Bench(nodes: 3)
         bench.warm("a", 1)
         bench.frozen = [0]
@@ -74,7 +74,7 @@ import Testing
         #expect(bench.held("a", at: 1) == nil && bench.nodes[1]?.metrics.emptied == 1)
     }
 
-    @Test("so does one that has heard less of the former primary than the new one") func origin() {
+    @Test("a replica that is behind the new primary clears its cache") func origin() {
         var bench = Bench(nodes: 3)
         bench.warm("a", 1)
         bench.frozen = [2]
@@ -86,14 +86,15 @@ import Testing
         #expect([bench.held("a", at: 1), bench.held("a", at: 2)] == [2, nil])
     }
 
-    @Test("when all have stood still, nobody was silent") func stall() {
+    @Test("a pause of all nodes causes no failover") func stall() {
         var bench = Bench(nodes: 3)
         bench.now = bench.now + .seconds(60)
         for place in [2, 1, 0] { bench.step(place, .tick) }
         #expect(bench.nodes.map { $0?.term } == [1, 1, 1])
     }
 
-    @Test("a flush at any node empties all, and voids reads that are under way") func flush() {
+    @Test("a flush at any node clears all caches and keeps reads in flight from filling them")
+    func flush() {
         var bench = Bench(nodes: 3)
         bench.warm("a", 1)
         bench.send(.get("b"))

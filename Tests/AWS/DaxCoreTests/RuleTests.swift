@@ -6,7 +6,7 @@ import Testing
 
 @Suite("What a cache keeps") struct RuleTests {
     @Test(
-        "an item, or its absence, until the time is up since it was asked for",
+        "an item or its absence is cached for the TTL, counted from the request",
         arguments: [7, nil]
     )
     func lifetime(value: Int?) {
@@ -26,7 +26,7 @@ import Testing
         #expect(bench.asks.count == 1)
     }
 
-    @Test("the whole item, whatever part was asked for") func projection() {
+    @Test("a read with a projection caches the whole item") func projection() {
         var bench = Bench()
         let part = Operation.get("a") { $0.projection = Array("pk".utf8) }
         let miss = bench.send(part)
@@ -37,7 +37,7 @@ import Testing
         #expect(bench.held("a") == 1)
     }
 
-    @Test("nothing of a strong read, which it does not answer either") func strong() {
+    @Test("a strongly consistent read bypasses the cache") func strong() {
         var bench = Bench()
         bench.warm("a", 1)
         let read = bench.send(.get("a") { $0.consistentRead = true })
@@ -46,7 +46,7 @@ import Testing
         #expect(bench.held("a") == 1)
     }
 
-    @Test("those used last, within its bytes") func eviction() {
+    @Test("the least recently used entry is evicted at the byte limit") func eviction() {
         var bench = Bench { $0.bytesMax = 3 * (CacheLimits.entryOverheadBytes + 40) }
         for name in ["a", "b", "c"] { bench.warm(name, 1) }
         bench.send(.get("a"))
@@ -55,7 +55,7 @@ import Testing
         #expect(bench.nodes[0]?.store.evicted == 1)
     }
 
-    @Test("a page, whatever is written; and no item of it") func pages() {
+    @Test("a cached page survives writes and does not fill the item cache") func pages() {
         var bench = Bench()
         var page = PageResponse(items: [item("a", 1)], count: 1, scannedCount: 9)
         page.consumed = ConsumedCapacity(table: "things", halfUnits: 5)
@@ -70,7 +70,7 @@ import Testing
         #expect(bench.nodes[0]?.metrics.tables.map(\.savedHalfUnits) == [5])
     }
 
-    @Test("of a batch what was found and what is absent, not what is unprocessed") func batch() {
+    @Test("a batch read caches found and absent keys, but not unprocessed ones") func batch() {
         var bench = Bench()
         bench.warm("a", 1)
         let table = { (names: [String]) in BatchGetTableKeys(table: "things", keys: names.map(key))
@@ -88,7 +88,7 @@ import Testing
         #expect(["b", "c", "d"].map { bench.held($0) } == [2, 0, nil])
     }
 
-    @Test("what was there when a write is refused, nothing when its fate is unknown")
+    @Test("a rejected write keeps the entry, and a write with an unknown outcome evicts it")
     func failedWrites() {
         var bench = Bench()
         bench.warm("a", 1)
@@ -100,7 +100,7 @@ import Testing
         #expect(bench.held("a") == nil)
     }
 
-    @Test("what an update has made, before it is answered") func updates() {
+    @Test("an update's result is cached before the response is sent") func updates() {
         var bench = Bench()
         let first = bench.send(.update("a", returning: .none))
         #expect(
@@ -117,8 +117,8 @@ import Testing
         #expect(bench.response(second) == former && bench.held("a") == 2)
     }
 
-    @Test("no miss that a write has overtaken, even if the write has left no entry") func lateFill()
-    {
+    @Test("a miss is not cached if a write overtook it, even one that left no entry")
+    func lateFill() {
         var bench = Bench()
         bench.send(.get("a"))
         bench.send(.put("a", 2))
@@ -127,7 +127,7 @@ import Testing
         #expect(bench.held("a") == nil)
     }
 
-    @Test("of writes that overlap, what the database has afterwards") func overlap() {
+    @Test("after overlapping writes, the item is read again from the database") func overlap() {
         var bench = Bench()
         for value in [1, 2] { bench.send(.put("a", value)) }
         bench.respond(.changed, at: 1)
@@ -142,7 +142,7 @@ import Testing
         #expect(bench.held("a") == 2)
     }
 
-    @Test("what the winner of a race has written, although the loser ends last") func race() {
+    @Test("the winning write is cached even if the losing write finishes last") func race() {
         var bench = Bench()
         for value in [1, 2] { bench.send(.put("a", value)) }
         bench.respond(.changed)
@@ -156,7 +156,7 @@ import Testing
         #expect(bench.held("a") == 1 && bench.asks.isEmpty)
     }
 
-    @Test("what a transaction has written, read after its answer") func transaction() {
+    @Test("a transaction's items are read into the cache after its response") func transaction() {
         var bench = Bench()
         for name in ["a", "b"] { bench.warm(name, 1) }
         let actions: [ItemWrite.Action] = [.put(item("a", 2)), .check(key: key("b"))]

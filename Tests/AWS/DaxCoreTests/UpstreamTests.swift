@@ -77,8 +77,10 @@ import Testing
         ],
     ]
 
-    @Test("are written as they were read", arguments: cases) func roundTrip(parts: [String]) throws
-    {
+    @Test(
+        "upstream requests and responses round-trip, and a truncated response is an error",
+        arguments: cases
+    ) func roundTrip(parts: [String]) throws {
         let operation = try Self.decode(parts[0], Self.bytes(parts[1]))
         let written = UpstreamRequestEncoder.encodeRequest(operation)
         #expect(try Self.decode(written.name, written.body) == operation)

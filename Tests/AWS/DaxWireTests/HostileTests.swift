@@ -38,13 +38,13 @@ import Testing
         "0105", "0201", Samples.getStart + "5a01000001", Samples.getStart + "9bffffffffffffffff",
         Samples.getStart + "ff", Samples.getStart + String(repeating: "9f", count: 65),
     ])
-    func aStreamWithoutAnEndToFindIsRefused(request: String) {
+    func aStreamWithInvalidMessageBoundariesIsRejected(request: String) {
         #expect(throws: ServiceError.self) {
             try self.messages(bytes(Samples.heartbeat + request), step: 1)
         }
     }
 
-    @Test func whatAHitWouldResponseIsRefusedHere() {
+    @Test func invalidReadsAreRejectedBeforeTheCacheLookup() {
         let overlap = bytes("a1 00") + wrapped(bytes("820182 82126161 831261616162"))
         let projected = self.reader.rejection(bytes(Samples.getStart) + Self.key + overlap)
         #expect(projected?.message.contains("Two document paths overlap") == true)

@@ -6,7 +6,7 @@ import Testing
 @Suite("Requests and answers of DAX") struct RequestTests {
     let reader = Reader()
 
-    @Test func aGetAsksForTheWholeItemAndResponsesByPositions() throws {
+    @Test func aGetFetchesTheWholeItemAndProjectsByPosition() throws {
         var get = GetItemRequest(table: "tab", key: Samples.key)
         get.consistentRead = true
         #expect(try self.reader.operation(Samples.get) == .getItem(get))
@@ -54,7 +54,7 @@ import Testing
         #expect(try self.reader.operation(Samples.scan) == .scan(scan))
     }
 
-    @Test func whatABatchHasLeftComesBackWithItsKeys() throws {
+    @Test func batchResponsesEncodeUnprocessedKeysAndItems() throws {
         let left = BatchGetTableKeys(table: "tab", keys: [Samples.key])
         let read = BatchGetItemResponse(results: [], unprocessed: [left])
         let keys = try self.reader.respond(Samples.batchGet, .success(.batchGetItem(read)))
@@ -74,7 +74,7 @@ import Testing
         #expect(writes == start + whole + bytes("466162c11c0000 f6 80 a0"))
     }
 
-    @Test func aCancelledTransactionTellsReasonsAndItems() throws {
+    @Test func aCancelledTransactionReturnsReasonsAndItems() throws {
         let reason = CancellationReason(.conditionalCheckFailed, "m", item: Samples.key)
         let error = ServiceError.transactionCancelled([reason])
         let response = try self.reader.respond(Samples.transactWrite, .failure(error))
@@ -104,7 +104,11 @@ import Testing
         ),
     ]
 
-    @Test(arguments: numbers) func numbersGoBothWays(number: String, sorted: String, value: String)
+    @Test(arguments: numbers) func numbersRoundTripAsKeysAndValues(
+        number: String,
+        sorted: String,
+        value: String
+    )
         throws
     {
         let number = AttributeValue.number(try DecimalNumber(text: number))
@@ -118,7 +122,7 @@ import Testing
         #expect(response == bytes("80 a3 07 81 82") + key + others + bytes("0801 0a01"))
     }
 
-    @Test func listsAreTheSameAtEveryNodeThatHasReadTheirLines() throws {
+    @Test func savedAttributeListsHaveTheSameIDsOnEveryNode() throws {
         let names = bytes("82 6161 6162")
         let number = try self.reader.define(names)
         let (later, lines) = (Reader(), self.reader.lists.drainUnsavedLists())

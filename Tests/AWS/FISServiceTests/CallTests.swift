@@ -51,7 +51,10 @@ import Testing
         (waits(10, sequenced: 11), "The number of actions cannot exceed 20."),
     ]
 
-    @Test(arguments: rejections) func refused(template: JSONValue, message: String) {
+    @Test(arguments: rejections) func invalidTemplatesAreRejectedAndNotStored(
+        template: JSONValue,
+        message: String
+    ) {
         var rig = Rig()
         let response = rig.create(template)
         #expect(response["message"]?.string?.contains(message) == true, "\(response)")
@@ -60,7 +63,7 @@ import Testing
     }
 
     @Test(arguments: [waits(10, sequenced: 10), one(Sample.wait("PT11H59M60S"))])
-    func taken(template: JSONValue) {
+    func validTemplatesKeepTheirActions(template: JSONValue) {
         var rig = Rig()
         #expect(rig.create(template)["experimentTemplate"]?["actions"] == template["actions"])
     }
@@ -72,7 +75,9 @@ import Testing
         #expect(message == "The template is nested too deeply.")
     }
 
-    @Test("a token makes one template, and one experiment") func tokens() throws {
+    @Test("a client token makes template creation and experiment starts idempotent") func tokens()
+        throws
+    {
         var rig = Rig()
         var template = Self.plain
         template["clientToken"] = "same"
@@ -90,7 +95,8 @@ import Testing
         #expect(rejection == "clientToken t is not assigned to this resource.")
     }
 
-    @Test("five run at once, and the latest 200 are kept") func bounds() throws {
+    @Test("at most five experiments run at once, and the latest 200 are kept") func bounds() throws
+    {
         var rig = Rig()
         let ids = try (0..<5).map { _ in try rig.start(Self.plain) }
         var order: JSONValue = ["clientToken": "sixth"]
@@ -144,7 +150,7 @@ import Testing
         ("/tags/nothing", 404, "not found"),
         ("/", 404, "no operation"),
     ])
-    func unknown(target: String, status: Int, message: String) {
+    func unknownPathsAndResourcesReturnErrors(target: String, status: Int, message: String) {
         var rig = Rig()
         let response = rig.call("GET", target)
         #expect(response["status"]?.int == status)

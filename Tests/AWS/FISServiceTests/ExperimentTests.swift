@@ -35,7 +35,7 @@ import Testing
         #expect(rejection == "Cannot modify the state of an experiment in final state: \(id).")
     }
 
-    @Test("a tag shortens minutes") func shortened() throws {
+    @Test("the atoll:minute tag scales action durations") func shortened() throws {
         var rig = Rig()
         let template = Sample.template(Self.sequence, targets: Sample.tables)
         let id = try rig.start(template, ["tags": ["atoll:minute": "2s"]])
@@ -46,7 +46,9 @@ import Testing
         #expect(rig.injected.map(\.seconds) == [4])
     }
 
-    @Test("it has stopped only when its fault is healed") func stopped() throws {
+    @Test("an experiment stays in the stopping state until its fault is healed") func stopped()
+        throws
+    {
         var (rig, id) = try Self.inFlight()
         rig.call("DELETE", "/experiments/\(id)")
         #expect(rig.standing(id) == "stopping: first completed, pause stopping, last cancelled")
@@ -55,7 +57,9 @@ import Testing
         #expect(rig.inForce.isEmpty && rig.reason(id) == "Experiment halted by user.")
     }
 
-    @Test(arguments: [true, false]) func stoppedWhileItsFaultIsInjected(takesEffect: Bool) throws {
+    @Test(arguments: [true, false]) func stoppingDuringInjectionLeavesNoFaultActive(
+        takesEffect: Bool
+    ) throws {
         var (rig, id) = try Self.inFlight(isHeld: true)
         let action = try #require(rig.held.first?.action)
         #expect(rig.service.isFaultAwaitingInjection(action))
@@ -80,7 +84,11 @@ import Testing
             "heal f1"
         ),
     ])
-    func faultEndsOtherwise(news: FISFaultStateChange, standing: String, reason: String) throws {
+    func aFaultThatEndsExternallyUpdatesItsExperiment(
+        news: FISFaultStateChange,
+        standing: String,
+        reason: String
+    ) throws {
         var (rig, id) = try Self.inFlight()
         rig.end(try #require(rig.inForce.first?.action), news)
         rig.pass(seconds: 300)
@@ -88,14 +96,16 @@ import Testing
         #expect(rig.reason(id).contains(reason))
     }
 
-    @Test("one that is stopped and cannot heal has failed") func stuckWhileStopping() throws {
+    @Test("a stopped experiment fails if its fault cannot be healed") func stuckWhileStopping()
+        throws
+    {
         var (rig, id) = try Self.inFlight()
         rig.call("DELETE", "/experiments/\(id)")
         rig.end(try #require(rig.inForce.first?.action), .healFailed("no answer"))
         #expect(rig.standing(id) == "failed: first completed, pause failed, last cancelled")
     }
 
-    @Test("a fault that does not take effect has the others healed") func refused() throws {
+    @Test("a failed injection heals the experiment's other faults") func refused() throws {
         var rig = Rig()
         rig.isHeld = true
         let actions: JSONValue = ["a": Sample.pause(), "b": Sample.pause()]
@@ -115,7 +125,7 @@ import Testing
             (nil, "failed: first completed, pause stopped, last cancelled"),
         ] as [(String?, String)]
     )
-    func stopCondition(state: String?, standing: String) throws {
+    func aStopConditionHaltsTheExperimentOnAlarm(state: String?, standing: String) throws {
         var (rig, id) = try Self.inFlight()
         rig.alarms[Rig.alarm] = state
         rig.pass(seconds: 1)
@@ -138,7 +148,7 @@ import Testing
             (nil, "AlarmNotFound"),
         ] as [(String?, String?)]
     )
-    func assertion(state: String?, code: String?) throws {
+    func anAlarmAssertionFailsUnlessTheStateMatches(state: String?, code: String?) throws {
         var rig = Rig()
         let parameters: JSONValue = [
             "alarmArns": .string(Rig.alarm), "alarmStates": "OK,INSUFFICIENT_DATA",
@@ -174,7 +184,8 @@ import Testing
         #expect(rig.call("PATCH", "/safetyLevers/default/state", order)["status"] == 409)
     }
 
-    @Test("templates outlive a cluster; what was under way has failed") func restored() throws {
+    @Test("templates survive a restart, and running experiments are marked as failed")
+    func restored() throws {
         var (rig, id) = try Self.inFlight()
         let templates = rig.call("GET", "/experimentTemplates")
         let saved = try JSONValue(parsing: rig.service.saved.serialized())

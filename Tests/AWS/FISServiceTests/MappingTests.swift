@@ -151,7 +151,10 @@ import Testing
         ),
     ]
 
-    @Test(arguments: cases, [true, false]) func mapping(_ sample: Case, skips: Bool) throws {
+    @Test(arguments: cases, [true, false]) func actionsMapToFaultsOrReportEmptyTargets(
+        _ sample: Case,
+        skips: Bool
+    ) throws {
         var rig = Rig()
         let actions: JSONValue = ["a": sample.action, "b": Sample.wait(after: ["a"])]
         let id = try rig.start(Sample.template(actions, targets: sample.target, skips: skips))

@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test(
-        "a Deny that cannot be worked out to its end lets nobody pass",
+        "a request is not allowed if a Deny exceeds the evaluation budget",
         arguments: [
             ["StringLike", "*b"], ["StringEqualsIgnoreCase", "b"], ["NumericEquals", "2"],
             ["ArnLike", "arn:b"],
@@ -28,7 +28,7 @@ import Testing
         #expect(trial.decide(StaticRequestContext([("k", large)])).outcome == .overBudget)
     }
 
-    @Test("one pattern alone is cut short") func onePattern() throws {
+    @Test("a single pattern match stops at the step limit") func onePattern() throws {
         let pattern = "*" + String(repeating: "a", count: 10_000) + "b"
         let trial = try Trial(["Condition": ["StringNotLike": ["k": .string(pattern)]]])
         let decision = trial.decide(
@@ -38,7 +38,7 @@ import Testing
         #expect(text?.contains("more than 10000000 steps") == true)
     }
 
-    @Test("a key is not worked out for each condition anew") func asksSeldom() throws {
+    @Test("conditions reuse the value of a context key") func asksSeldom() throws {
         let conditions = (0..<100).flatMap { number in
             ["x", "y"].map { tag in
                 JSONValue.Member("aws:RequestTag/\(tag)", [.string(tag), .string("\(number)")])

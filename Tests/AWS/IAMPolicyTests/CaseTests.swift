@@ -9,7 +9,10 @@ import Testing
         #expect(cases.allSatisfy { $0.fields["source"] != nil && $0.fields["basis"] != nil })
     }
 
-    @Test("is decided, and explained alike", arguments: try DocumentedCase.all())
+    @Test(
+        "each documented case gets its expected decision and a matching explanation",
+        arguments: try DocumentedCase.all()
+    )
     func decides(_ one: DocumentedCase) throws {
         let permissions = PrincipalPolicies(
             identity: try one.policies("identity"),

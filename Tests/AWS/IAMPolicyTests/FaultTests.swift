@@ -60,11 +60,15 @@ import Testing
         """
     )
 
-    @Test(arguments: Self.documents) func document(_ row: [String]) throws {
+    @Test(arguments: Self.documents) func anInvalidDocumentIsRejectedWithTheCause(_ row: [String])
+        throws
+    {
         Self.expect(try JSONValue(parsing: Array(row[0].utf8)), .identity, begins: row[1])
     }
 
-    @Test(arguments: Self.statements) func statement(_ row: [String]) throws {
+    @Test(arguments: Self.statements) func anInvalidStatementIsRejectedWithItsIndex(_ row: [String])
+        throws
+    {
         let first = Trial.allowAll.addingMembers(["Sid": "First"])
         let document: JSONValue = [
             "Version": "2012-10-17", "Statement": [first, try Self.statement(with: row[0])],
@@ -72,7 +76,9 @@ import Testing
         Self.expect(document, .identity, begins: "Statement[1]" + row[1])
     }
 
-    @Test(arguments: Self.principals) func principal(_ row: [String]) throws {
+    @Test(arguments: Self.principals) func anInvalidPrincipalIsRejectedWithTheCause(_ row: [String])
+        throws
+    {
         let document: JSONValue = ["Statement": try Self.statement(with: row[0])]
         Self.expect(document, .resource, begins: "Statement" + row[1])
     }

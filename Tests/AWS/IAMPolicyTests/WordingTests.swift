@@ -14,7 +14,7 @@ import Testing
         }
     }
 
-    @Test("a refusal reads as the service's") func rejections() throws {
+    @Test("denial messages match AWS's wording") func rejections() throws {
         func rejection(_ statement: JSONValue) throws -> String? {
             try Trial(statement).decide(Unasked()).rejectionMessage(of: Trial.alice, Trial.query)
         }

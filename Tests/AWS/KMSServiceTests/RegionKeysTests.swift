@@ -57,7 +57,7 @@ private struct Bench {
 }
 
 @Suite("KMS in one region") struct RegionKeysTests {
-    @Test("a loss counts from its first cause, until the key is enabled") func loss() throws {
+    @Test("a key outage lasts from its first cause until the key is enabled") func loss() throws {
         var bench = Bench()
         let (key, since) = (try bench.newKey(), bench.now)
         let named: JSONValue = ["KeyId": .string(key)]
@@ -75,7 +75,7 @@ private struct Bench {
         #expect(bench.keys.keysDueForArchival(.real, at: bench.now).isEmpty)
     }
 
-    @Test("a deleted key loses its aliases, and stays in the book") func deletion() throws {
+    @Test("a deleted key loses its aliases and is recorded as deleted") func deletion() throws {
         var bench = Bench()
         let key = try bench.newKey()
         try bench.ask("CreateAlias", ["AliasName": "alias/a", "TargetKeyId": .string(key)])
@@ -87,7 +87,8 @@ private struct Bench {
         #expect(bench.book.activeOutage(of: key)?.cause == .deleted)
     }
 
-    @Test("what is over a limit, or not there, changes nothing") func rejections() throws {
+    @Test("requests over a quota or for unsupported features are rejected") func rejections() throws
+    {
         var bench = Bench()
         let key = JSONValue.string(try bench.newKey())
         for number in 0...KMSQuotas.aliasesPerKey {
@@ -149,7 +150,7 @@ private struct Bench {
         #expect(codes == Array(repeating: nil, count: 16) + ["LimitExceededException"])
     }
 
-    @Test("all is read as it was saved") func saving() throws {
+    @Test("key stores round-trip through their saved form") func saving() throws {
         var bench = Bench()
         let key = JSONValue.string(try bench.newKey())
         try bench.ask("CreateAlias", ["AliasName": "alias/a", "TargetKeyId": key])

@@ -51,12 +51,15 @@ import Testing
         ),
     ]
 
-    @Test(arguments: totals) func total(use: UsageObservation.ResourceUsage, dollars: Double) {
+    @Test(arguments: totals) func usageIsPricedAtTheExpectedTotal(
+        use: UsageObservation.ResourceUsage,
+        dollars: Double
+    ) {
         let total = Self.bill(use).total
         #expect(Self.isNear(total.dollars, dollars) && total.isComplete && !total.isUnchecked)
     }
 
-    @Test func aGlobalTablePaysInEachRegionAndItsIndexesPlainly() {
+    @Test func globalTablesPayReplicatedWritesExceptForIndexes() {
         let bill = Self.bill(
             Self.use(index: "i", writes: 200) { $0.isGlobal = true },
             Self.use(writes: 100) { $0.isGlobal = true },
@@ -70,11 +73,11 @@ import Testing
         #expect(Self.isNear(lines[2].writes.dollars, 328.5) && lines[2].replicatedWrites == .zero)
     }
 
-    @Test func namesakesAreTablesOfTheirOwn() {
+    @Test func unlinkedTablesWithOneNameAreBilledSeparately() {
         #expect(Self.bill(Self.use(), Self.use("eu-west-1")).tables.count == 2)
     }
 
-    @Test func aModelStandsForMoreRequestsButNotForMoreCapacityOrPolls() {
+    @Test func theTrafficMultiplierScalesRequestsButNotCapacityOrPolls() {
         var use = Self.use(writes: 1) { $0.provisioned = Throughput(reads: 100, writes: 100) }
         use.traffic.streamReads = 400
         let table = Self.bill(use, standsFor: 100).tables[0]
@@ -86,7 +89,7 @@ import Testing
 
     /// A unit for an hour costs as much as 1,040 requests of the 3,600 that it allows.
     @Test(arguments: [(1, true), (3.4, true), (3.5, false), (10, false)] as [(Double, Bool)])
-    func provisionedPaysFromTwentyNinePercent(peak: Double, isCheaper: Bool) throws {
+    func provisionedModeIsCheaperFrom29PercentUtilization(peak: Double, isCheaper: Bool) throws {
         let table = Self.bill(Self.use(reads: 100, writes: 100, peak: peak)).tables[0]
         let point = try #require(table.breakEvens.first)
         #expect(Self.isNear(point.threshold, 1_040 / 3_600))
@@ -107,19 +110,19 @@ import Testing
         #expect(Self.isNear(table.breakEvens.last?.threshold, 1_040 / 3_600))
     }
 
-    @Test func capacityBelowThePeakIsSaidToBe() {
+    @Test func capacityBelowThePeakIsFlagged() {
         let use = Self.use(writes: 10, peak: 3) {
             $0.provisioned = Throughput(reads: 1, writes: 20)
         }
         #expect(Self.bill(use).tables[0].breakEvens.map(\.isExceeded) == [false, true])
     }
 
-    @Test func infrequentAccessPaysFromSomeSize() {
+    @Test func infrequentAccessHasABreakEvenSize() {
         let from = Self.bill(Self.use(writes: 100)).tables[0].infrequentAccessBreakEven
         #expect(Self.isNear(from, (204.984 - 164.25) / 0.15))
     }
 
-    @Test func whatIsNotKnownIsNotZero() {
+    @Test func anUnknownPriceOrSizeMakesTheTotalIncomplete() {
         let bill = Self.bill(Self.use(writes: 100), Self.use("moon-1", writes: 1))
         #expect(bill.total.unpriced == ["moon-1"] && Self.isNear(bill.total.dollars, 164.25))
         #expect(
@@ -129,7 +132,7 @@ import Testing
         #expect(!Self.bill(Self.use { $0.size = nil }).total.isComplete)
     }
 
-    @Test func ofNoTimeOnlyWhatIsProvisionedIsKnown() {
+    @Test func aZeroLengthObservationPricesOnlyProvisionedCapacity() {
         let set = Self.use("us-east-2") { $0.provisioned = Throughput(reads: 100, writes: 100) }
         let bill = Bill(UsageObservation(seconds: 0, peakSeconds: 0, [Self.use(), set]), .builtIn)
         let (onDemand, provisioned) = (bill.tables[0].lines[0], bill.tables[1].lines[0])
@@ -141,7 +144,7 @@ import Testing
         #expect(bill.tables.allSatisfy { $0.breakEvens.isEmpty })
     }
 
-    @Test func anObservationIsKeptAsItIs() throws {
+    @Test func anObservationRoundTripsThroughJSON() throws {
         var use = Self.use(index: "i", reads: 1.5, peak: 2) {
             $0.provisioned = .init(reads: 1, writes: 2)
         }

@@ -14,7 +14,7 @@ import Testing
         return observation
     }
 
-    @Test func hitsArePricedAgainstNodesWhichAreInTheTotal() throws {
+    @Test func cacheSavingsAreComparedWithTheBilledNodeCost() throws {
         let bill = Bill(Self.observation(cached: 900), .builtIn)
         let cache = try #require(bill.caches.first)
         #expect(!cache.isAssumed && BillTests.isNear(cache.saved.dollars, 295.65))
@@ -23,7 +23,7 @@ import Testing
         #expect(BillTests.isNear(bill.total.dollars, 32.85 + 87.6))
     }
 
-    @Test func withoutDAXThereIsABoundAndNothingToPay() throws {
+    @Test func withoutDAXSavingsAreEstimatedAndNoNodeIsBilled() throws {
         let bill = BillTests.bill(BillTests.use(reads: 10), standsFor: 100)
         let cache = try #require(bill.caches.first)
         #expect(cache.isAssumed && BillTests.isNear(cache.savedAtMost.dollars, 328.5))
@@ -38,7 +38,7 @@ import Testing
         #expect(cache.breakEvenRate == nil && !cache.cost.isComplete && !cache.saved.isComplete)
     }
 
-    @Test func aRunKeepsThem() {
+    @Test func cacheUsageRoundTripsThroughJSON() {
         let observation = Self.observation(cached: 900)
         #expect(UsageObservation(observation.json) == observation)
     }

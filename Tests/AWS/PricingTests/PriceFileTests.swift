@@ -6,7 +6,7 @@ import Testing
         Array(#"{"date": "d", "source": "s", "regions": {"us-east-1": \#(region)}}"#.utf8)
     }
 
-    @Test func aFileGoesOverTheBuiltInPrices() throws {
+    @Test func aPriceFileOverridesTheBuiltInPrices() throws {
         let file = self.own(#"{"STANDARD": {"millionWrites": 2, "gigabyteMonth": "~3"}}"#)
         let list = try PriceList(file: file).addingMissingPrices(from: .builtIn)
         func price(_ charge: BillingDimension) -> CostAmount {
@@ -32,7 +32,7 @@ import Testing
         (#"{"millionGetRecords": 1e999}"#, "has an invalid price for"),
         (#"{"millionGetRecords": "~nan"}"#, "has an invalid price for"), ("{", "is not a JSON"),
     ])
-    func isRefused(region: String, words: String) {
+    func invalidPriceFilesAreRejectedWithTheCause(region: String, words: String) {
         let error = #expect(throws: PriceFileError.self) { try PriceList(file: self.own(region)) }
         #expect(error?.message.split(separator: words, omittingEmptySubsequences: false).count == 2)
     }
@@ -48,7 +48,7 @@ import Testing
             ("USE1-Streams-Requests", .streamReads, .standard, 2e6),
         ] as [(String, BillingDimension, StorageClass, Double)]
     )
-    func anOfferOfAWS(
+    func pricesAreReadFromAnAWSOfferFile(
         usage: String,
         charge: BillingDimension,
         tableClass: StorageClass,

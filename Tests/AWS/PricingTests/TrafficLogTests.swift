@@ -22,7 +22,12 @@ import Testing
             (50, 0, 5, 10), (50, 5, 5, 100), (1_000, 30, 60, 55), (1_000, 120, 60, 100),
         ] as [(Double, Double, Double, Double)]
     )
-    func peak(seconds: Double, burst: Double, window: Double, peak: Double) {
+    func thePeakIsTheRateOfTheBusiestWindow(
+        seconds: Double,
+        burst: Double,
+        window: Double,
+        peak: Double
+    ) {
         let log = self.log(until: seconds) { (20..<20 + burst).contains($0) ? 100 : 10 }
         let seen = log.summarizeUsage(of: [Self.table], within: 0..<seconds)
         #expect(seen.peakSeconds == window)
@@ -39,7 +44,7 @@ import Testing
         #expect(BillTests.isNear(seen.uses[0].traffic.units.writes, 195))
     }
 
-    @Test func aLongTimeIsKeptCoarselyAndWhole() {
+    @Test func aLongLogIsDownsampledAndKeepsItsTotals() {
         let seen = self.log(until: 10_000, samplesMax: 100) { _ in 10 }
             .summarizeUsage(of: [Self.table], within: 0..<10_000)
         #expect(seen.peakSeconds == 128)
@@ -53,7 +58,7 @@ import Testing
         #expect(seen.peakSeconds == 56)
     }
 
-    @Test func tooManyTablesAreSaidToBe() {
+    @Test func theLogIsMarkedFullAtItsTableLimit() {
         var log = TrafficLog(samplesMax: 8)
         for name in ["a", "b", "c"] {
             let traffic = BillableTraffic(Throughput(reads: 1, writes: 0))

@@ -24,7 +24,9 @@ import Testing
         #expect(try door.fault(example) == nil)
     }
 
-    @Test("what is not signed may change") func unsigned() throws {
+    @Test("unsigned headers and header formatting do not affect verification") func unsigned()
+        throws
+    {
         let example = try Example.named("list-tables")
         #expect(try example.adding("Via: a proxy").fault() == nil)
         #expect(try example.with("X-Amz-Target:", "x-AMZ-target: \t").fault() == nil)

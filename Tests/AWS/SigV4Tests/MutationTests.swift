@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test(
-        "nothing traps, and nothing verifies whose body or signed headers have changed",
+        "mutated requests never crash, and fail if the body or a signed header changed",
         arguments: [("put-item", 1_600), ("presigned-token", 400), ("encoded-path", 400)]
     )
     func mutations(name: String, count: Int) throws {

@@ -28,7 +28,9 @@ import Testing
         return fault.map { "\($0.kind.rawValue): \($0.message)" } ?? "verified"
     }
 
-    @Test("each fault hides those that are looked for later") func order() throws {
+    @Test("of several signature errors, the one that is checked first is reported") func order()
+        throws
+    {
         let steps = [
             ("Host:", "X-Amz-Security-Token:none\r\nHost:", Self.unknown),
             ("{}", "[]", Self.mismatch), ("AKIDEXAMPLE", "NOBODY", Self.unknown),
@@ -49,7 +51,8 @@ import Testing
         #expect(type == "com.amazon.coral.service#UnrecognizedClientException")
     }
 
-    @Test("what a header lacks is listed, and the header named by its hash") func parts() throws {
+    @Test("an incomplete Authorization header is reported with its missing parts and hash")
+    func parts() throws {
         let text = "POST / HTTP/1.1\r\nHost:h\r\nAuthorization: AWS4-HMAC-SHA256\r\n\r\n"
         let expected = """
             IncompleteSignatureException: Authorization header requires 'Credential' parameter. \
@@ -61,7 +64,9 @@ import Testing
         #expect(try self.told(Example(testDescription: "bare", text: text)) == expected)
     }
 
-    @Test("what a query lacks is listed") func parameters() throws {
+    @Test("an incomplete presigned query is reported with its missing parameters") func parameters()
+        throws
+    {
         let text = "POST /?X-Amz-Algorithm HTTP/1.1\r\nHost:h\r\n\r\n"
         let faults = ["Credential", "Signature", "SignedHeaders", "Date"].map {
             "AWS query-string parameters must include 'X-Amz-\($0)'. "
@@ -77,7 +82,7 @@ import Testing
         #expect(try self.told(self.presigned.adding("Authorization: x")) == both)
     }
 
-    @Test("the faults of a scope are told together") func scope() throws {
+    @Test("all errors in a credential scope are reported together") func scope() throws {
         let scope = "/20150830/us-east-1/dynamodb/aws4_request"
         let expected = """
             InvalidSignatureException: Credential should be scoped to a valid region, not 'mars'. \
@@ -142,7 +147,7 @@ import Testing
         #expect(try self.told(self.plain, at: door, after: 6).hasSuffix(" - 5 sec.)"))
     }
 
-    @Test("a presigned request holds as long as it says") func lifetime() throws {
+    @Test("a presigned request is valid until X-Amz-Expires") func lifetime() throws {
         #expect(try self.presigned.fault(after: 90) == nil)
         #expect(try self.told(self.presigned, after: 91).hasSuffix(" - 90 sec.)"))
         #expect(try self.presigned.fault(after: -900) == nil)
