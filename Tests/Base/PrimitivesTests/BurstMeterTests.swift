@@ -27,7 +27,7 @@ import Testing
         return meter
     }
 
-    @Test("the share of lost frames, whatever waits behind them, and however late one looks")
+    @Test("the loss estimate matches the loss rate at any latency and polling delay")
     func losses() {
         for perMillion in [0, 1_000, 10_000, 100_000, 300_000, 900_000] as [UInt32] {
             for latency in [0, 1, 40, 120] as [UInt64] {
@@ -59,7 +59,10 @@ import Testing
         }
     }
 
-    @Test("bytes a second, as the link allows them", arguments: [10_000, 1_000_000, 50_000_000])
+    @Test(
+        "measured throughput is within 1 % of the link's bandwidth",
+        arguments: [10_000, 1_000_000, 50_000_000]
+    )
     func throughput(bandwidth: UInt64) throws {
         let settings = LinkSettings(latency: .milliseconds(35), bandwidth: bandwidth)
         let size = Int(bandwidth / 48)
@@ -70,7 +73,7 @@ import Testing
         #expect(free.throughput == nil)
     }
 
-    @Test("nothing tells nothing") func empty() {
+    @Test("a meter without frames reports no throughput and no losses") func empty() {
         let meter = LinkQualityEstimator()
         #expect(meter.count == 0 && meter.throughput == nil)
         #expect(meter.estimateLosses(latency: 5) == (0, 0))

@@ -25,7 +25,7 @@ import Testing
         ("", 0xEF46_DB37_51D8_E999 as UInt64), ("a", 0xD24E_C4F1_A98C_6E5B),
         ("abc", 0x44BC_2CF5_AD77_0999),
     ])
-    func xxHash64(text: String, expected: UInt64) {
+    func hashesMatchTheXXHash64ReferenceValues(text: String, expected: UInt64) {
         #expect(XXHash64.hash(Array(text.utf8)) == expected)
     }
 

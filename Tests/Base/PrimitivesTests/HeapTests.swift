@@ -2,7 +2,7 @@ import Primitives
 import Testing
 
 @Suite("Heap") struct HeapTests {
-    @Test("gives back what it got, the least first")
+    @Test("elements are removed in ascending order")
     func order() {
         var chance = SplitMix64(seed: 7)
         for count in 0..<40 {
@@ -16,7 +16,7 @@ import Testing
         }
     }
 
-    @Test("gives back all at once and is empty")
+    @Test("removeAll returns every element and empties the heap")
     func all() {
         var heap = Heap<String>()
         for word in ["b", "a", "c"] { heap.insert(word) }

@@ -28,7 +28,7 @@ import Testing
         }
     }
 
-    @Test("ranges are the sets of their keys")
+    @Test("key range operations agree with set operations")
     func sets() throws {
         var random = SplitMix64(seed: 1)
         func keys(_ range: KeyRange?) -> Set<[UInt8]> {
@@ -49,7 +49,10 @@ import Testing
         }
     }
 
-    @Test("levels are, key by key, the highest that was raised there", arguments: 1...20)
+    @Test(
+        "each key's watermark is the highest value set for a range that contains it",
+        arguments: 1...20
+    )
     func levels(seed: Int) {
         var random = SplitMix64(seed: UInt64(seed))
         var (levels, others) = (KeyRangeWatermarks(), KeyRangeWatermarks())

@@ -20,11 +20,11 @@ import Testing
         }
     }
 
-    @Test("one that becomes wide lets everything through") func wide() {
+    @Test("removing a bandwidth limit releases all queued frames at once") func wide() {
         #expect(self.delays(after: .instant) == Array(repeating: 0, count: Self.count))
     }
 
-    @Test("one that stays narrow takes its time for what waits") func narrow() {
+    @Test("queued frames stay paced while a bandwidth limit remains") func narrow() {
         let settings = LinkSettings(latency: .milliseconds(10), bandwidth: UInt64(Self.size))
         #expect(self.delays(after: settings) == Array(1...UInt64(Self.count)))
     }

@@ -23,7 +23,7 @@ import Testing
         #expect(median > .milliseconds(500) && median < .milliseconds(620), "\(median)")
     }
 
-    @Test("the same commit waits equally long whoever looks, and ways draw for themselves")
+    @Test("delays are deterministic for a link and differ between links")
     func purity() {
         #expect(self.waits(way: 7) == self.waits(way: 7))
         #expect(self.waits(way: 7) != self.waits(way: 8))
