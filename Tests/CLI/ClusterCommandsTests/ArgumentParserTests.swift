@@ -65,7 +65,7 @@ private func rejection(_ line: String) -> UsageError? {
     }
 
     @Test(
-        "what is unknown is refused with the nearest known word",
+        "an unknown word is rejected with the closest known word",
         arguments: [
             ("statsu", "status"), ("stop", "\"down\""), ("kill a", "\"fault kill\""),
             ("faults kill x", "Usage: atoll faults"),
@@ -170,7 +170,7 @@ private func rejection(_ line: String) -> UsageError? {
         }
     }
 
-    @Test("what only other commands write is not in help, and is not suggested")
+    @Test("internal options are parsed, but hidden from help and suggestions")
     func internalOptions() throws {
         let help = HelpText(commands: CommandCatalog.all, style: .plain)
         let text = try help.render(for: ["up"], isFull: true)
@@ -180,7 +180,7 @@ private func rejection(_ line: String) -> UsageError? {
     }
 
     @Test(
-        "what may follow is offered",
+        "shell completion offers the words that may come next",
         arguments: [
             ("fau", "fault faults"), ("fault k", "kill"), ("help fault k", "kill"),
             ("fault kill ", "TARGET"), ("fault kill --for ", "DURATION"), ("fault kill a ", ""),
@@ -197,7 +197,7 @@ private func rejection(_ line: String) -> UsageError? {
         #expect(completion.candidates(for: words).map(\.word).joined(separator: " ") == offered)
     }
 
-    @Test("commands that are named mean the cluster that was chosen")
+    @Test("suggested commands include the selected --cluster")
     func choice() throws {
         #expect(try parsed("faults").clusterOption.isEmpty)
         let view = FaultView(

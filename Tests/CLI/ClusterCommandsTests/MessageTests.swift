@@ -17,7 +17,7 @@ import Topology
         }
     }
 
-    @Test("a node or zone is known, and is no region")
+    @Test("a node or zone given as a region is rejected with a suggestion")
     func parts() throws {
         for word in ["us-east-1-a", "us-east-1/a"] {
             let error = try self.error(["kind": "region-down", "region": .string(word)])
@@ -36,7 +36,7 @@ import Topology
         #expect(error.hint == "Use the endpoint fault with the shape errors.")
     }
 
-    @Test("an option of another shape is answered with the whole command")
+    @Test("an option of another outage shape is rejected with the corrected command")
     func shapes() throws {
         let late = try self.error([
             "kind": "region-down", "region": "us-east-1", "latencyUs": 3_000_000,
@@ -52,7 +52,7 @@ import Topology
 }
 
 @Suite("Faults for people") struct FaultViewTests {
-    @Test("one that is still being measured is listed as such")
+    @Test("the fault list shows when a fault is still being measured")
     func measuring() {
         var fault = FaultStatus {
             ($0.id, $0.title, $0.measuring) = ("f1", "slow a ⇄ b +12s", true)
@@ -78,7 +78,7 @@ import Topology
     }
 
     @Test(
-        "who comes too late to heal one is told how it ended",
+        "healing a fault that has already ended reports how it ended",
         arguments: [
             (nil, "healed f1 kill a\n"), (.byItself, "already expired: f1 kill a\n"),
             (.healed, "already healed by another command: f1 kill a\n"),
@@ -127,7 +127,7 @@ import Topology
         #expect(!self.text("equal", regions: [("a", 7), ("b", 7)]).contains(note))
     }
 
-    @Test("one region is compared with nothing")
+    @Test("a diff with one region reports that nothing was compared")
     func alone() {
         for (result, left) in [("undecided", [["region": "a", "reason": "alone"]]), ("equal", [])]
             as [(String, [JSONValue])]
@@ -138,7 +138,7 @@ import Topology
         }
     }
 
-    @Test("a region that lost its tables is no longer being given them")
+    @Test("a region that lost its tables is not described as backfilling")
     func lost() {
         let lost: JSONValue = ["region": "b", "reason": "lost"]
         let text = self.text("undecided", regions: [("a", 5)], left: [lost])
@@ -146,7 +146,7 @@ import Topology
         #expect(!text.contains("reached every region"), "\(text)")
     }
 
-    @Test("a region that does not answer may mend what differs")
+    @Test("a diff suggests healing when an unresponsive region may hold the missing writes")
     func absent() {
         let regions = [("a", 5), ("b", 7)]
         let silent: JSONValue = ["region": "c", "reason": "silent"]
@@ -155,7 +155,7 @@ import Topology
         #expect(!self.text("different", regions: regions).contains("heal"))
     }
 
-    @Test("to wait is advised where it can help, for the table that was asked about")
+    @Test("a diff suggests waiting only if replication can resolve the difference")
     func waiting() {
         let regions = [("a", 5), ("b", 7)]
         let way: JSONValue = ["table": "notes", "source": "a", "destination": "b", "changes": 1]
@@ -178,7 +178,7 @@ import Topology
 }
 
 @Suite("Clusters of other places") struct NeighbourTests {
-    @Test("a command for one names its directory")
+    @Test("a suggested command for another cluster includes its directory")
     func commands() throws {
         let json: JSONValue = [
             "name": "c", "phase": "ready", "pid": 1, "controlPort": 1, "gatewayPort": 2,

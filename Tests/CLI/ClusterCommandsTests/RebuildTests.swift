@@ -46,14 +46,14 @@ import Testing
         return .inFlight
     }
 
-    @Test("it is whole when all copies are, and may take its time while it goes on")
+    @Test("a rebuild completes when all replicas are in sync, and is stuck without progress")
     func whole() {
         #expect(self.stage([(1, self.copies(0)), (200, self.copies(4))]) == .complete)
         #expect(self.stage([(1, self.copies(0)), (290, self.copies(1))]) == .inFlight)
         #expect(self.stage([(1, self.copies(0)), (302, self.copies(0))]) == .stuck([]))
     }
 
-    @Test("a node that another fault keeps down is not waited for, and the way out is named")
+    @Test("a rebuild blocked by another fault is reported with the command that heals it")
     func held() {
         #expect(
             self.stage([(0, self.copies(nil, heldBy: ["f2", "f3"]))])
@@ -63,7 +63,7 @@ import Testing
         )
     }
 
-    @Test("who says nothing, or has no leader, is waited for some seconds")
+    @Test("a silent node or a missing leader counts as stuck after a grace period")
     func hindered() {
         let silent = self.copies(nil)
         #expect(self.stage([(1, silent), (4, silent)]) == .inFlight)
@@ -75,7 +75,7 @@ import Testing
         #expect(self.stage([(1, lost)]) == .stuck(["gone"]))
     }
 
-    @Test("what clients write meanwhile is no progress, and a node that answers anew is")
+    @Test("client writes are not rebuild progress, but a node that responds again is")
     func writes() {
         let election = "no leader"
         let growing = (1...7).map { second in
@@ -90,7 +90,7 @@ import Testing
         #expect(self.stage(back + [(at: 10, status: growing[6].status)]) == .inFlight)
     }
 
-    @Test("a fault that did not end well fails, unless force gave up what is lost")
+    @Test("an incomplete rebuild exits with 1 unless --force accepted the loss")
     func exitCodes() {
         func code(whole: Bool, expected: String) -> Int32 {
             let measurement = FaultEffectMeasurement(

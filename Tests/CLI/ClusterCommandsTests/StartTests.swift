@@ -10,7 +10,7 @@ import Testing
 @Suite("One start at a time in a cluster's directory") struct DirectoryLockTests {
     private static func place(_ name: String) -> String { "/tmp/atoll-\(name)-\(getpid())" }
 
-    @Test("a second one is refused, and who is refused leaves nothing behind")
+    @Test("a concurrent second start is rejected and leaves no files")
     func exclusive() throws {
         let place = Self.place("lock")
         defer { try? Files.remove(place) }
@@ -27,7 +27,7 @@ import Testing
         try DirectoryLock.acquire(directory) { "" }.release()
     }
 
-    @Test("a detached supervisor holds on to it until it ends")
+    @Test("a detached supervisor holds the directory lock until it exits")
     func shared() throws {
         let place = Self.place("shared-lock")
         defer { try? Files.remove(place) }
@@ -47,7 +47,7 @@ import Testing
 }
 
 @Suite("A supervisor that is stopped") struct StandstillTests {
-    @Test("it is not waited for, and the way out is named")
+    @Test("a suspended supervisor gives an error with the command that resumes it")
     func stopped() throws {
         let loop = try EventLoop()
         let child = try loop.spawn(ChildProcess.Command("/bin/cat", [])) { _, _ in }
@@ -67,7 +67,7 @@ import Testing
 }
 
 @Suite("Ports that are not free", .serialized) struct PortCheckTests {
-    @Test("who is just going is waited for, and nobody else")
+    @Test("a port conflict is reported unless the port's owner is exiting")
     func ports() throws {
         let (found, queries) = try MainLoop.run { loop -> ([[PortConflictChecker.Conflict]], Int) in
             var queries = 0
@@ -92,12 +92,12 @@ import Testing
         #expect(found[1].isEmpty)
     }
 
-    @Test("of whom nothing can be found any more, it is going")
+    @Test("a port whose owner cannot be found counts as orphaned")
     func gone() { #expect(PortConflictChecker.isPortOwnerOrphaned(1)) }
 }
 
 @Suite("Why a process ended") struct LastLineTests {
-    @Test("the last line that it wrote itself, and none of a process before it")
+    @Test("the last log line excludes hints and the output of earlier processes")
     func lastLine() throws {
         let path = "/tmp/atoll-last-line-\(getpid())"
         defer { try? Files.remove(path) }
@@ -118,7 +118,7 @@ import Testing
         return StartCommand(command)
     }
 
-    @Test("it keeps the topology and the options that were asked for")
+    @Test("a suggested start command keeps the original topology and options")
     func line() throws {
         let start = try self.start("./my own.yaml", "--detach", "--fresh", "--port-offset", "500")
         #expect(
@@ -135,7 +135,7 @@ import Testing
         #expect(try self.start().freshStartLine == "atoll up --fresh")
     }
 
-    @Test("a recording that is there is not named again")
+    @Test("a suggested start command omits --record if the recording exists")
     func recording() throws {
         let path = "/tmp/atoll-record-\(getpid())"
         defer { try? Files.remove(path) }
@@ -146,7 +146,7 @@ import Testing
         #expect(start.commandLine() == "atoll up")
     }
 
-    @Test("the process in the background is asked for the same, and names what was asked")
+    @Test("a detached start passes its options on and reports the original command")
     func detached() throws {
         let words = try self.start("--detach", "--die-with-parent", "--cluster=c").detachedArguments
         #expect(words == ["up", "--cluster", "c", "--detached"])

@@ -22,14 +22,14 @@ import Testing
         ],
     ]
 
-    @Test("what is read is written again")
+    @Test("cluster state round-trips through JSON")
     func roundTrip() throws {
         let state = try #require(ClusterState(json: self.json))
         #expect(state.json == self.json)
         #expect(state.nodes[0].pid == nil)
     }
 
-    @Test("who stops a cluster hears why its history cannot be judged whole")
+    @Test("the stop message explains why the history has no final states")
     func historyGap() throws {
         var state = try #require(ClusterState(json: self.json))
         let text = "stopped c; its data stays in /c\n"
@@ -46,7 +46,7 @@ import Testing
         )
     }
 
-    @Test("a machine that went down cut a cluster off, unless it had stopped")
+    @Test("a changed boot ID marks a cluster as interrupted unless it had stopped")
     func cutOff() throws {
         var state = try #require(ClusterState(json: self.json))
         state.phase = .ready
@@ -59,7 +59,7 @@ import Testing
         #expect(!state.wasInterruptedByReboot)
     }
 
-    @Test("a file without its essentials is nothing")
+    @Test("a state file without required fields is rejected")
     func broken() { #expect(ClusterState(json: ["name": "c"]) == nil) }
 
     @Test("a copy made while the cluster runs does not pass for the running one")
@@ -177,7 +177,7 @@ import Testing
         }
     }
 
-    @Test("a long text at a table's end goes on below itself") func hanging() {
+    @Test("long text in the last column wraps within that column") func hanging() {
         var table = ReportTable(indent: 2, headings: ["a", "why"])
         table.addRow([.plain("x"), .bad("its leader does not answer, nor does any other")])
         let text = table.rendered(TextStyle(isColored: false, width: 30))
@@ -187,7 +187,7 @@ import Testing
     }
 
     @Test(
-        "figures take the unit that fits",
+        "durations are formatted in a suitable unit",
         arguments: [
             (350_000, "350 µs"), (70_240_000, "70.2 ms"), (12_500_000_000, "12.5 s"),
             (185_000_000_000, "3m 5s"),
@@ -249,7 +249,7 @@ import Testing
         #expect(results[3] == .failure(.refused))
     }
 
-    @Test("a request whose client has gone is wanted no more")
+    @Test("the server detects that a request's client has disconnected")
     func abandoned() throws {
         let seen = try MainLoop.run { loop -> [Bool] in
             var seen: [Bool] = []
@@ -277,7 +277,7 @@ import Testing
         #expect(seen == [true, false])
     }
 
-    @Test("work that was started beside the caller ends in the order of its waits")
+    @Test("concurrent tasks finish in the order of their sleep deadlines")
     func nestedWork() throws {
         let order = try MainLoop.run { loop -> [Int] in
             var order: [Int] = []

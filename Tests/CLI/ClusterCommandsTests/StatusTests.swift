@@ -55,13 +55,13 @@ private struct Region {
 @Suite("Status says what is known, and of the rest that it is not") struct StatusTests {
     private let all = [[1: 3, 2: 3], [3: 3], [4: 3]]
 
-    @Test("a table is what the leaders of its partitions count")
+    @Test("table totals are the sum of the partition leaders' counts")
     func whole() {
         let lines = Region(leads: self.all).lines
         #expect(lines.contains("notes r ACTIVE 4 100 20 B r-0 r-1 r-2"), "\(lines)")
     }
 
-    @Test("what partitions without a leader hold is unknown, also when one believes to lead")
+    @Test("leaderless partitions make table totals lower bounds or unknown")
     func partly() {
         let lines = Region(leads: [nil, [3: 3], [1: 4, 4: 3]], unled: [2, 4]).lines
         #expect(lines.contains("notes r ACTIVE 2 of 4 ≥ 40 ≥ 10 B r-1 r-2"), "\(lines)")
@@ -71,7 +71,7 @@ private struct Region {
         #expect(silent.contains("notes r unknown – – –"), "\(silent)")
     }
 
-    @Test("of two that lead a partition the later one counts")
+    @Test("of two nodes that claim to lead a partition, the later term wins")
     func twice() throws {
         let region = Region(leads: [[1: 3, 2: 3, 3: 3, 4: 3], [1: 5], [:]]).status
         let report = try #require(TableReport.collectTables(in: region).first)
@@ -79,7 +79,7 @@ private struct Region {
         #expect(report.partitions.first?.leaderReport?.leader == "r-1")
     }
 
-    @Test("of tables and their partitions the latest catalog tells")
+    @Test("tables and partitions are taken from the newest catalog")
     func oldCatalog() throws {
         func node(version: UInt64, _ tables: [(name: String, partition: Int)]) -> ClusterStatus.Node
         {
@@ -100,7 +100,7 @@ private struct Region {
         #expect(reports.map(\.name) == ["again"] && reports.map(\.items) == [.exact(3)])
     }
 
-    @Test("a disk is called well by its own node only")
+    @Test("a disk is shown as ok only if its own node reports so")
     func disks() {
         let lines = Region(leads: [nil, nil, [:]], wiped: [1]).lines
         let rows = lines.filter { $0.contains("r-") }.map { $0.replacing(" µs", with: "") }

@@ -45,7 +45,7 @@ import Testing
         }
     }
 
-    @Test("the list tells what limits retention, why work failed, and what nobody knows")
+    @Test("the backup list shows retention limits, job errors and unknown values")
     func list() throws {
         var list = BackupList { $0.limitBytes = 4_000_000 }
         list.windows = [

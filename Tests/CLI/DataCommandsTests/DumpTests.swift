@@ -85,7 +85,8 @@ import Testing
     )
     func cutOff(dump: String) { #expect(Imported.failure(dump, as: "sql").contains("truncated")) }
 
-    @Test("partitions are rows of their table; what is no literal is refused") func postgres()
+    @Test("partition rows belong to their parent table, and SQL expressions are rejected")
+    func postgres()
         throws
     {
         let dump = """
@@ -192,7 +193,7 @@ import Testing
         #expect(dump.items == [["a": "‘a’"]] && dump.rejections.count == 1)
     }
 
-    @Test("what newer programs write") func newer() throws {
+    @Test("SQLite unistr calls and MySQL binary literals are imported") func newer() throws {
         let sqlite = #"CREATE TABLE t(a PRIMARY KEY); INSERT INTO t VALUES(unistr('a\u000ab\\'));"#
         #expect(try Imported(sqlite, as: "sql").items == [["a": "a\nb\\"]])
         let mysql = #"""

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Mappings") struct MappingTests {
     @Test(
-        "the key of a plain file",
+        "the key of a CSV file is inferred",
         arguments: [
             ("name,id\na,1\nb,2\n", "{id: number}"),
             ("name,id\na,1\nb,2\nc,2\n", "{id: number}"),
@@ -52,7 +52,7 @@ import Testing
     }
 
     @Test(
-        "JSON in all its shapes",
+        "every supported JSON layout gives the same item",
         arguments: [
             #"{"id": 1, "a": ["x", null]}"#, "[\n{\"id\": 1,\n \"a\": [\"x\", null]}]",
             #"{"Item": {"id": {"N": "1"}, "a": {"L": [{"S": "x"}, {"NULL": true}]}}}"#,
@@ -63,7 +63,9 @@ import Testing
         #expect(try Imported(text, as: "json").items == [["id": 1, "a": ["x", .null]]])
     }
 
-    @Test("what DynamoDB would refuse is refused by its line") func rejections() throws {
+    @Test("items that DynamoDB would reject are reported with their line numbers") func rejections()
+        throws
+    {
         let deep = String(repeating: "[", count: 40) + String(repeating: "]", count: 40)
         let lines = [
             #"{"id": "a"}"#, "{", "7", #"{"id": ""}"#, #"{"id": "b", "n": 1e999}"#, "",
@@ -83,7 +85,7 @@ import Testing
         )
     }
 
-    @Test("who is a parent, and which references become indexes") func relations() throws {
+    @Test("foreign keys become parent relationships or indexes") func relations() throws {
         let imported = try Imported(
             """
             CREATE TABLE staff(id INT PRIMARY KEY, boss INT REFERENCES Staff, entity TEXT);
@@ -131,7 +133,7 @@ import Testing
     }
 
     @Test(
-        "a mistake in a mapping is told by its line",
+        "a mapping error is reported with its line number",
         arguments: [
             ("from: {rowz: {}}", #"m.yaml:3: there is no table "rowz" / Did you mean "rows"?"#),
             (

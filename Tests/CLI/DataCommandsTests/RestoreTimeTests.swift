@@ -36,7 +36,7 @@ import Testing
             "१०:४२",
         ]
     )
-    func rejects(text: String) {
+    func invalidRestoreTimesAreRejected(text: String) {
         #expect(RestoreTimeFormat.parse(text, now: Self.now, offset: 3_600) == nil)
     }
 

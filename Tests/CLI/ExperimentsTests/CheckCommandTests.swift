@@ -89,7 +89,7 @@ private func status(_ words: String...) throws -> Int32 {
         #expect(try status(plain, "--transactions") == 2)
     }
 
-    @Test("what cannot be read ends with 2, with the file and the line")
+    @Test("an unreadable or malformed history exits with 2")
     func unreadable() throws {
         let folder = try Folder()
         #expect(try status(folder.path + "/absent") == 2)

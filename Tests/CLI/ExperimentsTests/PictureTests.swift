@@ -31,7 +31,7 @@ import Testing
         #expect(Self.regions.renderLines(.plain).joined(separator: "\n") == lines)
     }
 
-    @Test("faults and what waits are shown where they are") func broken() {
+    @Test("faults and backlogs are drawn on their regions and links") func broken() {
         var picture = Self.regions
         picture.right?.rows[0].value = nil
         picture.addFaults(Self.faults)
@@ -89,13 +89,16 @@ import Testing
         #expect(coloured.map { $0.replacing(/\u{1B}\[\d+m/, with: "") } == plain)
     }
 
-    @Test("what is too long does not move the frame") func narrow() {
+    @Test("overlong text does not change the panel width") func narrow() {
         var picture = Self.regions
         picture.left.rows[1].warning = "a warning that is wider than the panel"
         #expect(picture.renderLines(.plain).allSatisfy { $0.count == 76 })
     }
 
-    @Test("what one should try next can be typed as printed", arguments: Demo.all.map(\.name))
+    @Test(
+        "a demo's suggested commands parse and fit in 80 columns",
+        arguments: Demo.all.map(\.name)
+    )
     func next(name: String) throws {
         let demo = try #require(Demo.all.first { $0.name == name })
         let parser = ArgumentParser(

@@ -23,7 +23,7 @@ import Topology
         #expect(faults.contains { $0.contains("eu-west-1") }, "\(faults)")
     }
 
-    @Test("a whole file")
+    @Test("a complete experiment file is parsed into its steps and expectations")
     func whole() throws {
         let plan = try self.plan(
             """
@@ -89,7 +89,7 @@ import Topology
     }
 
     @Test(
-        "what people get wrong, and what they are told",
+        "common mistakes are reported with the file name and a hint",
         arguments: [
             ("title: Failover: the film", "put the whole value in quotes"),
             ("title: Lose #1", "\" #\" starts a comment"),

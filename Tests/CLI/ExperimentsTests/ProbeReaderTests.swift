@@ -14,7 +14,7 @@ import Topology
     }
 
     @Test(
-        "valid forms",
+        "valid probe settings are accepted",
         arguments: [
             "probe: http://localhost", "probe: http://127.0.0.2:8080?a=b#c", "probe: ./check.sh 1",
             "probe: {url: 'http://localhost:1/{n}', status: [2xx, 404], rate: 500/s, wait: 5m}",

@@ -32,7 +32,7 @@ import Testing
         return (try JSONValue(parsing: film.serialized()), report)
     }
 
-    @Test("a seed has one film") func isTheSame() throws {
+    @Test("the same seed produces the same timeline") func isTheSame() throws {
         let (one, _) = try Self.film(1)
         let (other, _) = try Self.film(1)
         #expect(one.serialized() == other.serialized())
@@ -50,12 +50,13 @@ import Testing
         #expect(total("succeeded") == served - total("rejected"))
     }
 
-    @Test("it opens at the first fault") func opensAtFault() throws {
+    @Test("a replay opens at the first fault") func opensAtFault() throws {
         let (film, _) = try Self.film(1)
         #expect(film["opensAt"]?.int == film["faults"]?.array?.first?["from"]?.int)
     }
 
-    @Test("of too many messages those around the first fault are shown") func keepsWindow() throws {
+    @Test("at the message limit, a replay keeps the messages around the first fault")
+    func keepsWindow() throws {
         let (film, _) = try Self.film(1, messagesMax: 1_000)
         let messages = try #require(film["messages"]?.array)
         let opensAt = try #require(film["opensAt"]?.int)

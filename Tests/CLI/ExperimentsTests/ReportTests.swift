@@ -22,7 +22,7 @@ import Testing
         ]
     }
 
-    @Test("one case an expectation, and its message is the whole reason")
+    @Test("JUnit output has one case per expectation, with the full failure message")
     func junit() {
         let lines = [
             self.line("late < 1s", "held", "31 ms", 0), self.line("lost < 4", "broken", "10", 10),
@@ -34,7 +34,7 @@ import Testing
         #expect(text.contains("<failure message=\"\(message)\"/>"))
     }
 
-    @Test("an experiment that says nothing fails in continuous integration")
+    @Test("an inconclusive experiment is an error in JUnit output")
     func undecided() {
         let text = JUnitReport.render(
             self.report("undecided", [self.line("lost = 0", "undecided", "?", 0)])
@@ -42,7 +42,7 @@ import Testing
         #expect(text.contains("<skipped") && text.contains("<error message=\"why\"/>"))
     }
 
-    @Test("nothing in the data ends the script that holds them")
+    @Test("report data cannot close its HTML script element")
     func page() throws {
         var report = self.report("held", [])
         report["title"] = "</script><script>alert(1)</script>"
@@ -52,7 +52,7 @@ import Testing
         #expect(!page.contains("REPORT_JSON"))
     }
 
-    @Test("of several runs the worst decides, beside the median")
+    @Test("the worst of several runs decides the result, and the median is reported")
     func series() {
         let runs = [3, 9, 4].enumerated().map { index, value in
             let result = value > 8 ? "broken" : "held"

@@ -8,7 +8,7 @@ import Topology
         return try ExperimentReader.parsePlan(Array(text.utf8), path: "f")
     }
 
-    @Test("they are ordered by request, and their followers count from the same request")
+    @Test("steps are sorted by request number, and dependent steps inherit that number")
     func chains() throws {
         let plan = try self.plan(
             """

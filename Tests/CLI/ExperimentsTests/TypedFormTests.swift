@@ -22,7 +22,9 @@ import Topology
             ("converged\t< 5 s after heal", .below, 5_000_000_000),
         ] as [(String, Relation, UInt64)]
     )
-    func comparisons(text: String, relation: Relation, limit: UInt64) throws {
+    func comparisonsParseToARelationAndALimit(text: String, relation: Relation, limit: UInt64)
+        throws
+    {
         let expectation = try #require(try self.plan("expect: [\(text)]").expectations.first)
         #expect(expectation.relation == relation && expectation.limit == limit)
     }
@@ -35,13 +37,13 @@ import Topology
             ("rto < 5s after heal", "wrong unit"), ("converged < after heal", "wrong unit"),
         ]
     )
-    func rejectedComparisons(text: String, cause: String) {
+    func invalidComparisonsAreRejectedWithTheCause(text: String, cause: String) {
         let error = #expect(throws: TopologyError.self) { try self.plan("expect: [\(text)]") }
         #expect(error?.description.contains(cause) == true)
     }
 
     @Test(arguments: ["90s", "1m30s", "90 s", "1m 30s", "1 minute 30 seconds", "1.5 min"])
-    func durationsInSteps(text: String) throws {
+    func stepsAcceptEverySpellingOfADuration(text: String) throws {
         let steps = try self.plan(
             """
             steps:
@@ -63,7 +65,7 @@ import Topology
             ("expect: [lost = 0] #1\ntitle: a", "a"), ("  #x #y\nsetup: ls #2\ntitle: a", "a"),
         ]
     )
-    func comments(text: String, title: String) throws {
+    func commentsAreNotPartOfTheTitle(text: String, title: String) throws {
         #expect(try self.plan(text).title == title)
     }
 }

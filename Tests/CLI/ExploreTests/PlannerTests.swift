@@ -144,7 +144,7 @@ import Testing
         check(trials(getItem("cart"), hasTriggers: true), is: 0)
     }
 
-    @Test("of a loop's requests, only those at its ends are tried") func loop() {
+    @Test("only the first and last requests of a loop get faults") func loop() {
         let loop = (0..<5).map { putItem("line#\($0)") }
         check(self.targets(of: "lost-response", loop), is: [0, 3, 4])
         let lines = (0..<3).map { loop[$0].line($0) }

@@ -86,7 +86,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
         """
     }
 
-    @Test("a table is made as it was, where it is, without what the service counted")
+    @Test("DescribeTable output gives the table's definition and region, without statistics")
     func one() throws {
         let file = try read(Self.respond("orders"))
         let table = try #require(file.tables.first)
@@ -106,7 +106,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
         #expect(table.request["TableStatus"] == nil && table.request["ItemCount"] == nil)
     }
 
-    @Test("replicas count with the region that answered, which does not name itself")
+    @Test("a table's regions include the described region and its replicas")
     func replicas() throws {
         let replicas = #""Replicas": [{"RegionName": "us-east-1", "ReplicaStatus": "ACTIVE"}],"#
         #expect(try read(Self.respond("notes", replicas)).tables[0].regions == cluster)
@@ -117,7 +117,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
         #expect(faults.contains("regions: [us-east-1, eu-west-1, sa-east-1]"))
     }
 
-    @Test("many stand in a list, or one behind the other as a loop prints them")
+    @Test("several tables are read from a JSON array or from concatenated documents")
     func many() throws {
         let (a, b) = (Self.respond("one"), Self.respond("two"))
         #expect(try read(a + "\n" + b).tables.map(\.name) == ["one", "two"])
@@ -125,7 +125,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
         #expect(faults(in: a + a).contains("duplicate table one"))
     }
 
-    @Test("what create-table takes names no region, and so means all")
+    @Test("CreateTable input creates the table in every region")
     func order() throws {
         let order = """
             {"TableName": "notes", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
@@ -144,7 +144,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
     }
 
     @Test(
-        "what describes no table is told so, with what is read",
+        "a file without a table is rejected with the list of supported formats",
         arguments: [
             (#"{"TableNames": ["a"]}"#, "has only table names"), ("a b", "describes no table"),
             ("", "describes no table"), ("{", "invalid JSON"),
@@ -156,7 +156,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
         #expect(found.contains(message) && found.contains("Supported files"), "\(found)")
     }
 
-    @Test("what the service would refuse is refused before anything is made")
+    @Test("a table that DynamoDB would reject is reported when the file is read")
     func rules() {
         let text = Self.respond("orders").replacing(#""customer", "K"#, with: #""client", "K"#)
         #expect(

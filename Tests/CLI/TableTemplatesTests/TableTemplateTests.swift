@@ -89,7 +89,7 @@ private let shop = """
         #expect(file.notes.contains { $0.hasPrefix("Audit is only in ") })
     }
 
-    @Test("what the file does not say is told: names, and what a condition leaves out")
+    @Test("notes report assumed names, skipped tables and ignored properties")
     func notes() throws {
         let notes = try TemplateFolder().read(shop, ["Stage": "dev"]).notes.joined(separator: "\n")
         #expect(notes.contains("skipped Audit: condition IsProd is false"))
@@ -106,7 +106,7 @@ private let shop = """
         #expect(named.notes.map { String($0.prefix(18)) } == starts)
     }
 
-    @Test("a parameter without a value is told once, with the way to give it one")
+    @Test("a parameter without a value is reported once, with the flag that sets it")
     func parameters() throws {
         #expect(
             try TemplateFolder().fault(in: shop) == """
@@ -132,7 +132,7 @@ private let shop = """
     }
 
     @Test(
-        "functions are worked out",
+        "intrinsic functions are evaluated",
         arguments: [
             ("!Sub ['${A}-${!B}-${AWS::AccountId}', {A: x1}]", "x1-${B}-000000000000"),
             ("!Select [1, !Split ['-', a1-orders]]", "orders"),
@@ -159,7 +159,7 @@ private let shop = """
     }
 
     @Test(
-        "what cannot be known is refused where it stands",
+        "a value that cannot be resolved gives one error with its cause",
         arguments: [
             (
                 "!GetAtt Other.Name",

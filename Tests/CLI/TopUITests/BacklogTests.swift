@@ -15,7 +15,7 @@ import TopUI
     }
 
     @Test(
-        "is spelled out with its uncertainty",
+        "a backlog is displayed with its uncertainty",
         arguments: [
             ("≤134", "about 130", "about 130 writes waiting for eu-west-1."),
             ("≤1996", "about 2,000", "about 2,000 writes waiting for eu-west-1."),
@@ -31,14 +31,15 @@ import TopUI
         #expect(self.lines(film)[1] == "3 regions up, \(sentence)")
     }
 
-    @Test("in both directions adds up as on the dashboard") func mixedBounds() {
+    @Test("backlogs of both directions are summed as on the dashboard") func mixedBounds() {
         var film = SampleTimeline(regions: ["us-east-1", "eu-west-1"])
         film.changes = [("behind", 0, "≥79"), ("behind", 1, "≤480")]
         film.changes += [("oldest", 0, 5_000_000), ("oldest", 1, 5_000_000)]
         #expect(self.lines(film)[1].contains("about 560 writes waiting to replicate"))
     }
 
-    @Test("of zero tells an idle link from one whose lag is unknown") func idle() throws {
+    @Test("a zero backlog distinguishes an idle link from one with unknown lag") func idle() throws
+    {
         var film = SampleTimeline()
         film.changes = [("lag", 0, .null)]
         #expect(try self.firstLink(film).contains("open idle caught up"))
@@ -46,7 +47,7 @@ import TopUI
         #expect(try self.firstLink(film).contains("open unknown unknown"))
     }
 
-    @Test("and lag are absent on a link without a table") func noTable() throws {
+    @Test("a link without a shared table shows no backlog or lag") func noTable() throws {
         var film = SampleTimeline()
         film.changes = [("links", 0, "no table"), ("lag", 0, 0), ("behind", 0, 0)]
         let link = try self.firstLink(film)
@@ -54,7 +55,10 @@ import TopUI
         #expect(!link.contains("ms") && !link.contains("caught up"))
     }
 
-    @Test("and lag are absent on a faulted link without a table", arguments: ["cut", "slow"])
+    @Test(
+        "a faulted link without a shared table shows no backlog or lag",
+        arguments: ["cut", "slow"]
+    )
     func faultedWithoutTable(state: String) throws {
         var film = SampleTimeline(regions: ["us-east-1", "eu-west-1"])
         film.changes = [("links", 0, .string(state)), ("links", 1, "no table")]

@@ -42,7 +42,8 @@ private struct SmallTerminal {
 @Suite("Drawing") struct DrawingTests {
     private static let size = ScreenSize(columns: 30, rows: 4)
 
-    @Test("what changed is enough to show any frame after any other") func painting() throws {
+    @Test("rendering only the differences reproduces any sequence of frames") func painting() throws
+    {
         var terminal = SmallTerminal(Self.size)
         var painter = FrameDiffRenderer(isColored: true)
         var random = Numbers()
@@ -61,7 +62,7 @@ private struct SmallTerminal {
         }
     }
 
-    @Test("a frame holds nothing that a terminal would obey, and no more than fits")
+    @Test("a frame strips control characters and truncates to its width")
     func foreignText() {
         var frame = ScreenBuffer(ScreenSize(columns: 12, rows: 1), .unicode)
         frame.draw("\u{1B}[31ma\u{7}\tb\nc漢字漢字", row: 0, at: 0)

@@ -76,7 +76,7 @@ import TopUI
         return film
     }
 
-    @Test("are drawn as the files have them", arguments: screens.map(\.name))
+    @Test("screens match their golden files", arguments: screens.map(\.name))
     func transcript(name: String) throws {
         let screen = try #require(Self.screens.first { $0.name == name }?.screen)
         let file = Self.folder.appendingPathComponent(name + ".txt")
@@ -87,7 +87,7 @@ import TopUI
         #expect(text == (try String(contentsOf: file, encoding: .utf8)))
     }
 
-    @Test("tell of caches, and for how long they are stale") func caches() {
+    @Test("the screen shows caches and how long they stay stale") func caches() {
         var film = SampleTimeline()
         film.caches = [
             ["name": "cache", "region": 0, "nodes": ["us-east-1-dax-a"], "states": ["dead"]],
@@ -109,7 +109,7 @@ import TopUI
         #expect(screen.frame.text.contains("serves stale items"))
     }
 
-    @Test("of any size and shape can be drawn") func sizes() {
+    @Test("every sample timeline renders at small and large terminal sizes") func sizes() {
         for sample in [
             SampleTimeline(), SampleTimeline.cut, SampleTimeline.ten,
             SampleTimeline(regions: ["a"]),
@@ -126,7 +126,7 @@ import TopUI
     }
 
     @Test(
-        "count a region as up whose endpoint fails only some requests, while its nodes serve",
+        "a region that fails only some requests counts as up while its nodes serve",
         arguments: [
             (0, "3 regions up, eu-west-1 fails some requests"),
             (2, "2 of 3 regions up, eu-west-1 without a majority"),
@@ -139,7 +139,7 @@ import TopUI
         #expect(Self.screen(film).frame.text.contains(sentence))
     }
 
-    @Test("are not moved by what happens") func calm() {
+    @Test("a fault does not shift the screen layout") func calm() {
         let (before, after) = (
             Self.screen(SampleTimeline()).frame, Self.screen(SampleTimeline.cut).frame
         )

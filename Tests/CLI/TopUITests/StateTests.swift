@@ -34,7 +34,7 @@ private final class Hands {
         .request(method: "POST", target: target, body: body, action: action)
     }
 
-    @Test("break what is selected") func faults() {
+    @Test("fault keys inject a fault into the selection") func faults() {
         #expect(
             self.hands.press("d") == [
                 Self.ask("/v1/faults", ["kind": "region-down", "region": "us-east-1"], 1)
@@ -59,20 +59,20 @@ private final class Hands {
         #expect(self.hands.screen.action?.state == .rejected("not available for this selection"))
     }
 
-    @Test("heal what is selected, or all") func heals() {
+    @Test("heal keys heal the selection or all faults") func heals() {
         #expect(self.hands.press("h") == [Self.ask("/v1/heal", ["id": "f1"], 1)])
         #expect(self.hands.press("H") == [Self.ask("/v1/heal", [:], 2)])
         // ap-northeast-1 is not touched.
         #expect(self.hands.press("\u{1B}OB\u{1B}OBh").isEmpty)
     }
 
-    @Test("leave, or first leave the help") func leaving() {
+    @Test("quit keys exit, but Escape closes the help first") func leaving() {
         for keys in ["q", "\u{1B}", "\u{3}"] { #expect(self.hands.press(keys) == [.quit]) }
         #expect(self.hands.press("?").isEmpty && self.hands.screen.page == .help)
         #expect(self.hands.press("\u{1B}").isEmpty && self.hands.screen.page == .cluster)
     }
 
-    @Test("are waited for until they are whole") func pieces() {
+    @Test("an incomplete escape sequence is detected") func pieces() {
         for cut in ["\u{1B}", "a\u{1B}[", "\u{1B}O", "\u{1B}[1;2"] {
             #expect(KeyPress.endsInPartialEscape(Array(cut.utf8)), "\(cut.debugDescription)")
         }
@@ -81,19 +81,19 @@ private final class Hands {
         }
     }
 
-    @Test("break nothing that is out of sight, and once however long they are held") func care() {
+    @Test("fault keys ignore a hidden selection and key repeats") func care() {
         #expect(self.hands.press("?k").isEmpty && self.hands.screen.page == .cluster)
         #expect(self.hands.press("ccc").count == 1)
         self.hands.state.resized(to: ScreenSize(columns: 79, rows: 24))
         #expect(self.hands.press("k").isEmpty)
     }
 
-    @Test("break nothing while nobody answers") func silence() {
+    @Test("fault keys send nothing while the cluster does not respond") func silence() {
         self.hands.state.connectionChanged(to: .silent)
         #expect(self.hands.press("d").isEmpty && self.hands.screen.action != nil)
     }
 
-    @Test("a deed tells what was measured, or why nothing was done") func actions() {
+    @Test("an action shows its measured effect or the reason for its rejection") func actions() {
         _ = self.hands.press("c")
         #expect(self.hands.screen.action?.state == .pending)
         self.hands.state.handleResponse(
@@ -121,7 +121,7 @@ private final class Hands {
         FaultStatus { ($0.id, $0.measurements) = ("f1", proof) }
     }
 
-    @Test("a deed has a ✓ only where a probe saw a difference") func unproved() {
+    @Test("an action is unverified unless a probe measured a difference") func unproved() {
         let proofs = [[], [Self.proof(ok: false)], [Self.proof(ok: true, unproved: "no response")]]
         for proof in proofs {
             var action = HotkeyAction(text: "cut", requestedAt: 0)
@@ -131,8 +131,7 @@ private final class Hands {
         }
     }
 
-    @Test("what is selected stays so while lists change, and ends with the thing") func selection()
-    {
+    @Test("the selection resets when the selected fault is healed") func selection() {
         _ = self.hands.press("\t\t")
         #expect(self.hands.screen.selection == .fault("f1"))
         var fault = SampleTimeline.cut.faults[0]
@@ -142,7 +141,7 @@ private final class Hands {
         #expect(self.hands.screen.selection == .region(0))
     }
 
-    @Test("a film goes on with what is sent") func following() {
+    @Test("the timeline appends new samples and ignores old or malformed ones") func following() {
         #expect(self.hands.receive("moment", SampleTimeline().moment(181)))
         #expect(self.hands.screen.timeline.samples.last?.at == 181_000_000)
         #expect(!self.hands.receive("moment", SampleTimeline().moment(9)))
