@@ -31,7 +31,7 @@ struct DecimalNumberTests {
     }
 
     @Test(
-        "text that is no storable number is refused with the reason",
+        "malformed or out-of-range numbers are rejected with the reason",
         arguments: [
             ("", .malformed), ("-", .malformed), (".", .malformed), ("+.", .malformed),
             ("e5", .malformed), ("1e", .malformed), ("1e+", .malformed), ("1e1.5", .malformed),

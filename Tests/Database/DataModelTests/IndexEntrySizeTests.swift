@@ -25,7 +25,7 @@ struct IndexEntrySizeTests {
     }
 
     @Test(
-        "as the entries that are made",
+        "index entry sizes and comparisons agree with the entries that are built",
         arguments: [IndexProjection.all, .keysOnly, .include(["e", "a", "b", "z"].map(utf8))]
     )
     func agrees(projection: IndexProjection) throws {

@@ -11,7 +11,7 @@ import Testing
         sortKey: Self.attribute("s", .number)
     )
 
-    @Test func ofTables() throws {
+    @Test func tableKeysRoundTripThroughText() throws {
         let notation = KeyTextCodec(self.schema)
         let bytes = try #require(notation.parseKey("a%7Cb%25|-1.5"))
         #expect(
@@ -24,7 +24,7 @@ import Testing
         for wrong in ["", "a|b", "a|1|2"] { #expect(notation.parseKey(wrong) == nil) }
     }
 
-    @Test func ofIndexes() throws {
+    @Test func indexKeysRoundTripThroughText() throws {
         let keys = IndexKeys(
             partition: [Self.attribute("a", .binary), Self.attribute("b", .string)],
             sort: [Self.attribute("c", .number), Self.attribute("d", .string)]

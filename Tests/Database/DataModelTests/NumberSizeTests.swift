@@ -15,7 +15,7 @@ struct NumberSizeTests {
         ("-42", 3), ("-0", 1),
     ]
 
-    @Test("as measured", arguments: measured)
+    @Test("a number's stored size matches the measured size", arguments: measured)
     func sizes(text: String, size: Int) throws {
         let number = try DecimalNumber(text: Array(text.utf8))
         #expect(PackedValue(.number(number)).storedSize == size)

@@ -35,7 +35,7 @@ struct VectorIndexTests {
         }
     }
 
-    @Test func scores() {
+    @Test func eachDistanceFunctionReturnsTheExpectedScore() {
         #expect(VectorDistance.cosine.score(between: [0.1, 0.7], and: [0.1, 0.7]) == 0)
         #expect(VectorDistance.cosine.score(between: [1, 0], and: [-10, 0]) == 2)
         #expect(VectorDistance.cosine.score(between: [1, 0], and: [0, 0]) == 1)

@@ -96,7 +96,7 @@ private func json(_ item: Item) -> String {
         Example("{ \"S\" : \"spaced\" }", "spaced"),
     ]
 
-    @Test("each type", arguments: each)
+    @Test("every attribute type round-trips through JSON", arguments: each)
     func types(example: Example<AttributeValue>) throws {
         let item = try item("{\"v\":\(example.text)}")
         #expect(item.unpacked() == ["v": example.outcome])
@@ -105,7 +105,7 @@ private func json(_ item: Item) -> String {
 
     private func read(_ json: String) throws -> Item { try item(json) }
 
-    @Test("numbers come back as plain decimals, sets and maps sorted")
+    @Test("numbers are encoded as plain decimals, and sets and maps are sorted")
     func canonical() throws {
         let item = try item(
             #"{"z":{"N":"+1.2300e2"},"a":{"NS":["10","9"]},"#
@@ -118,7 +118,7 @@ private func json(_ item: Item) -> String {
         )
     }
 
-    @Test("any tree comes back from its JSON") func roundTrips() throws {
+    @Test("random items round-trip through JSON") func roundTrips() throws {
         for seed in 0..<UInt64(fuzzCount(20_000)) {
             var maker = TreeMaker(random: SplitMix64(seed: seed))
             let original = Item(maker.map(4))
@@ -128,7 +128,7 @@ private func json(_ item: Item) -> String {
     }
 
     @Test(
-        "values that break a rule",
+        "an invalid attribute value is a validation error",
         arguments: [
             Example(
                 "{}",
@@ -224,7 +224,7 @@ private func json(_ item: Item) -> String {
     }
 
     @Test(
-        "values of a wrong type",
+        "a wrong JSON type is a serialization error, even after an invalid value",
         arguments: [
             Example("1", "Unexpected value type in payload"),
             Example("\"x\"", "Unexpected value type in payload"),
@@ -273,7 +273,7 @@ private func json(_ item: Item) -> String {
         }
     }
 
-    @Test("level 32 fits, level 33 does not, and more than the reader bears is no JSON to it")
+    @Test("32 nesting levels are accepted, 33 fail validation, and 500 fail parsing")
     func nesting() {
         func nested(_ depth: Int) -> String {
             let open = String(repeating: "{\"L\":[", count: depth)
@@ -307,7 +307,7 @@ private func json(_ item: Item) -> String {
         }
     }
 
-    @Test("base 64 of every length comes back") func base64() throws {
+    @Test("binary values of every length round-trip through Base64") func base64() throws {
         var random = SplitMix64(seed: 5)
         for count in 0..<100 {
             let data = (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) }
@@ -317,7 +317,7 @@ private func json(_ item: Item) -> String {
     }
 
     // The table is looked for first, so that the node refuses them.
-    @Test("items of more than 400 KB are known") func itemSize() throws {
+    @Test("an item over 400 KB is flagged as too large") func itemSize() throws {
         func isTooLarge(_ count: Int) throws -> Bool {
             let value = String(repeating: "x", count: count)
             return try item("{\"a\":{\"S\":\"\(value)\"}}").isTooLarge

@@ -60,7 +60,7 @@ import Testing
         ),
     ]
 
-    @Test("of a request every part is no JSON, the whole is an operation", arguments: requests)
+    @Test("a request body truncated at any byte is a serialization error", arguments: requests)
     func decoded(name: ServiceOperation, body: String) throws {
         let whole = bytes(body)
         _ = try OperationDecoder.decode(name, body: 0..<whole.count, in: whole)
@@ -73,7 +73,7 @@ import Testing
         }
     }
 
-    @Test("of a request that is handed over, too", arguments: requests)
+    @Test("a forwarded request truncated at any byte is rejected", arguments: requests)
     func handedOver(name: ServiceOperation, body: String) throws {
         let target = bytes(name.target)
         let input = target + bytes(body)
@@ -91,7 +91,7 @@ import Testing
         }
     }
 
-    @Test("of a tree, too", arguments: requests)
+    @Test("a JSON document truncated at any byte is rejected", arguments: requests)
     func trees(name: ServiceOperation, body: String) throws {
         let whole = bytes(body)
         _ = try JSONValue(parsing: whole)

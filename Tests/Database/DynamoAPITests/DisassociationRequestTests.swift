@@ -12,7 +12,7 @@ import Testing
         try decode(.updateTable, #"{"TableName":"tab",\#(members)}"#)
     }
 
-    @Test func accepted() throws {
+    @Test func disassociationAndProtectionRequestsAreDecoded() throws {
         var expected = UpdateTableRequest(table: "tab")
         expected.disassociation = .start(region: "eu-west-1")
         #expect(try self.update(Self.start) == .table(.update(expected)))
@@ -27,7 +27,7 @@ import Testing
         (#""ReplicaUpdates":[{\#(delete)},{\#(action)}]"#, "Disassociate must be the only"),
         (#""ReplicaUpdates":[{\#(delete),\#(action)}]"#, "Disassociate must be the only"),
         (#"\#(protect),"DeletionProtectionEnabled":true"#, "DisassociationProtection modification"),
-    ]) func rejected(members: String, text: String) {
+    ]) func invalidDisassociationRequestsAreRejected(members: String, text: String) {
         let error = #expect(throws: ServiceError.self) { try self.update(members) }
         #expect(error?.kind == .validation && error?.message.contains(text) == true)
     }

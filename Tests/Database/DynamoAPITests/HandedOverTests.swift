@@ -4,7 +4,7 @@ import NodeCore
 import Testing
 
 @Suite("Operations handed to another node") struct HandedOverTests {
-    @Test("the other node reads the same operation, and whether versions are asked for")
+    @Test("a forwarded request keeps its operation and version reporting flag")
     func roundTrip() throws {
         let target = bytes("DynamoDB_20120810.GetItem")
         let body = bytes(#"{"TableName":"tab","Key":{"k":{"S":"v"}}}"#)
@@ -24,7 +24,7 @@ import Testing
         }
     }
 
-    @Test("what is no operation is refused, and empty bytes too") func rejects() {
+    @Test("malformed and empty forwarded requests are rejected") func rejects() {
         #expect(throws: ServiceError.self) { try ForwardableRequest.decode(bytes("GetItem\0{}")) }
         #expect(throws: ServiceError.self) { try ForwardableRequest.decode([]) }
     }

@@ -21,7 +21,7 @@ import Testing
         Example("\"\u{7F}\u{2028}\"", "\u{7F}\u{2028}"),
     ]
 
-    @Test("what is JSON", arguments: accepted)
+    @Test("valid JSON is parsed and round-trips", arguments: accepted)
     func accepts(example: Example<JSONValue>) throws {
         #expect(try self.parse(example.text) == example.outcome)
         let again = try JSONValue(parsing: example.outcome.serialized())
@@ -53,14 +53,14 @@ import Testing
         Example("\u{FEFF}1", .unexpectedByte), Example("\"a\" \"b\"", .trailingBytes),
     ]
 
-    @Test("what is not", arguments: refused)
+    @Test("invalid JSON is rejected with the reason", arguments: refused)
     func rejects(example: Example<JSONError.Reason>) {
         let error = #expect(throws: JSONError.self) { try self.parse(example.text) }
         #expect(error?.reason == example.outcome)
     }
 
     @Test(
-        "bytes that are no UTF-8",
+        "invalid UTF-8 in a string is rejected",
         arguments: [
             [0x80], [0xC0, 0x80], [0xC1, 0xBF], [0xC2], [0xC2, 0x20], [0xE0, 0x80, 0x80],
             [0xE0, 0xA0], [0xED, 0xA0, 0x80], [0xEF, 0xBF], [0xF0, 0x80, 0x80, 0x80],
@@ -133,7 +133,7 @@ import Testing
         )
     }
 
-    @Test("what parses is JSON to others too, and its text parses to the same")
+    @Test("accepted input is also valid for Foundation and round-trips")
     func fuzz() throws {
         let seeds = [
             "{\"a\":[1,2.5e3,-0],\"b\":{\"c\":\"\\u00e9\\ud83d\\ude00x\",\"d\":null},\"e\":true}",

@@ -55,7 +55,7 @@ struct LegacyParameterTests {
         )
     }
 
-    @Test("AttributeUpdates, and PUT without an action")
+    @Test("AttributeUpdates is decoded, with PUT as the default action")
     func updates() throws {
         let json = update(
             #""AttributeUpdates":{"a":{"Value":{"S":"x"}},"b":{"Action":"DELETE"},"#
@@ -73,7 +73,7 @@ struct LegacyParameterTests {
         )
     }
 
-    @Test("a Query's and a Scan's filters, and what they return")
+    @Test("QueryFilter, ScanFilter and AttributesToGet are decoded")
     func reads() throws {
         let json = query(
             #""QueryFilter":{"a":{"ComparisonOperator":"NULL"}},"AttributesToGet":["x","y"]"#
@@ -257,12 +257,12 @@ struct LegacyParameterTests {
         ),
     ]
 
-    @Test("what is refused", arguments: refused)
+    @Test("invalid legacy parameters get the expected validation message", arguments: refused)
     func rejects(rejection: Rejection) {
         #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
-    @Test("a request cut anywhere is no JSON, and none traps")
+    @Test("a legacy request truncated at any byte is rejected")
     func cuts() throws {
         let requests: [(ServiceOperation, String)] = [
             (
@@ -305,7 +305,7 @@ struct LegacyParameterTests {
         }
     }
 
-    @Test("wrong types come before all rules")
+    @Test("type errors in legacy parameters precede validation errors")
     func types() {
         for (name, json, message) in [
             (

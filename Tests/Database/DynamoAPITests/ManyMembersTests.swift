@@ -77,7 +77,7 @@ import Testing
         ),
     ]
 
-    @Test(arguments: requests.indices) func areRefused(index: Int) {
+    @Test(arguments: requests.indices) func requestsWithTooManyMembersAreRejected(index: Int) {
         let (operation, body) = Self.requests[index]
         #expect(fault(operation, body) != nil, "\(operation.name) takes \(Self.count) members")
     }
@@ -101,25 +101,25 @@ import Testing
         #expect(rejection(count + 1)?.message.contains("Too many") == true)
     }
 
-    @Test func conditions() {
+    @Test func scanFilterIsLimitedTo1000Conditions() {
         self.expectBound(1_000, .scan, between: #""ScanFilter":{"#, and: "}") {
             #""a\#($0)":{"ComparisonOperator":"EQ","AttributeValueList":[{"N":"1"}]}"#
         }
     }
 
-    @Test func values() {
+    @Test func attributeValueListIsLimitedTo10000Values() {
         let start = #""ScanFilter":{"a":{"ComparisonOperator":"IN","AttributeValueList":["#
         self.expectBound(10_000, .scan, between: start, and: "]}}") { #"{"N":"\#($0)"}"# }
     }
 
-    @Test func updates() {
+    @Test func attributeUpdatesIsLimitedTo10000Entries() {
         let start = #""Key":{"k":{"S":"a"}},"AttributeUpdates":{"#
         self.expectBound(10_000, .updateItem, between: start, and: "}") {
             #""a\#($0)":{"Action":"DELETE"}"#
         }
     }
 
-    @Test func attributes() {
+    @Test func attributesToGetIsLimitedTo10000Names() {
         self.expectBound(10_000, .scan, between: #""AttributesToGet":["#, and: "]") {
             #""a\#($0)""#
         }

@@ -127,7 +127,7 @@ import Testing
     }
 
     @Test(
-        "failure destinations",
+        "a failure destination's service is parsed from its ARN",
         arguments: [
             ("sqs:us-east-1:000000000000:q", "sqs"), ("sns:eu-west-1:000000000000:t", "sns"),
             ("s3:::my.bucket", "s3"), ("sqs:us-east-1:000000000000:q.fifo", nil),

@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test("PutItem with all it can carry") func putItem() throws {
+    @Test("PutItem is decoded with all its optional members") func putItem() throws {
         let operation = try decode(
             .putItem,
             ##"{"TableName":"tab","Item":{"k":{"S":"v"}},"ConditionExpression":"#a = :b","##
@@ -79,7 +79,7 @@ import Testing
         )
     }
 
-    @Test("UpdateItem, DeleteItem and GetItem") func singleItems() throws {
+    @Test("UpdateItem, DeleteItem and GetItem requests are decoded") func singleItems() throws {
         let key = Item(["k": 1])
         let action = ItemWrite.Action.update(key: key, bytes("SET a = :v"))
         var update = ItemWrite(table: "tab", action: action)
@@ -114,7 +114,7 @@ import Testing
         )
     }
 
-    @Test("Query and Scan") func pages() throws {
+    @Test("Query and Scan requests are decoded") func pages() throws {
         var query = QueryRequest(table: "tab", keyCondition: bytes("k = :k"))
         query.bindings.values = [ValueBinding(placeholder: bytes(":k"), value: 1)]
         query.filter = bytes("a > :k")
@@ -184,7 +184,7 @@ import Testing
         )
     }
 
-    @Test("CreateTable with all it can carry") func createTable() throws {
+    @Test("CreateTable is decoded with all its optional members") func createTable() throws {
         var expected = CreateTableRequest(
             table: "tab",
             schema: KeySchema(
@@ -212,7 +212,7 @@ import Testing
         #expect(try decode(.createTable, json) == .table(.create(expected)))
     }
 
-    @Test("UpdateTable with replicas") func updateTable() throws {
+    @Test("UpdateTable is decoded with replica updates") func updateTable() throws {
         var expected = UpdateTableRequest(table: "tab")
         expected.replicas = [.create(region: "eu-west-1")]
         expected.replicaSettings = [ReplicaSettings(region: "eu-west-1", key: "k")]
@@ -223,7 +223,8 @@ import Testing
         #expect(try decode(.updateTable, json) == .table(.update(expected)))
     }
 
-    @Test("UpdateTable with what may change together") func updateTableTogether() throws {
+    @Test("UpdateTable accepts a stream change together with a billing mode")
+    func updateTableTogether() throws {
         var expected = UpdateTableRequest(table: "tab")
         expected.stream = .disable
         expected.billingMode = .payPerRequest
@@ -233,7 +234,7 @@ import Testing
         #expect(try decode(.updateTable, json) == .table(.update(expected)))
     }
 
-    @Test("operations that say little") func small() throws {
+    @Test("ListTables and DeleteTable requests are decoded") func small() throws {
         #expect(try decode(.listTables, "{}") == .table(.list(ListTablesRequest())))
         #expect(
             try decode(.listTables, #"{"ExclusiveStartTableName":"abc","Limit":7}"#)
@@ -242,7 +243,7 @@ import Testing
         #expect(try decode(.deleteTable, #"{"TableName":"tab"}"#) == .table(.delete("tab")))
     }
 
-    @Test("operations that every node answers alike") func constants() throws {
+    @Test("stateless operations decode to a precomputed response") func constants() throws {
         for (operation, response) in [
             (
                 ServiceOperation.describeLimits,
@@ -265,7 +266,7 @@ import Testing
         }
     }
 
-    @Test("whole numbers are read as the service does")
+    @Test("integer members accept exponents and truncate fractions")
     func numbers() throws {
         for (number, limit) in [("1", 1), ("1.9", 1), ("1e2", 100), ("25e-1", 2), ("1.5E1", 15)] {
             var scan = ScanRequest(table: "tab")

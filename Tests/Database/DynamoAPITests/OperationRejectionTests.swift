@@ -213,12 +213,15 @@ let invalidParameters = "One or more parameter values were invalid: "
         ),
     ]
 
-    @Test("requests on single items and pages", arguments: items)
+    @Test(
+        "invalid item, Query and Scan requests get the expected validation message",
+        arguments: items
+    )
     func rejectsItems(rejection: Rejection) {
         #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
-    @Test("all violations are told at once, ten at most") func severalViolations() {
+    @Test("up to ten validation errors are reported together") func severalViolations() {
         let error = fault(
             .getItem,
             #"{"TableName":";","IndexName":";","ReturnConsumedCapacity":"x"}"#
@@ -302,7 +305,8 @@ let invalidParameters = "One or more parameter values were invalid: "
         ),
     ]
 
-    @Test("batches", arguments: batches) func rejectsBatches(rejection: Rejection) {
+    @Test("invalid batch requests get the expected validation message", arguments: batches)
+    func rejectsBatches(rejection: Rejection) {
         #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
@@ -352,7 +356,7 @@ let invalidParameters = "One or more parameter values were invalid: "
         #expect(badName?.message.contains("Map keys must satisfy constraint: [") == true)
     }
 
-    @Test("members twice are refused") func duplicates() {
+    @Test("duplicate members are rejected") func duplicates() {
         for (name, json) in [
             (ServiceOperation.getItem, #"{"TableName":"a","TableName":"b"}"#),
             (.scan, ##"{"ExpressionAttributeNames":{"#a":"b","#a":"c"}}"##),

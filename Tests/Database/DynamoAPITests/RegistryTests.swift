@@ -19,7 +19,7 @@ struct RegistryTests {
         }
     }
 
-    @Test("is what docs/reference/operations.md says; if not: atoll operations --markdown")
+    @Test("docs/reference/operations.md matches the output of atoll operations --markdown")
     func page() throws {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent().deletingLastPathComponent()

@@ -16,7 +16,9 @@ import Testing
         "\r\nGET /_atoll/digest?table=T&partition=1 HTTP/1.1\r\n"
         + "Host:h\r\nx-atoll-control:\t1 \r\n\r\n"
 
-    @Test("the parts that routing and decoding need") func readsTheParts() throws {
+    @Test("the parser extracts the method, target, content type and region") func readsTheParts()
+        throws
+    {
         let stream = RequestStream(Self.putItem)
         let request = try #require(stream.requests.first)
         #expect(stream.error == nil && stream.requests.count == 1)
@@ -28,7 +30,8 @@ import Testing
         #expect(request.body == "{\"Item\":\"\u{E4}\"}")
     }
 
-    @Test("path and query are told apart, and control requests known") func readsControl() throws {
+    @Test("the parser separates path and query, and recognizes control requests")
+    func readsControl() throws {
         let request = try #require(RequestStream(Self.control).requests.first)
         #expect(request.method == .get && request.isControl)
         #expect(request.path == "/_atoll/digest" && request.query == "table=T&partition=1")
@@ -41,7 +44,7 @@ import Testing
     }
 
     @Test(
-        "the credential's region and key",
+        "the access key and region are read from the Authorization header",
         arguments: [
             Example(
                 "AWS4-HMAC-SHA256 Credential=K/d/us-east-1/dynamodb/aws4_request, S=1",
@@ -64,7 +67,7 @@ import Testing
     }
 
     @Test(
-        "connections live as the versions say",
+        "keep-alive follows the HTTP version and the Connection header",
         arguments: [
             Example("HTTP/1.1\r\nHost: h\r\n", true),
             Example("HTTP/1.1\r\nHost: h\r\nConnection: close\r\n", false),
@@ -98,7 +101,8 @@ import Testing
         }
     }
 
-    @Test("a request that waits for 100 Continue is told once") func continues() throws {
+    @Test("100 Continue is sent once, and only if the body has not started") func continues() throws
+    {
         var parser = RequestParser()
         parser.append(
             bytes("POST / HTTP/1.1\r\nHost: h\r\nExpect: 100-Continue\r\nContent-Length: 2\r\n\r\n")
@@ -170,7 +174,7 @@ import Testing
         }
     }
 
-    @Test("what the builder makes is read back") func builds() throws {
+    @Test("requests from the builder round-trip through the parser") func builds() throws {
         let operation = "DynamoDB_20120810.ListTables"
         let request = HTTPRequestBuilder.awsJSONRequest(operation, host: "127.0.0.1:1")
         let read = try #require(

@@ -91,7 +91,7 @@ import Testing
         Example(chunks + "0\r\n folded\r\n\r\n", .badHeader),
     ]
 
-    @Test("ambiguous or malformed bytes", arguments: refused)
+    @Test("ambiguous or malformed requests are rejected with a 4xx status", arguments: refused)
     func rejects(example: Example<HTTPError>) {
         let stream = RequestStream(example.text)
         #expect(stream.error == example.outcome && stream.requests.isEmpty)
@@ -99,14 +99,14 @@ import Testing
         #expect((400..<500).contains(example.outcome.status))
     }
 
-    @Test("nothing behind a refused request is served") func nothingSmuggled() {
+    @Test("no request is parsed after a rejected one") func nothingSmuggled() {
         for example in Self.refused {
             let stream = RequestStream(example.text + "GET /admin HTTP/1.1\r\nHost: h\r\n\r\n")
             #expect(stream.error == example.outcome && stream.requests.isEmpty)
         }
     }
 
-    @Test("heads of more than 16 KB, however they arrive")
+    @Test("request heads over 16 KB are rejected, whole or byte by byte")
     func boundsTheHead() {
         let long = "GET / HTTP/1.1\r\nHost: h\r\nA: " + String(repeating: "x", count: 17_000)
         for input in [long, long + "\r\n\r\n", String(repeating: "\r\n", count: 9_000)] {

@@ -13,7 +13,7 @@ import Testing
     private static let item = Item(["k": 1])
     private static let consumed = ConsumedCapacity(table: "tab", halfUnits: 1)
 
-    @Test("single items") func singleItems() {
+    @Test("single-item responses encode the item and the consumed capacity") func singleItems() {
         #expect(self.json(.getItem(GetItemResponse(item: nil))) == "{}")
         #expect(
             self.json(.getItem(GetItemResponse(item: Self.item, consumed: Self.consumed)))
@@ -29,7 +29,7 @@ import Testing
         )
     }
 
-    @Test("pages") func pages() {
+    @Test("page responses encode items, counts and the last evaluated key") func pages() {
         #expect(
             self.json(.page(PageResponse(items: [], count: 0, scannedCount: 3)))
                 == #"{"Items":[],"Count":0,"ScannedCount":3}"#
@@ -51,7 +51,9 @@ import Testing
         )
     }
 
-    @Test("what a batch left undone is a request again") func unprocessed() throws {
+    @Test("unprocessed items in a batch response decode as a valid request") func unprocessed()
+        throws
+    {
         var table = BatchGetTableKeys(table: "tab", keys: [Self.item])
         table.consistentRead = true
         table.projection = bytes("#a")
@@ -93,7 +95,7 @@ import Testing
         )
     }
 
-    @Test("transactions") func transactions() {
+    @Test("transaction responses encode items and the consumed capacity") func transactions() {
         #expect(self.json(.transactWriteItems(TransactWriteItemsResponse())) == "{}")
         var written = ConsumedCapacity(table: "tab", halfUnits: 8, reportsTableShare: true)
         written.kind = .write
@@ -131,7 +133,7 @@ import Testing
         )
     }
 
-    @Test("why a transaction was cancelled") func cancelled() {
+    @Test("transaction errors are encoded with their cancellation reasons") func cancelled() {
         let error = ServiceError.transactionCancelled([
             .none,
             CancellationReason(
@@ -158,7 +160,7 @@ import Testing
         }
     }
 
-    @Test("table descriptions") func tables() throws {
+    @Test("table descriptions are encoded with all their fields") func tables() throws {
         var table = TableDescription(
             table: "tab",
             region: "eu-west-1",
@@ -262,7 +264,7 @@ import Testing
         #expect(response["Table"]?["LatestStreamLabel"]?.string == example.text)
     }
 
-    @Test("names of tables") func names() {
+    @Test("ListTables responses encode the names and the last evaluated name") func names() {
         #expect(
             self.json(.tableNames(["abc", "def"], last: "def"))
                 == #"{"TableNames":["abc","def"],"LastEvaluatedTableName":"def"}"#

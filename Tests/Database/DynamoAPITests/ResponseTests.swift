@@ -43,7 +43,7 @@ private struct ResponseStream: Equatable {
 }
 
 @Suite("Responses") struct ResponseTests {
-    @Test("what is written is read back, with the body's CRC and an id of 52 characters")
+    @Test("a response round-trips with its body's CRC and a 52-character request ID")
     func roundTrip() throws {
         var writer = ResponseWriter(seed: 1)
         var out: [UInt8] = []
@@ -78,7 +78,7 @@ private struct ResponseStream: Equatable {
         #expect(parser.isIdle)
     }
 
-    @Test("a transaction tells of all its versions in one line") func versions() throws {
+    @Test("a transaction's item versions are encoded in one header") func versions() throws {
         let timestamp = HybridTimestamp(time: .max, region: RegionID(2))
         let notes = [
             ItemVersionInfo(timestamp: timestamp, write: bytes("w1"), previousTimestamp: .zero),
@@ -202,7 +202,7 @@ private struct ResponseStream: Equatable {
         #expect(!text(out).contains("Content-Type"))
     }
 
-    @Test("responses tell when they were made, if the host does") func dates() {
+    @Test("responses have a Date header once the host supplies the time") func dates() {
         var writer = ResponseWriter(seed: 1)
         writer.updateDateHeader(WallTime(nanoseconds: 1_431_379_293_291_000_000))
         var out: [UInt8] = []
@@ -217,7 +217,8 @@ private struct ResponseStream: Equatable {
         + "HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 304 Not Modified\r\nContent-Length: 5\r\n\r\n"
         + "HTTP/1.1 200 \r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
 
-    @Test("several responses, however they are cut") func cutsAnywhere() {
+    @Test("consecutive responses parse identically wherever the stream is split")
+    func cutsAnywhere() {
         let input = bytes(Self.several)
         let whole = ResponseStream(input, .whole)
         #expect(whole.error == nil)
@@ -245,7 +246,7 @@ private struct ResponseStream: Equatable {
     }
 
     @Test(
-        "malformed responses",
+        "a malformed response gives the same error whole or byte by byte",
         arguments: [
             Example("HTTP/1.1 20 OK\r\n\r\n", HTTPError.badStatusLine),
             Example("HTTP/1.1 2000 OK\r\n\r\n", .badStatusLine),

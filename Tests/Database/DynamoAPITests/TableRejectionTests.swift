@@ -153,12 +153,13 @@ import Testing
         ),
     ]
 
-    @Test("requests on tables", arguments: tables) func rejectsTables(rejection: Rejection) {
+    @Test("invalid table requests get the expected validation message", arguments: tables)
+    func rejectsTables(rejection: Rejection) {
         #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
     @Test(
-        "wrong types come before all rules",
+        "type errors in table requests precede validation errors",
         arguments: [
             Rejection(.getItem, "", "Invalid JSON at byte 0: the text ends too early"),
             Rejection(.getItem, "{", "Invalid JSON at byte 1: the text ends too early"),

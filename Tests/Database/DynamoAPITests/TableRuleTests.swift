@@ -190,7 +190,8 @@ import Testing
     private static let noDefinition =
         "Invalid KeySchema: Some index key attribute have no definition"
 
-    @Test("CreateTable", arguments: creations) func creation(example: Example<String>) {
+    @Test("invalid CreateTable requests get the expected validation message", arguments: creations)
+    func creation(example: Example<String>) {
         #expect(fault(.createTable, example.text) == .validation(example.outcome))
     }
 
@@ -308,14 +309,15 @@ import Testing
         ),
     ]
 
-    @Test("UpdateTable", arguments: updates) func update(example: Example<String>) {
+    @Test("invalid UpdateTable requests get the expected validation message", arguments: updates)
+    func update(example: Example<String>) {
         let members = example.text.isEmpty ? "" : "," + example.text
         let json = #"{"TableName":"tab"\#(members)}"#
         #expect(fault(.updateTable, json) == .validation(example.outcome))
     }
 
     @Test(
-        "policies",
+        "invalid resource policies are rejected with the cause",
         arguments: [
             Example("", "This policy contains invalid Json"),
             Example("[]", "This policy contains invalid Json"),
@@ -340,7 +342,7 @@ import Testing
     }
 
     @Test(
-        "names of resources",
+        "invalid resource ARNs are rejected with the cause",
         arguments: [
             Example("tab", "ARNs must start with 'arn:': tab"),
             Example(
@@ -367,7 +369,7 @@ import Testing
     }
 
     @Test(
-        "names of tables that are ARNs",
+        "an invalid ARN in TableName is rejected with the cause",
         arguments: [
             Example(
                 "arn:aws:dynamodb:us-east-1:000000000000:stream/tab",

@@ -171,13 +171,16 @@ func violations(_ texts: String...) -> String {
         ),
     ]
 
-    @Test("as recorded", arguments: absent + lengths + others)
+    @Test(
+        "transaction validation errors match the recorded responses",
+        arguments: absent + lengths + others
+    )
     func asRecorded(example: Example<String>) {
         #expect(fault(.transactWriteItems, example.text) == .validation(example.outcome))
     }
 
     @Test(
-        "wrong types come first",
+        "type errors in transactions precede validation errors",
         arguments: [
             Example(#"{"TransactItems":[\#(put)],"ClientRequestToken":[]}"#, ""),
             Example(transaction(#"{"Put":[]}"#), ""),
@@ -195,7 +198,7 @@ func violations(_ texts: String...) -> String {
         #expect(error == ServiceError(.serialization, example.outcome))
     }
 
-    @Test("reads are looked at alike") func reads() {
+    @Test("invalid TransactGetItems requests get the expected validation message") func reads() {
         let get = #"{"Get":{"TableName":"tab","Key":{"pk":{"S":"a"}}}}"#
         let table = "'transactItems.2.member.get.tableName'"
         for (json, message) in [

@@ -106,7 +106,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
     ]
 
     @Test(
-        "one fault refuses all, in the words of single writes but without a count",
+        "one invalid action rejects the whole transaction with its validation message",
         arguments: faults
     )
     func refused(example: Example<String>) {
@@ -117,7 +117,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
         }
     }
 
-    @Test("of several actions at fault the first is told of") func firstWins() {
+    @Test("the first of several invalid actions is reported") func firstWins() {
         for (first, one) in Self.faults.enumerated() {
             let other = Self.faults[(first + 5) % Self.faults.count]
             let json = transaction(one.text + "," + other.text)
@@ -125,7 +125,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
         }
     }
 
-    @Test("reads: keys and projections") func reads() {
+    @Test("TransactGetItems validates keys and projections") func reads() {
         func get(_ rest: String) -> String { transaction(action("Get", key + rest)) }
         for (json, message) in [
             (
@@ -150,7 +150,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
         }
     }
 
-    @Test("TransactWriteItems with all it can carry") func writes() throws {
+    @Test("TransactWriteItems is decoded with all its optional members") func writes() throws {
         let bound = names(##""#a":"b""##) + values(#"":v":{"N":"1"}"#)
         let json = transaction(
             [
@@ -194,7 +194,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
         #expect(try decode(.transactWriteItems, json) == .transactWriteItems(expected))
     }
 
-    @Test("TransactGetItems with all it can carry") func gets() throws {
+    @Test("TransactGetItems is decoded with all its optional members") func gets() throws {
         let arn = "arn:aws:dynamodb:eu-west-1:000000000000:table/tab"
         let json = transaction(
             #"{"Get":{"TableName":"\#(arn)",\#(key)}},"#
@@ -249,7 +249,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
     }
 
     /// Figures: kalaspuff/dynamoxy, docs/parity, October 2026.
-    @Test("all together may count for 4 MB; the text tells what they do") func together() {
+    @Test("a transaction over 4 MB is rejected with its computed size") func together() {
         let large = Self.filler(390 * 1_024)
         let keys = (0...10).map {
             #"{"pk":{"S":"upd"},"sk":{"S":"\#($0 < 10 ? "0" : "")\#($0)"}"#
@@ -278,7 +278,7 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
         #expect(counted(updates + [put(other, absent)]) == text(4_393_535))
     }
 
-    @Test("100 actions with all that expressions may hold are looked at once") func hostile() {
+    @Test("100 actions with maximal expressions are rejected for their size") func hostile() {
         // Each value is long to measure, and named as often as its text has room for.
         let list = Array(repeating: #"{"S":""}"#, count: 10_000).joined(separator: ",")
         let bound = values(#"":v":{"L":[\#(list)]}"#)

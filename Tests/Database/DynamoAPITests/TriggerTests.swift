@@ -43,7 +43,7 @@ import Testing
         #expect(json["window"] == nil)
     }
 
-    @Test("a window's state comes back as it was returned") func window() throws {
+    @Test("a tumbling window's state is passed to the next invocation") func window() throws {
         let name = ShardName(openedAt: 1, partition: 2)
         let window = TumblingWindow(start: 60, end: 120, state: Array(#"{"n":[1,2]}"#.utf8))
         let event = TriggerInvocationPayload.changes([], name, window)
@@ -54,7 +54,7 @@ import Testing
     }
 
     @Test(
-        "answers",
+        "a function's response is parsed into an invocation result",
         arguments: [
             ("", .done(failures: [], state: nil)),
             ("null", .done(failures: [], state: nil)),
@@ -80,7 +80,7 @@ import Testing
     }
 
     @Test(
-        "filters",
+        "filter patterns match only the expected records",
         arguments: [
             (#"{"eventName":["INSERT"]}"#, true),
             (#"{"eventName":["REMOVE","MODIFY"]}"#, false),

@@ -103,12 +103,12 @@ struct ValidationOrderTests {
         + String(repeating: "}}", count: 32)
     static let keys = (0...100).map { #"{"pk":{"S":"\#($0)"}}"# }.joined(separator: ",")
 
-    @Test("as captured", arguments: captured)
+    @Test("validation errors match the captured responses", arguments: captured)
     func asCaptured(rejection: Rejection) {
         #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
-    @Test("types first, then the model's constraints, then how members go together, then values")
+    @Test("errors are reported in order: types, constraints, member combinations, values")
     func layers() {
         // Each request has one mistake less than the one before it.
         let requests = [

@@ -19,7 +19,7 @@ struct ConditionEvaluationTests {
     }
 
     @Test(
-        "comparisons",
+        "comparison operators evaluate to the expected result",
         arguments: [
             Example("s = :s", true), Example("s = :t", false), Example("s <> :t", true),
             Example("s < :t", true), Example("s <= :s", true), Example("s > :t", false),
@@ -60,7 +60,7 @@ struct ConditionEvaluationTests {
     }
 
     @Test(
-        "functions, IN and BETWEEN",
+        "functions, IN and BETWEEN evaluate to the expected result",
         arguments: [
             Example("attribute_exists(s)", true), Example("attribute_exists(nope)", false),
             Example("attribute_not_exists(nope)", true), Example("attribute_exists(z)", true),

@@ -61,7 +61,7 @@ struct ConditionSyntaxTests {
     }
 
     @Test(
-        "mistakes of meaning have DynamoDB's texts",
+        "semantic errors get DynamoDB's messages",
         arguments: [
             Example("", "The expression can not be empty;"),
             Example("((a = :s))", "The expression has redundant parentheses;"),
@@ -284,7 +284,7 @@ struct ConditionSyntaxTests {
     }
 
     @Test(
-        "these texts are conditions",
+        "valid condition expressions are accepted",
         arguments: [
             "a = :s", "a=:s", "\t(a\n=\r:s) ", "(a) = (:s)", "NOT a = :s", "not NOT a = :s",
             "a = :s and b <> :s Or c < :n", "((a = :s) AND (b = :s))", "a in (:s,:n , b, size(c))",

@@ -32,7 +32,7 @@ struct KeyConditionTests {
     }
 
     @Test(
-        "every form of sort-key condition",
+        "every form of sort key condition resolves to its key range",
         arguments: [
             Example("pk = :s", .all), Example(":s = pk", .all),
             Example("pk = :s AND sk = :n", .equal(1)), Example("sk = :n AND pk = :s", .equal(1)),
@@ -77,7 +77,7 @@ struct KeyConditionTests {
     }
 
     @Test(
-        "what is no key condition is refused",
+        "invalid key conditions are rejected with the expected message",
         arguments: [
             Example(
                 "a > b and size(b) > c or a > c",

@@ -84,7 +84,7 @@ struct LegacyConditionTests {
         LegacyExample(condition("s", .between, [1, 9]), false),
     ]
 
-    @Test("each operator", arguments: examples)
+    @Test("each legacy comparison operator evaluates to the expected result", arguments: examples)
     func operators(example: LegacyExample) throws {
         try example.condition.validate()
         let tree = try #require(ConditionExpression(LegacyConditions([example.condition])))
@@ -191,7 +191,7 @@ struct LegacyConditionTests {
         ),
     ]
 
-    @Test("values that an operator does not take", arguments: refused)
+    @Test("a legacy operator rejects unsupported values", arguments: refused)
     func rejects(condition: LegacyCondition, message: String) {
         #expect(rejection { () throws(ExpressionError) in try condition.validate() } == message)
     }
@@ -239,7 +239,7 @@ struct LegacyUpdateTests {
         #expect(made.unpacked() == ["k": 1, "n": 5])
     }
 
-    @Test("a type that does not fit has its own words")
+    @Test("a legacy update of the wrong type reports a type mismatch")
     func mismatch() throws {
         for update in [
             self.entry("s", .add, 1), self.entry("s", .add, [1]),
@@ -253,7 +253,7 @@ struct LegacyUpdateTests {
         }
     }
 
-    @Test("what an action does not go with")
+    @Test("a legacy update action rejects missing or unsupported values")
     func rejects() {
         func message(_ update: LegacyUpdate) -> String {
             rejection { () throws(ExpressionError) in try update.validate() }
@@ -274,7 +274,7 @@ struct LegacyUpdateTests {
         #expect(UpdateExpression([]) == nil)
     }
 
-    @Test("only what takes away makes no item")
+    @Test("an update is removal-only if it has only REMOVE and DELETE actions")
     func onlyRemoves() throws {
         #expect(UpdateExpression([self.entry("a", .delete, nil)])?.onlyRemoves == true)
         #expect(UpdateExpression([self.entry("a", .put, 1)])?.onlyRemoves == false)
@@ -296,7 +296,7 @@ struct LegacyReadTests {
         sortKey: KeyAttribute(name: bytes("s"), type: .number)
     )
 
-    @Test("attributes are whole, and those that are missing leave no trace")
+    @Test("AttributesToGet selects top-level names literally and omits missing ones")
     func attributes() {
         let projection = ProjectionExpression(attributes: [bytes("b"), bytes("a.x"), bytes("c")])
         let item = Item(["a": ["x": 1], "a.x": 2, "b": [1, 2], "d": 4])
@@ -309,7 +309,7 @@ struct LegacyReadTests {
         }
     }
 
-    @Test("a key's conditions become the bounds that a text gives")
+    @Test("legacy key conditions resolve to key ranges")
     func bounds() throws {
         let equal = condition("p", .equal, ["x"])
         let range = try KeyConditionExpression([condition("s", .between, [1, 2]), equal])
@@ -319,7 +319,7 @@ struct LegacyReadTests {
         #expect(whole == QueryKeyRange(partition: "x", sort: .all))
     }
 
-    @Test("what is no key condition")
+    @Test("invalid legacy key conditions are rejected with the expected message")
     func rejects() {
         let equal = condition("p", .equal, ["x"])
         #expect(

@@ -36,7 +36,7 @@ struct ProjectionTests {
     }
 
     @Test(
-        "what is no projection is refused",
+        "invalid projections are rejected with the expected message",
         arguments: [
             Example("", "The expression can not be empty;"),
             Example("a b", #"Syntax error; token: "b", near: "a b""#),

@@ -17,7 +17,7 @@ import Testing
 
     /// Figures: the tests of nubo-db/dynoxide and kalaspuff/dynamoxy, October 2026.
     @Test(
-        "updates",
+        "an update expression has the expected request size",
         arguments: [
             Example("SET a = :s", 3 + 19 + 1 + 5),
             Example("SET #n = :s", 3 + 19 + 4 + 5),
@@ -44,7 +44,7 @@ import Testing
     /// Figures: kalaspuff/dynamoxy, docs/parity, October 2026; each is an eleventh of what the
     /// condition added to eleven updates.
     @Test(
-        "conditions",
+        "a condition expression has the expected request size",
         arguments: [
             Example("attribute_exists(pk)", 65),
             Example("attribute_exists(abcdefghij)", 73),

@@ -24,7 +24,7 @@ struct ReservedWordsTests {
     func reserved(word: String) { #expect(self.contains(word)) }
 
     @Test(
-        "other words are not",
+        "words outside the list are not reserved",
         arguments: [
             "", "a", "id", "names_", "NAME1", "pk", "sk", "payload", "localtimestamps",
             "averyveryverylongattributename", "abor", "zonee", "state\u{0}", "n\u{E4}me",

@@ -53,7 +53,7 @@ struct SubstitutionsTests {
         )
     }
 
-    @Test("what no expression uses is refused, names before values")
+    @Test("unused placeholders are rejected, names before values")
     func unused() throws {
         var substitutions = try ExpressionPlaceholders(
             names: [(bytes("#x"), bytes("x")), (bytes("#y"), bytes("y"))],

@@ -44,7 +44,7 @@ struct UpdateApplicationTests {
     }
 
     @Test(
-        "SET",
+        "SET assigns values to the given paths",
         arguments: [
             Example("SET a = :s", ["a": "new"]), Example("SET s = :null", ["s": .null]),
             Example("SET a = n, b = s", ["a": 10, "b": "str"]),
@@ -78,7 +78,7 @@ struct UpdateApplicationTests {
     }
 
     @Test(
-        "REMOVE",
+        "REMOVE deletes the given paths",
         arguments: [
             Example("REMOVE s", ["s": nil]), Example("REMOVE nope", [:]),
             Example("REMOVE s, n, m, l", ["s": nil, "n": nil, "m": nil, "l": nil]),
@@ -97,7 +97,7 @@ struct UpdateApplicationTests {
     }
 
     @Test(
-        "ADD and DELETE",
+        "ADD and DELETE change numbers and sets",
         arguments: [
             Example("ADD n :n", ["n": 11]), Example("ADD a :n", ["a": 1]),
             Example("ADD m.x :half", ["m": ["x": 6, "nest": ["y": 2]]]),

@@ -46,7 +46,7 @@ struct UpdateSizeTests {
         return try #require(try size(low))
     }
 
-    @Test("a short key: what is written and 22 bytes")
+    @Test("with a short key, an update counts its written bytes plus 22")
     func short() throws {
         #expect(try self.ceiling("SET b = :pad") == Self.limit - 19)
         // A key that makes up for the 22 bytes: the item itself is the limit.
@@ -57,7 +57,7 @@ struct UpdateSizeTests {
         #expect(try self.ceiling("SET b = :pad", key: ["pk": "S", "sk": "a"]) == Self.limit - 16)
     }
 
-    @Test("each action has its price")
+    @Test("each update action adds its overhead to the counted size")
     func actions() throws {
         let one = try self.ceiling("SET b = :pad")
         #expect(try self.ceiling("SET b = :pad, c = :c") == one - 19)
@@ -102,7 +102,7 @@ struct UpdateSizeTests {
         #expect(item.size == Self.limit)
     }
 
-    @Test("without the prices the item alone counts")
+    @Test("without action overhead, only the item size is limited")
     func flat() throws {
         #expect(try self.ceiling("SET b = :pad", countsActions: false) == Self.limit)
     }

@@ -12,7 +12,7 @@ struct UpdateSyntaxTests {
     }
 
     @Test(
-        "DynamoDB's texts",
+        "invalid update expressions get DynamoDB's error messages",
         arguments: [
             Example("", "The expression can not be empty;"),
             Example("a = :s", #"Syntax error; token: "a", near: "a =""#),
@@ -194,7 +194,7 @@ struct UpdateSyntaxTests {
     }
 
     @Test(
-        "these texts are updates",
+        "valid update expressions are accepted",
         arguments: [
             "SET a = :s", "set a=:s,b=:n", "SET a = (b)", "SET a = (b + :n)", "SET a = (b) - (:n)",
             "SET a.b[1].c = d[0]", "SET a = if_not_exists(a, :n) + :n",

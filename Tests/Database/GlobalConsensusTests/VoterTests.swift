@@ -27,7 +27,7 @@ import Testing
         #expect(self.bodies[0] == [1, 2, 4])
     }
 
-    @Test("what a lost leader has swallowed or passed on is applied once", arguments: 0..<5)
+    @Test("a write in flight when the leader is lost is applied exactly once", arguments: 0..<5)
     func lostLeader(turns: UInt64) {
         self.regions.write(1, key: 1, in: 0)
         self.regions.run(for: .seconds(1))
@@ -58,7 +58,7 @@ import Testing
         #expect(self.regions.voters.allSatisfy { $0.replicatedThrough == $0.applied })
     }
 
-    @Test("a cut between two regions is gone around", arguments: [true, false])
+    @Test("writes commit through the third region when one link is cut", arguments: [true, false])
     func detour(isOneWay: Bool) {
         self.regions.isCut = { ($0, $1) == (1, 0) || !isOneWay && ($0, $1) == (0, 1) }
         self.regions.write(1, key: 1, in: 1)

@@ -65,7 +65,7 @@ struct CodingTests {
     }
 
     @Test(
-        "a ledger entry survives, cut anywhere it is refused",
+        "a conflict record round-trips and is rejected when truncated",
         arguments: [.deletion, .item([1, 2, 3]), .omitted(size: 9_999)]
             as [ConflictRecord.ItemImage]
     )
@@ -77,7 +77,7 @@ struct CodingTests {
     }
 
     @Test(
-        "a batch survives, cut anywhere it is refused",
+        "a change batch round-trips and is rejected when truncated",
         arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12), .query]
             as [ChangeBatch.ChangeSequenceRange]
     )
@@ -106,7 +106,7 @@ struct CodingTests {
         }
     }
 
-    @Test("cursors survive")
+    @Test("replication cursors round-trip")
     func cursors() throws {
         let cursor = ReplicationCursor(index: 900, totals: LocalWriteTotals(changes: 5, bytes: 300))
         try self.roundTrip(cursor, { cursor.encode(into: &$0) }) { (reader) throws(DecodingError) in

@@ -35,7 +35,7 @@ struct InboundCursorTests {
         #expect(cursors.lastReceivedOrdinal(source: RegionID(2), epoch: 5) == 0)
     }
 
-    @Test("the heir of a merge is as far as the slower parent, and takes nothing in twice")
+    @Test("a merged partition resumes at the slower parent's cursor and skips duplicates")
     func merged() {
         let halves = KeyRange.splitEvenly(2)
         var (lower, upper) = (InboundReplicationCursors(), InboundReplicationCursors())

@@ -35,7 +35,8 @@ struct InvariantTests {
         #expect(!vector.checkInvariants(isHybrid: true).isEmpty)
     }
 
-    @Test("a meter in use is sound throughout") func meter() {
+    @Test("a backlog meter keeps its invariants through commits and acknowledgements") func meter()
+    {
         var meter = BacklogMeter(from: LocalWriteTotals())
         for change in 1...2_000 as ClosedRange<UInt64> {
             let at = Instant(nanoseconds: change)

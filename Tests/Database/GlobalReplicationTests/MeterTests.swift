@@ -24,7 +24,7 @@ private struct MeteredPair {
 
 @Suite("Checks of the lag meter itself")
 struct MeterTests {
-    @Test("a constant delay is the median, exactly, and the slope of nothing")
+    @Test("a constant delay gives exact lag percentiles and a matching backlog")
     func constantDelay() {
         var pair = MeteredPair()
         let delay: Nanoseconds = .milliseconds(70)

@@ -24,7 +24,7 @@ struct OutboundStreamTests {
         #expect(plan?.previous == 2 && plan?.from == 6)
     }
 
-    @Test("a change that has to wait stops the reading until then, and what is repeated does not")
+    @Test("a delayed change pauses sending until it is due, but does not delay a resend")
     func holding() {
         var stream = OutboundReplicationStream(from: .init())
         _ = stream.trackOutgoingBatch(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
@@ -143,7 +143,7 @@ struct OutboundStreamTests {
     }
 
     @Test(
-        "all batches behind a missing one tell of its gap, and are sent again once",
+        "repeated reports of one gap cause only one resend",
         arguments: [15, 1]
     )
     func echoes(answered: Int) {
@@ -159,7 +159,7 @@ struct OutboundStreamTests {
         #expect(self.fill(&stream, bytes: 1, last: 16, after: 2) == 16)
     }
 
-    @Test("a gap that is told late does not pass for a receiver that has lost its state")
+    @Test("an outdated gap report is not treated as a loss of the receiver's state")
     func lateGap() {
         var stream = OutboundReplicationStream(from: .init())
         _ = self.fill(&stream, bytes: 1, last: 16)
@@ -170,7 +170,7 @@ struct OutboundStreamTests {
         #expect(isStillThere && stream.acknowledged.totals.changes == 16)
     }
 
-    @Test("a receiver that has nobody to take them is sent one batch, until it answers otherwise")
+    @Test("an unavailable receiver gets one batch at a time until it acknowledges")
     func untaken() {
         var stream = OutboundReplicationStream(from: .init())
         let bytes = stream.limits.batchBytesMax
@@ -182,7 +182,7 @@ struct OutboundStreamTests {
         #expect(self.fill(&stream, bytes: bytes, last: 100) == window)
     }
 
-    @Test("what gets on is not sent twice, and what does not is sent less and less often")
+    @Test("the resend timeout backs off without progress and resets on an acknowledgement")
     func slowLink() {
         var stream = OutboundReplicationStream(from: .init())
         for ordinal in 1...6 as ClosedRange<UInt64> {

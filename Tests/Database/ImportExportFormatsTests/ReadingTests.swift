@@ -123,7 +123,7 @@ import Testing
     func readsCSV(file: String, expected: [String]) { self.check(Self.csv, file, expected) }
 
     @Test(
-        "Ion's other types end a file",
+        "unsupported Ion types are an error",
         arguments: [
             "7", "1.5e0", "2020-01-01T00:00Z", "abc", "'true'", "{{\"text\"}}", "(a b)",
             "null.string", "foo::\"x\"",
@@ -136,7 +136,7 @@ import Testing
         self.check(format, "x,y;z", [#"1: {"a":{"S":"z"},"b":{"S":"x,y"}}"#])
     }
 
-    @Test("rows go on behind an error") func goesOn() {
+    @Test("the CSV reader continues after an invalid row") func goesOn() {
         for pieces in cuts(Array("a\"b,c\n".utf8) + [0xFF, 0x0A] + Array("d,e\r\n\n".utf8)) {
             var rows = CSVReader()
             var (read, errors): ([[[UInt8]]], [Int]) = ([], [])

@@ -19,7 +19,7 @@ import Testing
     }
 
     @Test(
-        "Ion is spelled as the service spells it, and comes back as it went",
+        "Ion output matches DynamoDB's and round-trips",
         arguments: [
             (
                 #"{"a":{"NS":["-10","-2.5","0","0.25","103","600"]}}"#,

@@ -64,14 +64,14 @@ struct JournalDamageTests {
         }
     }
 
-    @Test("left alone it has everything", arguments: [false, true])
+    @Test("an undamaged journal returns every entry", arguments: [false, true])
     func sound(flushed: Bool) throws {
         let left = try Left(flushed: flushed)
         #expect(left.files.list().count > 3)
         #expect(try left.entries() == Left.all)
     }
 
-    @Test("any byte that rots is found, or is of no consequence", arguments: [false, true])
+    @Test("any corrupt byte is either detected or harmless", arguments: [false, true])
     func rot(flushed: Bool) throws {
         let left = try Left(flushed: flushed)
         let newest = try #require(left.files.list().max())
@@ -132,7 +132,7 @@ struct JournalDamageTests {
         #expect(self.rejection(left)?.contains("the log ends at commit") == true)
     }
 
-    @Test("of a group that goes while its log is to be cut short nothing is left")
+    @Test("removing a group with a pending truncation leaves nothing of it")
     func cutShortAndGone() throws {
         let left = try Left(flushed: false)
         let storage = try left.open()
@@ -148,7 +148,7 @@ struct JournalDamageTests {
         #expect(try left.open().journal.groups == [])
     }
 
-    @Test("a log that is needed no more goes also while nothing is written")
+    @Test("obsolete segments are deleted while the node is idle")
     func cutShortAtRest() throws {
         let left = try Left(flushed: false)
         let storage = try left.open()
@@ -165,7 +165,7 @@ struct JournalDamageTests {
         #expect(left.files.list().count < before)
     }
 
-    @Test("the facts of more groups than a segment holds do not make every turn begin one")
+    @Test("group metadata larger than a segment does not start a segment on every commit")
     func manyGroups() throws {
         var settings = JournalSettings()
         settings.segmentBytes = 2_000
@@ -182,7 +182,7 @@ struct JournalDamageTests {
         #expect(files.created == 2)
     }
 
-    @Test("power that is lost while a segment begins takes no more than that turn")
+    @Test("a power loss during segment creation loses only the current commit")
     func headLost() throws {
         for sync in 1...2 {
             let left = try Left(flushed: false)

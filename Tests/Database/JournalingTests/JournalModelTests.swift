@@ -185,7 +185,7 @@ private struct JournalRun {
 @Suite("A journal")
 struct JournalModelTests {
     @Test(
-        "has what it was told, wherever the process dies, and nothing of a turn that was cut short",
+        "a crash at any point keeps committed turns and drops an incomplete one",
         arguments: 1...60
     )
     func model(seed: UInt64) throws {

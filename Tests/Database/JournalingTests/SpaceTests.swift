@@ -53,7 +53,7 @@ struct SpaceTests {
         #expect((24_000..<30_000).contains(load.storage.journal.liveBytes))
     }
 
-    @Test("it stays near the live data under a steady load that never pauses")
+    @Test("journal size stays near the live data under continuous load")
     func steadyLoad() throws {
         var load = try MixedLoad()
         for turn in 1...1_000 {

@@ -32,7 +32,10 @@ import Testing
     }
 
     /// One node hears late of what another one leads, and has the catalog from a third.
-    @Test("every replica that answers for an active index has what was there", arguments: 0..<2)
+    @Test(
+        "a replica that reports an index as active returns all backfilled items",
+        arguments: 0..<2
+    )
     func indexes(slow: Int) {
         for seed in Seeds.first(4) {
             var plan = Cluster.Plan(seed: seed)

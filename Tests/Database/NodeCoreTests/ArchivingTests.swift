@@ -57,7 +57,7 @@ import Testing
     }
 
     @Test(
-        "a vault that takes nothing holds up no write, and gets later what was kept for it",
+        "an unavailable backup store blocks no write and catches up later",
         arguments: [true, false]
     )
     func outage(isKept: Bool) throws {
@@ -84,7 +84,7 @@ import Testing
     }
 
     @Test(
-        "a table goes once the vault has its last write, or has taken nothing for long",
+        "table deletion waits until the last write is archived or a timeout passes",
         arguments: [true, false]
     )
     func deletion(isTaking: Bool) throws {
@@ -100,7 +100,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("a table that is loaded serves nobody before its end, and takes no load after it")
+    @Test("a table rejects requests during a bulk load, and load batches after it")
     func load() throws {
         let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
         let request = CreateTableRequest(table: "again", schema: Requests.plain)

@@ -119,7 +119,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("a table that goes while a write is on its way: nobody says that the write failed")
+    @Test("a write in flight when its table is deleted gets an internal error")
     func droppedTable() throws {
         var fits = 0
         for seed in Seeds.first(10) {

@@ -149,7 +149,8 @@ private struct Account {
         #expect(account.update { $0.billingMode = .payPerRequest } == nil)
     }
 
-    @Test("on demand it begins with the most that it ever had provisioned") func firstLevel() {
+    @Test("on-demand warm throughput starts at the highest provisioned capacity") func firstLevel()
+    {
         var account = Account()
         for units in [20_000, 7] as [UInt64] {
             account.update { $0.throughput = Account.units(units) }

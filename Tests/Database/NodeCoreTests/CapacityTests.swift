@@ -89,7 +89,7 @@ import Throttling
 
     // MARK: Buckets
 
-    @Test("nobody is throttled while capacity is off") func off() {
+    @Test("no request is throttled while capacity enforcement is off") func off() {
         let cluster = self.cluster(nil, self.provisioned(1))
         #expect(self.outcomes(cluster, 400, pause: 0) { self.put($0) }.admitted == 400)
     }
@@ -104,7 +104,8 @@ import Throttling
         #expect(cluster.send(Requests.get("music", Requests.key("n0")), toNode: 0).item != nil)
     }
 
-    @Test("what is spent stays so when the keeper dies, and when it is back") func failover() throws
+    @Test("consumed capacity stays consumed when its owner crashes and restarts") func failover()
+        throws
     {
         let cluster = self.cluster("0.01", self.provisioned(10))
         #expect((30...32).contains(self.outcomes(cluster, 60) { self.put($0) }.admitted))
@@ -156,7 +157,7 @@ import Throttling
         #expect(error?.throttling?.resource == Self.arn + "/index/by-group")
     }
 
-    @Test("so does a hot key of an index") func hotIndex() {
+    @Test("a hot index key throttles writes to the table") func hotIndex() {
         let cluster = self.cluster { $0.globals = [self.index()] }
         let writes = self.outcomes(cluster, 100, pause: .milliseconds(40)) {
             self.put($0, group: "one")

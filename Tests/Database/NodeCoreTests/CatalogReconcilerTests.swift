@@ -78,7 +78,7 @@ private struct Rounds {
         #expect(rounds.round().isEmpty)
     }
 
-    @Test("what was said of partitions a while ago counts no more") func silence() {
+    @Test("outdated partition reports do not activate a table") func silence() {
         var rounds = Rounds()
         rounds.apply(.createTable(CatalogSamples.record("music")))
         rounds.ready(rounds.catalog.tables[0].id)
@@ -86,7 +86,7 @@ private struct Rounds {
         #expect(rounds.round().isEmpty)
     }
 
-    @Test("states that pass last as long as is wanted") func delay() {
+    @Test("a new table becomes active only after the configured delay") func delay() {
         var rounds = Rounds(delay: .milliseconds(250))
         rounds.apply(.createTable(CatalogSamples.record("music")))
         let id = rounds.catalog.tables[0].id
@@ -98,7 +98,7 @@ private struct Rounds {
         #expect(steps == [[], [], [], ["music, active"], []])
     }
 
-    @Test("an index that is added is active once table and index say so") func index() {
+    @Test("a new index is active once its own and the table's partitions are ready") func index() {
         var rounds = Rounds()
         rounds.apply(.createTable(CatalogSamples.record("music")))
         rounds.ready(rounds.catalog.tables[0].id)
@@ -118,7 +118,8 @@ private struct Rounds {
         #expect(rounds.round() == ["music, active, index-1 active"])
     }
 
-    @Test("other regions are told until they have this very version") func regions() throws {
+    @Test("a table is resent to other regions until they confirm its current version")
+    func regions() throws {
         var rounds = Rounds()
         var record = CatalogSamples.record("music", Requests.plain, .active)
         record.global = CatalogSamples.global

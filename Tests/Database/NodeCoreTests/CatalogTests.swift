@@ -243,7 +243,7 @@ enum CatalogSamples {
         }
     }
 
-    @Test("a stored catalog that was cut is an error and changes nothing readable into traps")
+    @Test("a stored catalog truncated at any byte is rejected")
     func restoresWholeStatesOnly() {
         var catalog = CatalogSamples.catalog()
         _ = catalog.apply(.createTable(CatalogSamples.records[2]), at: 1)
@@ -319,7 +319,7 @@ enum CatalogSamples {
         #expect(catalog.currentReplica(on: node) == next)
     }
 
-    @Test("a change is made whole, or not at all when another came before it")
+    @Test("a table change applies atomically and is rejected if its version is stale")
     func wholeChanges() throws {
         var catalog = CatalogSamples.catalog()
         _ = catalog.apply(.createTable(CatalogSamples.record("music")), at: 1)
@@ -359,7 +359,7 @@ enum CatalogSamples {
         #expect(catalog.checkInvariants() == [])
     }
 
-    @Test("a table that is made anew has other partitions and indexes, and its id")
+    @Test("a rebuilt table keeps its ID and gets new partitions and indexes")
     func placedAgain() throws {
         var catalog = CatalogSamples.catalog(nodes: 3)
         var record = CatalogSamples.record("music")
@@ -386,7 +386,9 @@ enum CatalogSamples {
         #expect(catalog.checkInvariants() == [])
     }
 
-    @Test("an index is made anew without its table") func indexPlacedAgain() throws {
+    @Test("rebuilding an index leaves the table's partitions unchanged") func indexPlacedAgain()
+        throws
+    {
         var catalog = CatalogSamples.catalog(nodes: 3)
         var record = CatalogSamples.record("music")
         record.options.globals = [CatalogSamples.index(1), CatalogSamples.index(2)]
@@ -406,7 +408,7 @@ enum CatalogSamples {
         #expect(catalog.checkInvariants() == [])
     }
 
-    @Test("who lost its disk since a partition was placed is no founder of its group")
+    @Test("a node that lost its disk after placement is not an initial member of the group")
     func initialMembers() {
         var catalog = CatalogSamples.catalog(nodes: 3)
         _ = catalog.apply(.createTable(CatalogSamples.record("music")), at: 1)

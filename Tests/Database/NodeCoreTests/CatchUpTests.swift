@@ -77,7 +77,7 @@ import Testing
         }
     }
 
-    @Test("a copy is refilled though its snapshot takes longer than the log lasts")
+    @Test("a replica is rebuilt even if its snapshot outlasts the log retention")
     func rebuildUnderLoad() throws {
         var plan = Cluster.Plan(seed: 1)
         plan.partitionsPerTable = 1
@@ -106,7 +106,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("changes go on soon after a region has a leader again, however long it had none")
+    @Test("replication resumes soon after a long leaderless period ends")
     func longWithoutLeader() {
         let cluster = Self.twoRegions(1)
         // Its nodes lose each other, and the other region reaches each.

@@ -114,7 +114,7 @@ import Testing
         }
     }
 
-    @Test func brokenCommands() {
+    @Test func mutatedCommandsNeverCrashTheDecoder() {
         self.fuzz(CatalogSamples.commands.map(\.encoded), count: 30_000, seed: 2) { bytes in
             try CatalogCommand(decoding: bytes).encoded
         }
@@ -133,7 +133,7 @@ import Testing
         }
     }
 
-    @Test func brokenRecords() {
+    @Test func mutatedRecordsNeverCrashTheDecoder() {
         self.fuzz(CatalogSamples.records.map(\.encoded), count: 30_000, seed: 3) { bytes in
             var reader = ByteReader(bytes)
             return try TableRecord(decoding: &reader).encoded

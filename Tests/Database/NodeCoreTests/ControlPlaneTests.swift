@@ -43,7 +43,8 @@ import Testing
         }
     }
 
-    @Test("a change names the version of the table that it was made of") func versions() throws {
+    @Test("a proposed change carries the table version on which it is based") func versions() throws
+    {
         let plane = Self.plane(.active)
         let decision = try plane.planOperation(.delete("music"))
         guard case .propose(.changeTable(let next), table: "music", response: nil) = decision else {
@@ -53,14 +54,14 @@ import Testing
         #expect(next.global?.status(of: RegionID(1)) == .deleting)
     }
 
-    @Test("a replica that leaves is being deleted, whatever is asked of it") func leaving() {
+    @Test("a leaving replica rejects table operations as DELETING") func leaving() {
         let plane = Self.plane(.deleting)
         #expect(rejection(plane, .delete("music"))?.contains("being deleted") == true)
         let query = TableOptionOperation.describeTimeToLive(table: "music")
         #expect(rejection(plane, .option(query))?.contains("DELETING") == true)
     }
 
-    @Test("one that is being filled is being created") func joining() {
+    @Test("a replica in backfill rejects table operations as CREATING") func joining() {
         let plane = Self.plane(.creating)
         #expect(rejection(plane, .delete("music"))?.contains("being created") == true)
         let query = TableOptionOperation.describeTimeToLive(table: "music")
@@ -82,12 +83,15 @@ import Testing
         #expect(rejection(plane, .update(removal))?.contains("protected") == true)
     }
 
-    @Test("a protected table stays") func protection() {
+    @Test("DeleteTable is rejected for a protected table") func protection() {
         let plane = Self.plane(.active) { $0.settings.isDeletionProtected = true }
         #expect(rejection(plane, .delete("music"))?.contains("protected") == true)
     }
 
-    @Test("both hold of the last replica, too", arguments: [ReplicaStatus.creating, .deleting])
+    @Test(
+        "the last replica also reports CREATING or DELETING and rejects updates",
+        arguments: [ReplicaStatus.creating, .deleting]
+    )
     func lastReplica(status: ReplicaStatus) throws {
         let plane = Self.plane(status) { $0.global?.removeRegion(RegionID(0)) }
         guard case .describe(let table) = try plane.planOperation(.describe("music")) else {
@@ -101,7 +105,7 @@ import Testing
         #expect(rejection(plane, .update(update))?.contains("in use") == true)
     }
 
-    @Test("of destinations that were switched off a table keeps the latest")
+    @Test("a table keeps only its most recent disabled Kinesis destinations")
     func destinations() throws {
         let plane = Self.plane(.active) { record in
             record.options.kinesis = (0..<30 as Range<Int>).map {

@@ -6,7 +6,10 @@ import Testing
 
 @Suite("Operations that span partitions") struct CoordinatorTests {
     /// A region without a quorum refuses its own parts at once; a plain table reads them at once.
-    @Test("a part that ends at once has no other given out twice", arguments: [false, true])
+    @Test(
+        "a batch part that completes at once causes no other part to be sent twice",
+        arguments: [false, true]
+    )
     func once(isRefused: Bool) throws {
         var plan = Cluster.Plan(seed: 1)
         plan.regions = isRefused ? 3 : 1

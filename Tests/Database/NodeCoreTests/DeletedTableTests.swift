@@ -55,7 +55,8 @@ import Testing
         ]
     }
 
-    @Test("whatever still waits for a leader hears that it is not found") func waiting() throws {
+    @Test("requests that wait for a leader fail as not found when the table is deleted")
+    func waiting() throws {
         let cluster = self.cluster(partitions: 1)
         let (table, leader, catalog) = try self.tableLedElsewhere(cluster)
         cluster.crashNode(leader)
@@ -100,7 +101,8 @@ import Testing
         #expect(outcome?.error == .requestedResourceNotFound)
     }
 
-    @Test("nor does a write wait for a table that is being deleted") func leaving() throws {
+    @Test("waiting writes fail as not found while the table is being deleted") func leaving() throws
+    {
         var plan = Cluster.Plan(seed: 1)
         plan.partitionsPerTable = 1
         plan.tune = { $0.controlPlaneDelay = .seconds(4) }
@@ -165,7 +167,8 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("one whose other table is deleted before its part is written fails") func partLost()
+    @Test("a transaction fails if another of its tables is deleted before that part commits")
+    func partLost()
         throws
     {
         let cluster = self.cluster(partitions: 4)
@@ -189,7 +192,8 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("nor is one refused that may have been decided there") func respondLost() throws {
+    @Test("a possibly committed transaction gets an internal error when its table is deleted")
+    func respondLost() throws {
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, value) = try self.transaction(cluster)
         cluster.filter = { message, _, _ in
@@ -211,7 +215,10 @@ import Testing
 
     // MARK: Nodes that are cut off from the catalog's leader alone
 
-    @Test("a leader that has not heard does not answer for the namesake", arguments: [false, true])
+    @Test(
+        "an outdated leader does not serve a recreated table of the same name",
+        arguments: [false, true]
+    )
     func namesake(isStreamed: Bool) throws {
         let cluster = self.cluster(partitions: 1)
         let (table, leader, catalog) = try self.tableLedElsewhere(cluster, isStreamed: isStreamed)
@@ -242,7 +249,9 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("an index that a node has not heard of is not called unknown") func newIndex() throws {
+    @Test("a node with an outdated catalog does not reject a new index as unknown") func newIndex()
+        throws
+    {
         let cluster = Cluster(Cluster.Plan(seed: 1))
         var create = CreateTableRequest(table: "music", schema: Requests.plain)
         create.billingMode = .payPerRequest

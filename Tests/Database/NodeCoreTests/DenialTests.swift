@@ -41,7 +41,8 @@ import Testing
         cluster.insist(Requests.get("music", Requests.key(name)), of: 3 * region).item != nil
     }
 
-    @Test("it is a table of its own after 20 hours, and not before") func lapse() {
+    @Test("a denied replica becomes a standalone table after 20 hours, and not before") func lapse()
+    {
         for seed in Seeds.first(2) {
             let cluster = Self.sharing(seed)
             // Only region 0 gets this from it.
@@ -63,7 +64,7 @@ import Testing
         }
     }
 
-    @Test("a permission that comes back in time leaves no trace") func mended() {
+    @Test("restoring the permission in time cancels the countdown") func mended() {
         let cluster = Self.sharing(1, regions: 2)
         for _ in 0..<2 {
             Self.deny(.named(["music"]), cluster)
@@ -76,7 +77,7 @@ import Testing
         #expect(Self.members(cluster) == [[0, 1], [0, 1]])
     }
 
-    @Test("its time runs on when all its nodes start again") func restart() {
+    @Test("the denial countdown continues across a restart of all nodes") func restart() {
         let cluster = Self.sharing(1, regions: 2)
         Self.deny(.all, cluster)
         cluster.run(for: .seconds(3))
@@ -88,7 +89,8 @@ import Testing
         #expect(Self.members(cluster) == [[0], [1]])
     }
 
-    @Test("it does not go before another region knows why") func unheard() {
+    @Test("a denied replica does not leave until another region knows of the denial") func unheard()
+    {
         let cluster = Self.sharing(1, regions: 2)
         cluster.cut(0..<3, from: 3..<6)
         Self.deny(.all, cluster)

@@ -63,7 +63,8 @@ struct DisassociationTests {
         #expect(foreign?.message.hasPrefix("Only the local replica") == true)
     }
 
-    @Test("it waits for a region that lacks its writes, across a restart") func waits() {
+    @Test("disassociation waits for a region that lacks writes, even across a restart") func waits()
+    {
         let cluster = Self.sharing()
         let pause = cluster.injectFault(.pauseReplication(from: 1, to: 2))
         Self.write("before", cluster, in: 1)
@@ -135,7 +136,7 @@ struct DisassociationTests {
         )
     }
 
-    @Test("it wins against a later deletion by a region that had not heard of it") func deletion() {
+    @Test("disassociation wins over a concurrent deletion of the replica") func deletion() {
         let cluster = Self.sharing()
         Self.write("kept", cluster, in: 1)
         cluster.cut(3..<6, from: [0, 1, 2, 6, 7, 8])
@@ -175,7 +176,7 @@ struct DisassociationTests {
         #expect(error?.message.contains("lacks its replication permission") == true)
     }
 
-    @Test("its state keeps its format") func format() throws {
+    @Test("disassociation commands match their golden bytes") func format() throws {
         var samples: [[UInt8]] = []
         for phase in [nil, DisassociationPhase.announced, .draining] {
             var record = CatalogSamples.records[2]

@@ -61,12 +61,15 @@ import Testing
         return stale
     }
 
-    @Test("any replica answers, so some show what was before", arguments: Way.allCases)
+    @Test(
+        "eventually consistent reads can be stale when followers serve them",
+        arguments: Way.allCases
+    )
     func anyReplica(way: Way) {
         #expect(self.staleReads(way, leadersResponse: false) > 0)
     }
 
-    @Test("a replica that is being filled shows nobody what it has so far")
+    @Test("a replica that is being rebuilt serves no partial state")
     func rebuild() throws {
         var plan = Cluster.Plan(seed: 7)
         plan.partitionsPerTable = 1
@@ -89,7 +92,10 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("leaders answer where the topology says so: nothing is stale", arguments: Way.allCases)
+    @Test(
+        "eventually consistent reads are never stale when leaders serve them",
+        arguments: Way.allCases
+    )
     func leaders(way: Way) {
         #expect(self.staleReads(way, leadersResponse: true) == 0)
     }

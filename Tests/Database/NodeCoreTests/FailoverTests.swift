@@ -32,7 +32,7 @@ import Testing
         return cluster.run(within: .seconds(8)) { clients.acknowledged > count + 3 }
     }
 
-    @Test("a read whose answer is lost with the stream back is asked again at once")
+    @Test("a forwarded read is retried at once when its response is lost with the connection")
     func respondLost() throws {
         let cluster = self.cluster(1)
         cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
@@ -162,7 +162,7 @@ import Testing
         #expect(lag?.watermarkAge ?? 0 >= cluster.now.since(written))
     }
 
-    @Test("the leader is paused: nobody reads old data from it when it resumes")
+    @Test("a paused leader serves no stale read after it resumes")
     func leaderPause() throws {
         for seed in Seeds.first(5) {
             Seeds.tell("leaderPause", seed)
@@ -183,7 +183,7 @@ import Testing
         }
     }
 
-    @Test("the leader is cut off: the others go on, and it answers nothing old")
+    @Test("an isolated leader is replaced and serves no stale read")
     func leaderPartition() throws {
         for seed in Seeds.first(5) {
             Seeds.tell("leaderPartition", seed)
@@ -214,7 +214,7 @@ import Testing
         }
     }
 
-    @Test("a follower is paused: it has everything soon after it resumes, though nobody writes")
+    @Test("a paused follower catches up after it resumes, without new writes")
     func followerPause() throws {
         for seed in Seeds.first(5) {
             Seeds.tell("followerPause", seed)
@@ -260,7 +260,10 @@ import Testing
         }
     }
 
-    @Test("nodes that know that all were dead elect within a lease", arguments: [true, false])
+    @Test(
+        "nodes that start together elect a leader without waiting for a lease to expire",
+        arguments: [true, false]
+    )
     func startedTogether(isKnown: Bool) {
         let cluster = self.cluster(1)
         cluster.run(for: .seconds(1))
@@ -275,7 +278,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("links of unequal speed and a leader that pauses: no two nodes answer alone at one time")
+    @Test("leader leases never overlap with unequal link delays and a paused leader")
     func unequalLinks() throws {
         for seed in Seeds.first(5) {
             Seeds.tell("unequalLinks", seed)
@@ -306,7 +309,7 @@ import Testing
         }
     }
 
-    @Test("a leader returns while its followers elect: only one answers alone, whatever the delays")
+    @Test("leader leases never overlap when a leader returns during an election")
     func leaderReturns() throws {
         for seed in Seeds.first(4, and: [5, 8]) {
             Seeds.tell("leaderReturns", seed)
@@ -343,7 +346,7 @@ import Testing
         }
     }
 
-    @Test("an operation on a table that nobody knows is answered, even by a node that is alone")
+    @Test("an isolated node returns an error for an unknown table instead of hanging")
     func unknownTableWithoutCatalog() {
         let cluster = self.cluster(1)
         cluster.isolate(2)
@@ -405,7 +408,7 @@ import Testing
         }
     }
 
-    @Test("what was handed to a node that falls silent is answered before the client gives up")
+    @Test("a read forwarded to a node that stops responding succeeds within three seconds")
     func silentLeader() throws {
         for seed in Seeds.first(4) {
             let cluster = self.cluster(seed)

@@ -41,7 +41,7 @@ import Testing
         return bytes
     }()
 
-    @Test("the frames are the messages, with their send times") func readsFrames() throws {
+    @Test("frames decode to their messages and send times") func readsFrames() throws {
         let reading = Reading([Self.stream[...]])
         #expect(reading.sender == NodeID(258) && reading.error == nil)
         #expect(reading.frames.count == MessageSamples.all.count)
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    @Test("a large frame's room is given back with the next one") func givesBack() throws {
+    @Test("the buffer of a large frame is released with the next frame") func givesBack() throws {
         var reader = FrameReader(ownHello: Self.hello)
         var bytes = Self.hello
         let request = [UInt8](repeating: 7, count: 9_000_000)
@@ -108,7 +108,8 @@ import Testing
         #expect(try reader.nextFrame() != nil)
     }
 
-    @Test("frames of a batch's size find room, which goes when they stay away") func rests() throws
+    @Test("the frame buffer stays large while batches arrive and shrinks afterwards") func rests()
+        throws
     {
         var reader = FrameReader(ownHello: Self.hello)
         Self.hello.withUnsafeBytes { reader.append($0) }
@@ -136,7 +137,7 @@ import Testing
         #expect(reader.capacity <= FrameReader.idleCapacity)
     }
 
-    @Test("another cluster's hello, or none, is foreign, wherever it differs")
+    @Test("a hello with any changed identifying byte is rejected as foreign")
     func foreignHello() {
         for index in 0..<Self.hello.count - 2 - FrameFormat.responseSize {
             var stream = Self.stream

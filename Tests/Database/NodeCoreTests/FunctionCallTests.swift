@@ -64,7 +64,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("an export is not active before a leader that hears of it late keeps its changes")
+    @Test("a Kinesis destination is not active until every leader retains its changes")
     func exportWaitsForPartitions() throws {
         let cluster = self.cluster(partitions: 4)
         var values: Set<Int?> = []
@@ -118,7 +118,7 @@ import Testing
     }
 
     @Test(
-        "who begins with the latest gets all later changes and no earlier one, whatever clocks do",
+        "LATEST delivers all later changes and no earlier one, despite clock skew",
         arguments: [true, false]
     )
     func latestAndClocks(isMadeAhead: Bool) throws {
@@ -171,7 +171,7 @@ import Testing
         #expect(taken == Array(0..<9))
     }
 
-    @Test("who does not hear the catalog's leader calls nobody: the trigger may be gone")
+    @Test("a node cut off from the catalog leader invokes no function until it reconnects")
     func cutOffFromCatalog() throws {
         let cluster = self.cluster(partitions: 4)
         var callers: Set<Int> = []
@@ -283,7 +283,7 @@ import Testing
         #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
     }
 
-    @Test("a batch that fails for ever is given up when its shard is no longer kept")
+    @Test("a batch that keeps failing is discarded when its shard expires")
     func poison() throws {
         let cluster = self.cluster()
         var taken: [Int?] = []

@@ -89,7 +89,7 @@ private struct Copies {
         }
     }
 
-    @Test("whatever regions change, and in whatever order they hear of it, they come to the same")
+    @Test("table metadata converges under random changes and delivery orders")
     func convergence() {
         for seed in 0..<300 as Range<UInt64> {
             var random = SplitMix64(seed: seed)
@@ -110,7 +110,7 @@ private struct Copies {
     }
 
     /// Copies arrive late, too: here each is told what another region had at any time before.
-    @Test("copies that have seen the same changes are the same, whatever else they were told")
+    @Test("copies with the same version vector have the same contents")
     func sameChangesSameTable() {
         for seed in 0..<300 as Range<UInt64> {
             var random = SplitMix64(seed: seed)
@@ -179,7 +179,8 @@ private struct Copies {
         #expect(copies.tables.map(\.settings.isDeletionProtected) == [false, true])
     }
 
-    @Test("regions are not told what is one region's own") func ownParts() {
+    @Test("deletion protection, tags and policies are not shared with other regions")
+    func ownParts() {
         var table = Copies(regions: 2).tables[0]
         let bare = table
         table.settings.isDeletionProtected = true
@@ -188,7 +189,7 @@ private struct Copies {
         #expect(table.shared == bare && table.sharedDigest == bare.sharedDigest)
     }
 
-    @Test("an index that was dropped does not come back, and one that is made again is another")
+    @Test("a dropped index stays dropped, and its name can be reused")
     func droppedIndexes() {
         var copies = Copies(regions: 3)
         copies.change(0) { $0.options.globals.append(CatalogSamples.index(1)) }
@@ -206,7 +207,7 @@ private struct Copies {
         #expect(copies.tables.allSatisfy { $0.options.globals.map(\.status) == [.creating] })
     }
 
-    @Test("of indexes that regions make at once, no two have one key of two types")
+    @Test("concurrent indexes never leave one key attribute with two types")
     func clashingIndexes() {
         var copies = Copies(regions: 3)
         for region in 0..<3 {
@@ -224,7 +225,7 @@ private struct Copies {
         }
     }
 
-    @Test("whichever of clashing indexes are met first, all come to the same")
+    @Test("conflicting indexes converge in any delivery order")
     func clashesInAnyOrder() {
         for seed in 0..<300 as Range<UInt64> {
             var random = SplitMix64(seed: seed)
@@ -250,7 +251,7 @@ private struct Copies {
         }
     }
 
-    @Test("who forgets a region says nothing else of the others") func forgetting() {
+    @Test("removing a region does not change the state of the other replicas") func forgetting() {
         var copies = Copies(regions: 3)
         copies.change(1) { $0.global?.setStatus(of: RegionID(1), to: .deleting) }
         for _ in 0..<3 { copies.change(2) { $0.settings.tableClass = .standard } }
@@ -268,7 +269,7 @@ private struct Copies {
         }
     }
 
-    @Test("nor are there more than a table may have") func tooManyIndexes() {
+    @Test("indexes created concurrently converge to at most 20") func tooManyIndexes() {
         var copies = Copies(regions: 2)
         for number in 0..<24 as Range<UInt64> {
             copies.change(Int(number % 2)) {
@@ -282,7 +283,7 @@ private struct Copies {
         #expect(Set(copies.tables.map(\.sharedDigest)).count == 1)
     }
 
-    @Test("copies that differ though they have seen the same come to the same") func mending() {
+    @Test("copies with equal versions and different contents converge") func mending() {
         var copies = Copies(regions: 3)
         copies.tables[1].settings.tableClass = .standardInfrequentAccess
         copies.tables[2].options.globals.append(CatalogSamples.index(1))
@@ -302,7 +303,7 @@ private struct Copies {
         #expect(copies.step(2, informed: [0, 1]) == .wait)
     }
 
-    @Test("a new replica goes when who should fill it is gone") func abandoned() {
+    @Test("a new replica leaves when its backfill source is removed") func abandoned() {
         var copies = Copies(regions: 2)
         copies.change(0) { $0.global?.removeRegion(RegionID(1)) }
         copies.change(0) {
@@ -346,7 +347,7 @@ private struct Copies {
         #expect(copies.step(1 - place, informed: [place]) == .leave)
     }
 
-    @Test("a region that was removed and added again is not removed by who hears late")
+    @Test("an outdated copy does not remove a region that was added again")
     func rejoining() {
         var copies = Copies(regions: 3)
         let late = copies.tables[2]

@@ -85,7 +85,7 @@ import Testing
         }
     }
 
-    @Test("a region that is no more is no part of any table") func formerRegions() {
+    @Test("a removed region is dropped from its global tables") func formerRegions() {
         let cluster = Self.cluster(1)
         cluster.run(for: .seconds(2))
         cluster.insist(Requests.create("music"), of: 0)
@@ -105,7 +105,8 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("what only one region had of one that is no more reaches the others") func legacy() {
+    @Test("a removed region's write that reached only one region is replicated to the others")
+    func legacy() {
         for seed in Seeds.first(3) {
             let cluster = Self.sharing("music", seed, regions: 3)
             cluster.cut(0..<3, from: 6..<9)
@@ -124,7 +125,7 @@ import Testing
         }
     }
 
-    @Test("a new region keeps what it was given when the one that filled it is no more")
+    @Test("a new replica keeps its items when its backfill source is removed")
     func orphaned() {
         for seed in Seeds.first(3) {
             let cluster = Cluster.withTable("music", Self.plan(seed))
@@ -151,7 +152,7 @@ import Testing
         }
     }
 
-    @Test("a region that had not heard of its new replica is filled by who is left") func children()
+    @Test("a remaining region backfills a replica whose region missed its creation") func children()
     {
         for seed in Seeds.first(3) {
             let cluster = Self.cluster(seed, regions: 3)
@@ -177,7 +178,7 @@ import Testing
         }
     }
 
-    @Test("a protected replica stays, though who removes it has not heard of the protection")
+    @Test("deletion protection wins over a concurrent removal of the replica")
     func protection() {
         for seed in Seeds.first(3) {
             let cluster = Self.sharing("music", seed)
@@ -241,7 +242,7 @@ import Testing
         }
     }
 
-    @Test("where regions remove each other, the one that stays has what the others were told")
+    @Test("when regions remove each other, the survivor has their acknowledged writes")
     func survivor() {
         for seed in Seeds.first(3) {
             let cluster = Self.sharing("music", seed, regions: 3)
@@ -273,7 +274,7 @@ import Testing
         (region * 3..<region * 3 + 3).allSatisfy { cluster.status(of: table, at: $0) == nil }
     }
 
-    @Test("what was on its way to a region when it left is nothing to it when it is back")
+    @Test("changes in flight when a region left are ignored after it rejoins")
     func formerMembership() throws {
         for seed in Seeds.first(3) {
             let cluster = Self.cluster(seed)
@@ -313,7 +314,7 @@ import Testing
         }
     }
 
-    @Test("a region that leaves takes no acknowledged write along") func lastWrites() throws {
+    @Test("no acknowledged write is lost when a region leaves") func lastWrites() throws {
         for seed in Seeds.first(3) {
             var plan = Cluster.Plan(seed: seed)
             plan.regions = 2

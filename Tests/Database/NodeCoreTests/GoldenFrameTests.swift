@@ -19,7 +19,7 @@ import Testing
         #expect(FrameFormat.decodeHelloResponse(Array(response.dropLast())) == nil)
     }
 
-    @Test func messages() throws {
+    @Test func messagesMatchTheirGoldenBytes() throws {
         let golden = GoldenBytes("messages")
         let samples = MessageSamples.all.map(CodecTests.encoded)
         #expect(try golden.differences(samples, from: self.own.newest) == [])
@@ -30,7 +30,7 @@ import Testing
         }
     }
 
-    @Test func catalogCommands() throws {
+    @Test func catalogCommandsMatchTheirGoldenBytes() throws {
         let golden = GoldenBytes("catalog-commands")
         let latest = CatalogCommand.createTable(CatalogSamples.provisioned)
         let samples = (CatalogSamples.commands + [latest]).map(\.encoded)
@@ -41,7 +41,7 @@ import Testing
         }
     }
 
-    @Test("a node before format 14 is told of transactions what it always was") func undated()
+    @Test("transaction messages omit commit times for nodes before format 14") func undated()
         throws
     {
         let earlier = try GoldenBytes("messages").lines(of: FormatVersions.backups - 1)
@@ -52,7 +52,7 @@ import Testing
         }
     }
 
-    @Test func tablesThatAreArchivedOrLoaded() throws {
+    @Test func backupCommandsMatchTheirGoldenBytes() throws {
         var (archived, loaded) = (CatalogSamples.provisioned, CatalogSamples.provisioned)
         archived.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
         let summary = RestoreSummary(backup: "b", table: nil, restoreTime: WallTime(seconds: 9))
@@ -67,7 +67,7 @@ import Testing
         #expect(!archived.shared.usesBackups, "other regions may run an earlier binary")
     }
 
-    @Test func strongTables() throws {
+    @Test func commandsForMRSCTablesMatchTheirGoldenBytes() throws {
         var record = CatalogSamples.records[2]
         // The regions of a strong table follow all that one with backups has.
         record.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
@@ -80,7 +80,7 @@ import Testing
         #expect(try golden.differences(samples, from: FormatVersions.strongTables) == [])
     }
 
-    @Test func deniedAndLostReplicas() throws {
+    @Test func deniedAndLostReplicasMatchTheirGoldenBytes() throws {
         var writer = ByteWriter()
         var record = CatalogSamples.records[2]
         record.global?.replicas[0].encode(into: &writer)

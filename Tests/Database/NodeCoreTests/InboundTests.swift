@@ -80,7 +80,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("what is no key of the table is not acknowledged, and somebody is told") func foreign()
+    @Test("a replicated change with an invalid key is reported and not acknowledged") func foreign()
         throws
     {
         let (cluster, sample) = try Self.cluster()

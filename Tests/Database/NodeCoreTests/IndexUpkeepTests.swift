@@ -206,7 +206,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("a new replica that takes its time is active once it serves, and what goes then is gone")
+    @Test("an index deleted after a delayed replica creation is removed on every node")
     func slowReplica() {
         var plan = Cluster.Plan(seed: 5)
         plan.regions = 2
@@ -230,7 +230,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("nothing is remembered of indexes that are gone") func forgotten() {
+    @Test("deleted indexes leave no state behind") func forgotten() {
         var plan = Cluster.Plan(seed: 3)
         plan.partitionsPerTable = 2
         plan.tune = { $0.controlPlaneDelay = .milliseconds(200) }
@@ -259,7 +259,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("what another region wrote counts as late for as long as it waits for an index here")
+    @Test("index lag includes the time that a replicated write waits for the index")
     func remoteLag() throws {
         var plan = Cluster.Plan(seed: 3)
         plan.regions = 2
@@ -293,7 +293,7 @@ import Testing
         #expect(lags.quantile(perMille: 500) > .seconds(3))
     }
 
-    @Test("a leader that is cut off speaks for no index's backlog") func cutOff() throws {
+    @Test("an isolated leader stops reporting an index backlog") func cutOff() throws {
         let cluster = Cluster(Cluster.Plan(seed: 3))
         cluster.insist(self.create("music"), of: 0)
         cluster.run(for: .seconds(2))

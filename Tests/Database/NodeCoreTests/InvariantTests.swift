@@ -39,7 +39,8 @@ struct InvariantTests {
         return node
     }
 
-    @Test("a node that found its catalog is sound") func sound() throws {
+    @Test("a node that has loaded its catalog is ready and passes the invariant checks")
+    func sound() throws {
         let node = try Self.settled(.inMemory())
         let isReady = node.isReady
         let broken = node.reporter.checkInvariants(sampleDigests: true)

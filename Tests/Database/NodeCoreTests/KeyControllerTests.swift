@@ -67,7 +67,10 @@ import Testing
         #expect(regions == [RegionID(0)])
     }
 
-    @Test("one that joins or leaves is not", arguments: [ReplicaStatus.creating, .deleting])
+    @Test(
+        "a joining or leaving replica is not cut off for a lost key",
+        arguments: [ReplicaStatus.creating, .deleting]
+    )
     func passing(status: ReplicaStatus) {
         #expect(Self.controller(lost: Self.other, after: 1_800, status).replicasWithoutKeys.isEmpty)
     }

@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test(
-        "a put of an item without a proper key",
+        "a put with a missing or invalid key is rejected with the cause",
         arguments: [
             (
                 [("s", Self.number)],
@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test(
-        "a key that does not fit the table",
+        "a key that does not match the schema is rejected",
         arguments: [
             [("p", Self.text)],
             [("p", Self.text), ("s", Self.text)],
@@ -77,7 +77,7 @@ import Testing
         )
     }
 
-    @Test("a batch that names a key twice") func duplicates() {
+    @Test("a batch with duplicate keys is rejected") func duplicates() {
         let key = Requests.key("a", 1)
         let message = "Provided list of item keys contains duplicates"
         let read = BatchGetItemRequest(tables: [

@@ -183,7 +183,9 @@ private final class ObservedRun {
 }
 
 @Suite("Replication lag equals what readers observe") struct LagOracleTests {
-    @Test(arguments: LagDisruption.allCases) func matchesReaders(disruption: LagDisruption) throws {
+    @Test(arguments: LagDisruption.allCases) func measuredLagMatchesWhatReadersObserve(
+        disruption: LagDisruption
+    ) throws {
         for seed in Seeds.first(2) {
             let run = try ObservedRun(seed: seed)
             try run.run(disruption)

@@ -13,7 +13,7 @@ import Testing
         for told in cluster.machines.indices { cluster.deliverEvent(event, to: told) }
     }
 
-    @Test("leads nothing, and its end fails no write", arguments: 0..<3)
+    @Test("a drained node leads no group, and stopping it fails no write", arguments: 0..<3)
     func stopsUnnoticed(node: Int) {
         var plan = Cluster.Plan(seed: UInt64(node + 1))
         plan.partitionsPerTable = 8
@@ -34,7 +34,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("is not asked who leads by those that have no copy", arguments: 0..<5)
+    @Test("nodes without a replica do not route requests through a drained node", arguments: 0..<5)
     func notAsked(node: Int) {
         var plan = Cluster.Plan(seed: 1)
         plan.nodesPerRegion = 5
@@ -53,7 +53,7 @@ import Testing
         #expect(clients.contains { $0.acknowledged > 0 })
     }
 
-    @Test("is given nothing back until that has ended by itself") func ends() {
+    @Test("a drained node regains leadership only after the drain expires") func ends() {
         let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
         self.relieve(0, for: .seconds(10), cluster)
         cluster.run(for: .seconds(1))

@@ -44,7 +44,7 @@ private struct LoneNode: ~Copyable {
 
 @Suite("Requests that wait") struct LimitTests {
     /// The node's copy of the catalog is behind, and does not move.
-    @Test("those that wait for the catalog count as all others do")
+    @Test("requests that wait for the catalog count toward the request limit")
     func awaitingCatalog() throws {
         var lone = try LoneNode()
         let leader = ReplicaID(node: NodeID(0), incarnation: 1)

@@ -48,7 +48,7 @@ import Testing
         }
     }
 
-    @Test("a leader that is followed before it greets again can be lost again")
+    @Test("a lost leader that is followed again without a heartbeat times out again")
     func lostTwice() {
         var follower = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         follower.markConnected(Self.leader)
@@ -62,7 +62,8 @@ import Testing
         #expect(follower.detectLostNodes(now: self.instant(9_000)).isEmpty)
     }
 
-    @Test("a lease lasts from the greeting, not from its answer") func leaseCountsFromSending() {
+    @Test("a lease starts when the heartbeat is sent, not when its response arrives")
+    func leaseCountsFromSending() {
         var leader = PeerLiveness(peers: [Self.follower], now: self.instant(0))
         leader.recordHeartbeatResponse(
             from: Self.follower,
@@ -86,7 +87,7 @@ import Testing
         #expect(leader.holdsLease(from: Self.follower, now: self.instant(200 + lease - 1)))
     }
 
-    @Test("what acknowledges a greeting without a claim promises nothing")
+    @Test("acknowledging a heartbeat that requests no lease grants none")
     func unclaimedHeartbeatsGiveNoLease() {
         var leader = PeerLiveness(peers: [Self.follower], now: self.instant(0))
         leader.recordHeartbeatWithoutLease(now: self.instant(1_000))
@@ -105,7 +106,7 @@ import Testing
         #expect(leader.holdsLease(from: Self.follower, now: self.instant(1_061)))
     }
 
-    @Test("a started node keeps quiet for a lease, because it may have promised before")
+    @Test("a restarted node assumes that it has granted a lease, for one lease period")
     func startsQuiet() {
         let lease = FailoverTiming.lease / .milliseconds(1)
         let started = PeerLiveness(peers: [Self.leader], now: self.instant(0))
@@ -115,7 +116,7 @@ import Testing
         #expect(!alone.hasGrantedLease(to: nil, now: self.instant(0)))
     }
 
-    @Test("a silent node is lost once, after the silence; one that greets again has returned")
+    @Test("a silent node is reported lost once, and returns with its next heartbeat")
     func losesSilentNodes() {
         var liveness = PeerLiveness(peers: [Self.leader], now: self.instant(0))
         liveness.markConnected(Self.leader)

@@ -18,7 +18,7 @@ import Testing
             .max() ?? 0
     }
 
-    @Test("is cut short once the region has it, though nothing is written any more")
+    @Test("an idle log is truncated once the remote region catches up")
     func cutWhileIdle() {
         var plan = Cluster.Plan(seed: 11)
         plan.regions = 2

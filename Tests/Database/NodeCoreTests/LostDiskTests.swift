@@ -22,7 +22,7 @@ import Testing
         cluster.startNode(machine)
     }
 
-    @Test("a late welcome by a former leader names the node as its region knows it")
+    @Test("a node rejoins despite a delayed welcome from a former leader")
     func lateWelcome() throws {
         for seed in Seeds.first(4) {
             let cluster = self.cluster(seed, nodes: 5)
@@ -47,7 +47,7 @@ import Testing
         }
     }
 
-    @Test("a leader without its disk is followed by nobody, also by who has just started")
+    @Test("a region recovers when its leader loses its disk just after a follower restarts")
     func lostLeader() throws {
         for seed in Seeds.first(4) {
             let cluster = self.cluster(seed)
@@ -73,7 +73,7 @@ import Testing
         }
     }
 
-    @Test("a region's catalog lives on while whole copies are there, though one is refilled")
+    @Test("the catalog stays available with enough intact replicas while one is rebuilt")
     func standIns() throws {
         for seed in Seeds.first(4) {
             let cluster = self.cluster(seed, nodes: 5)
@@ -97,7 +97,7 @@ import Testing
         }
     }
 
-    @Test("a copy that was lost just now is not given a vote")
+    @Test("a replica that has just lost its disk is not promoted to voter")
     func lostLearner() throws {
         for seed in Seeds.first(8) {
             let cluster = self.cluster(seed, nodes: 4)
@@ -129,7 +129,7 @@ import Testing
         }
     }
 
-    @Test("what is left of a region knows that nobody leads, and for how long")
+    @Test("a surviving node reports that its groups are leaderless, and for how long")
     func accounts() throws {
         let cluster = self.cluster(1)
         cluster.run(for: .seconds(2))
@@ -151,7 +151,7 @@ import Testing
         }
     }
 
-    @Test("a leader that lost the others has been without them since then, and leads nothing")
+    @Test("a leader that lost its quorum reports since when, and stops reporting leadership")
     func lastLeader() throws {
         var hasLed = false
         for seed in Seeds.first(4) {
@@ -220,7 +220,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("whatever is lost while the rule allows it: nothing acknowledged is")
+    @Test("no permitted sequence of disk losses loses an acknowledged write")
     func oneAfterTheOther() throws {
         for seed in Seeds.first(6) {
             Seeds.tell("oneAfterTheOther", seed)

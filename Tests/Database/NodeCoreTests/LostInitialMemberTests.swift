@@ -50,7 +50,7 @@ import Testing
         return groups[0].intersection(groups[1]).contains { $0 != .catalog }
     }
 
-    @Test("a table that was made without them serves once they are back") func tables() {
+    @Test("a table created while two nodes have no disk serves after they return") func tables() {
         for seed in Seeds.first(3) {
             let cluster = Cluster(self.plan(seed))
             cluster.run(for: .seconds(2))
@@ -75,7 +75,8 @@ import Testing
         }
     }
 
-    @Test("so does an index that was added then, with all that its table holds") func indexes() {
+    @Test("an index added while nodes have no disk is backfilled after they return") func indexes()
+    {
         for seed in Seeds.first(3) {
             let cluster = Cluster(self.plan(seed))
             for table in Self.tables {
@@ -134,7 +135,7 @@ import Testing
         return cluster.send(.query(request), toNode: node).page?.items?.count
     }
 
-    @Test("a new region that lost half of what it was given is given everything") func replica() {
+    @Test("a new region that loses data during its backfill still gets every item") func replica() {
         for seed in Seeds.first(4) {
             let cluster = self.music(seed, regions: 3)
             cluster.spread("music", to: 2..<3)
@@ -188,7 +189,7 @@ import Testing
         }
     }
 
-    @Test("a new region does not serve while a partition that it was given is gone")
+    @Test("a new replica is not active while a backfilled partition is lost")
     func filledAndLost() {
         for seed in Seeds.first(4) {
             let cluster = self.music(seed, regions: 2)
@@ -281,7 +282,7 @@ import Testing
         }
     }
 
-    @Test("a region whose disks were all lost one by one, and refilled, fills a new one itself")
+    @Test("a region whose disks were all rebuilt in turn can backfill a new region")
     func rebuilt() {
         let cluster = self.music(1, regions: 3)
         cluster.spread("music", to: 1..<2)
@@ -328,7 +329,7 @@ import Testing
         }
     }
 
-    @Test("who hears late of a table does not elect its leader with the successor of a founder")
+    @Test("a node that learns of a table late forms no quorum with a replaced initial member")
     func lateInitialMember() throws {
         for seed in Seeds.first(3) {
             var plan = self.plan(seed)

@@ -99,7 +99,8 @@ import Testing
         return .work(call: 1, self.group, .page(range, isConsistent: false))
     }
 
-    @Test("nodes") func nodes() {
+    @Test("unknown node hints are accepted, but invalid regions and timestamps are not")
+    func nodes() {
         let far = NodeID(4)
         // Its layout may be on its way.
         #expect(Self.fault(.workDone(call: 1, .notLeader(hint: far))) == nil)
@@ -133,7 +134,7 @@ import Testing
         #expect(Self.fault(.globalTableResponse(absent(9))) == .region)
     }
 
-    @Test("replicas speak for themselves, and groups may have members that are new")
+    @Test("Raft messages must name their sender, but may list new members")
     func replicas() {
         func raft(_ from: UInt16, _ to: UInt16, _ voters: [UInt16]) -> NodeCore.Message {
             let entry = Entry(
@@ -170,7 +171,7 @@ import Testing
         #expect(Self.fault(received) == .sender && Self.fault(received, from: 2) == nil)
     }
 
-    @Test("ranges and keys") func ranges() {
+    @Test("messages with malformed keys are rejected") func ranges() {
         #expect(Self.fault(Self.page(1, 1, after: nil)) == nil)
         #expect(Self.fault(Self.page(0, .max, after: [1])) == .key)
         #expect(Self.fault(Self.page(0, .max, after: Self.key)) == nil)
@@ -180,7 +181,7 @@ import Testing
         #expect(Self.fault(.workDone(call: 1, page)) == .key)
     }
 
-    @Test("stamps of a far future, of regions that are none, and batches that are none")
+    @Test("far-future timestamps, unknown regions and malformed batches are rejected")
     func timestamps() throws {
         let now = Self.wall.nanoseconds
         let latest = now + NodeCore.Message.timestampAheadMax

@@ -118,7 +118,10 @@ private struct Region {
         #expect(sent > received / 10 * 9 && sent < received / 10 * 11)
     }
 
-    @Test("all founders are replaced, and the catalog's votes go with them", arguments: [1, 3])
+    @Test(
+        "replacing all initial members moves the catalog's voters to the new nodes",
+        arguments: [1, 3]
+    )
     func allReplaced(nodes: Int) {
         let region = Region(nodes: nodes, spares: nodes, copies: nodes)
         let new = Array(nodes..<2 * nodes)
@@ -160,7 +163,7 @@ private struct Region {
         #expect(region.phase(of: 0, knownTo: 1) == .gone)
     }
 
-    @Test("moves go on after a crash in the middle", arguments: 0..<4, [false, true])
+    @Test("rebalancing resumes after a crash or a disk loss", arguments: 0..<4, [false, true])
     func struck(node: Int, losesDisk: Bool) {
         let region = Region(spares: 1, isSlow: true)
         region.cluster.changeMembership(NodeMembershipChange(adding: [3], removing: [0]))
@@ -204,7 +207,7 @@ private struct Region {
         #expect(clients.map(\.unknown) == clients.map { _ in 0 })
     }
 
-    @Test("a new node that is cut off does not pass for healthy where the founders have left")
+    @Test("an isolated new node is not healthy after the initial members have left")
     func cutOffAfterInitialMembers() {
         let region = Region(spares: 4)
         region.cluster.changeMembership(
@@ -220,7 +223,7 @@ private struct Region {
         #expect(node == .byFew)
     }
 
-    @Test("as many new nodes as old ones die, and the old ones go on serving") func allNewDie() {
+    @Test("three existing nodes keep serving when three joining nodes crash") func allNewDie() {
         let region = Region(spares: 3)
         region.cluster.changeMembership(NodeMembershipChange(adding: [3, 4, 5]))
         for node in 3..<6 { region.cluster.crashNode(node) }
@@ -237,7 +240,7 @@ private struct Region {
         region.expectRest(at: 3)
     }
 
-    @Test("a node whose replacement dies gets back what it gave") func replacementDies() {
+    @Test("a node regains its replicas when its replacement crashes") func replacementDies() {
         let region = Region(spares: 1, isSlow: true)
         let change = NodeMembershipChange(adding: [3], removing: [0])
         region.cluster.changeMembership(change)
@@ -251,7 +254,7 @@ private struct Region {
         region.expectRest(at: 0)
     }
 
-    @Test("a node keeps its places until its replacement is there, also where others could")
+    @Test("a node keeps its replicas until its replacement starts")
     func replacementIsLate() {
         var plan = Cluster.Plan(seed: 1)
         plan.nodesPerRegion = 5
@@ -274,7 +277,7 @@ private struct Region {
         #expect(cluster.violations == [])
     }
 
-    @Test("a node that slept while its replicas went and returned has them anew") func asleep() {
+    @Test("a node that was paused through a canceled drain gets its replicas back") func asleep() {
         let region = Region(nodes: 4, spares: 0)
         let cluster = region.cluster
         let held = region.status(1).members[3].replicas
@@ -292,7 +295,7 @@ private struct Region {
         #expect(region.status(1).movesDone == 2 * held)
     }
 
-    @Test("a catalog whose snapshot is cut short does not go back, and founds nothing again")
+    @Test("an interrupted catalog snapshot does not roll back the node's state")
     func catalogStays() {
         let region = Region(nodes: 4, spares: 1)
         let cluster = region.cluster
@@ -324,7 +327,7 @@ private struct Region {
         #expect(cluster.violations == [])
     }
 
-    @Test("a leader whose catalog is late leaves alone what its predecessor has moved")
+    @Test("a leader with an outdated catalog does not undo its predecessor's moves")
     func lateLeader() {
         for bug in [nil, Primitives.InjectedBug.staleLeaderRegroups] {
             let region = Region(nodes: 4, spares: 0, bug: bug)
@@ -337,7 +340,7 @@ private struct Region {
         }
     }
 
-    @Test("no disk of a group's only copy may go, also not the one that it moves to")
+    @Test("neither disk may be wiped while a group's only replica moves")
     func onlyCopy() {
         let region = Region(nodes: 1, spares: 1, copies: 1, partitions: 1, isSlow: true)
         region.cluster.changeMembership(NodeMembershipChange(adding: [1], removing: [0]))

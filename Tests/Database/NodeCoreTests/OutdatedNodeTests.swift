@@ -48,7 +48,7 @@ import Testing
         #expect(cluster.run(within: .seconds(5)) { cluster.isActive("music", in: 0) } != nil)
     }
 
-    @Test("nothing expires by a catalog that may be old")
+    @Test("a node with a possibly outdated catalog expires no items")
     func expiry() throws {
         let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
         self.expire(true, cluster, at: 0)
@@ -63,7 +63,7 @@ import Testing
         #expect(cluster.held(of: "music", at: third) == 0)
     }
 
-    @Test("an expiry that would lose to its item is no conflict")
+    @Test("a TTL deletion that would lose to its item records no conflict")
     func expiryByRawClocks() {
         var plan = Cluster.Plan(seed: 1)
         plan.tune = { $0.usesHybridClock = false }
@@ -77,7 +77,7 @@ import Testing
         #expect(cluster.machines.allSatisfy { $0.process?.loop.node.reporter.conflictCount == 0 })
     }
 
-    @Test("who is cut off from its region speaks for no backlog to others")
+    @Test("an isolated leader stops reporting a replication backlog")
     func backlog() throws {
         var plan = Cluster.Plan(seed: 1)
         plan.regions = 2
@@ -96,7 +96,7 @@ import Testing
         #expect(leads() == false)
     }
 
-    @Test("a stream that has lost all to its successor's size says so")
+    @Test("a disabled stream emptied by the size limit reports that it was trimmed early")
     func shortened() throws {
         var plan = Cluster.Plan(seed: 1)
         plan.partitionsPerTable = 1

@@ -94,7 +94,9 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
         return keys.shuffled(using: &random)
     }
 
-    @Test("between partition keys where that is even enough") func between() throws {
+    @Test("a split falls between partition keys if the halves are balanced enough") func between()
+        throws
+    {
         let spread = try (0..<100).map { try key("k\($0)") }
         #expect(self.below(self.point(spread), spread) == (50, false))
         let two = self.shuffled(try (0..<100).map { try key($0 < 30 ? "a" : "b", $0) })
@@ -102,20 +104,20 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
         #expect([30, 70].contains(self.below(self.point(two), two).0))
     }
 
-    @Test("inside a collection that has nearly all, unless there is a local index")
+    @Test("a dominant item collection is split unless the table has a local index")
     func inside() throws {
         let keys = self.shuffled(try (0..<100).map { try key($0 < 4 ? "k\($0)" : "big", $0) })
         #expect(self.below(self.point(keys), keys) == (50, true))
         #expect(self.point(keys, local: true) == .blocked(.localIndex))
     }
 
-    @Test("nowhere for one hot item, or none") func oneItem() throws {
+    @Test("a single hot item or an empty sample blocks a split") func oneItem() throws {
         let keys = try (0..<100).map { try key($0 < 8 ? "k\($0)" : "hot") }
         #expect(self.point(keys) == .blocked(.oneItem))
         #expect(self.point([]) == .blocked(.noKeys))
     }
 
-    @Test("nowhere for the heat of a sort key that only grows; for its size all the same")
+    @Test("sequential sort keys block a split for load, but not for size")
     func growing() throws {
         // Neighbours overtake each other.
         let keys = try (0..<100).map { try key("log", $0 ^ 1) }
@@ -124,7 +126,7 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
         #expect(self.below(self.point(keys, inTime: false), keys) == (50, true))
     }
 
-    @Test("each replica's keys count by its heat") func weights() throws {
+    @Test("each replica's key sample is weighted by its load") func weights() throws {
         let keys = try (0..<100).map { try key("k\($0)") }.sorted()
         let samples: [SplitPoint.WeightedKeySample] = [
             .init(Array(keys[..<50]), weight: 50_000), .init(Array(keys[50...]), weight: 0),

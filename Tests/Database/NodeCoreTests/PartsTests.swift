@@ -5,7 +5,7 @@ import Primitives
 import Testing
 
 @Suite("Parts of a node") struct PartsTests {
-    @Test("a slot table is a dictionary whose numbers never find something else")
+    @Test("a slot map agrees with a dictionary, and removed IDs never resolve")
     func slotTableModel() {
         for seed in 0..<20 as Range<UInt64> {
             var random = SplitMix64(seed: seed)
@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test("numbers go on behind the last generation") func slotTableWraps() {
+    @Test("slot IDs stay unique when the generation counter wraps") func slotTableWraps() {
         var table = SlotMap<Int>(firstGeneration: .max - 1)
         var gone: [UInt64] = []
         for value in 0..<5 {

@@ -60,7 +60,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("a retired partition that nobody reads is forgotten, on every disk")
+    @Test("an unused retired partition is removed from every node")
     func forgotten() {
         let cluster = self.cluster()
         self.fill(cluster, 10)
@@ -76,7 +76,7 @@ import Testing
         #expect(self.values(cluster, 10).allSatisfy { $0 == 1 })
     }
 
-    @Test("a query goes on across a cut in its item collection", arguments: [true, false])
+    @Test("a query pages across a split inside its item collection", arguments: [true, false])
     func query(isForward: Bool) throws {
         let cluster = self.cluster(schema: Requests.sorted)
         for sort in 0..<10 {
@@ -143,7 +143,7 @@ import Testing
         )
     }
 
-    @Test("what a parent owes another region arrives after it has retired")
+    @Test("a retired parent partition still replicates its backlog")
     func owed() {
         let cluster = self.cluster(regions: 2)
         cluster.cut(0..<3, from: 3..<6)
@@ -162,7 +162,8 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("changes stay owed to a region until both its halves have them") func oneHalf() {
+    @Test("a backlog remains until both halves of a split destination have the changes")
+    func oneHalf() {
         let cluster = self.cluster(regions: 2)
         cluster.split(0, at: KeyBoundary(1 << 63), at: 3)
         let half = cluster.partitions(at: 3)[1].id
@@ -180,7 +181,7 @@ import Testing
         #expect(self.values(cluster, 30, at: 3) == (0..<30).map { _ in 1 })
     }
 
-    @Test("a copy of an heir answers no read before it has what the parent left") func lateCopy() {
+    @Test("a child replica serves no read until it has the parent's items") func lateCopy() {
         let cluster = self.cluster()
         self.fill(cluster, 30)
         let parent = cluster.partitions()[0].id
@@ -200,7 +201,7 @@ import Testing
         }
     }
 
-    @Test("a region that joins after a split is not given what heirs have deleted")
+    @Test("a region that joins after a split gets no item that a child partition deleted")
     func joins() {
         var plan = Cluster.Plan(seed: 1)
         (plan.regions, plan.partitionsPerTable) = (2, 1)
@@ -216,7 +217,7 @@ import Testing
         #expect(self.values(cluster, 3, at: 3) == [nil, 1, 1])
     }
 
-    @Test("a split goes on whoever dies, at whatever moment", arguments: 0..<3)
+    @Test("a split completes when any node crashes at any stage", arguments: 0..<3)
     func crashes(node: Int) {
         for delay in stride(from: 0, to: 240, by: 20) {
             let cluster = self.cluster()
@@ -235,7 +236,7 @@ import Testing
         }
     }
 
-    @Test("a split of which nothing is heard is abandoned, until its parent may have closed")
+    @Test("a stalled split is abandoned unless its parent may have closed")
     func abandoned() {
         var catalog = CatalogSamples.catalog(nodes: 3)
         var rounds = RepartitionReconciler(conflictsKeptFor: 0)

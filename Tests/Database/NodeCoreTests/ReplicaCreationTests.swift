@@ -21,7 +21,7 @@ import Testing
         return cluster
     }
 
-    @Test("it answers for no item before it has them all, and for each of them then")
+    @Test("a new replica rejects reads until its backfill completes, then returns every item")
     func servesOnceWhole() {
         for seed in Seeds.first(3) {
             let cluster = self.cluster(seed)
@@ -55,7 +55,7 @@ import Testing
     }
 
     @Test(
-        "word of it that comes after its end does not make it again",
+        "a delayed creation message does not recreate a deleted replica",
         arguments: [nil, .replicaUnasked] as [Primitives.InjectedBug?]
     )
     func lateWord(bug: Primitives.InjectedBug?) throws {

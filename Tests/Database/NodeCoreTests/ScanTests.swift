@@ -5,7 +5,7 @@ import Simulation
 import Testing
 
 @Suite("Scans") struct ScanTests {
-    @Test("a scan goes on behind pages that show nothing, because all was deleted there")
+    @Test("a scan continues past pages that hold only tombstones")
     func deletedItems() throws {
         var plan = Cluster.Plan(seed: 1)
         plan.regions = 2

@@ -35,7 +35,9 @@ import Testing
         cluster.machines.map { $0.process?.loop.node.reporter.groupViews.count ?? 0 }.max() ?? 0
     }
 
-    @Test("are read beside those of the next table of the name") func namesakes() throws {
+    @Test("a deleted table's stream stays readable after the name is reused") func namesakes()
+        throws
+    {
         for seed in Seeds.first(4) {
             let cluster = self.cluster(Self.plan(seed), 1...20)
             let consumer = StreamConsumer(cluster: cluster)
@@ -62,7 +64,9 @@ import Testing
         }
     }
 
-    @Test("outlive every process and every disk, one after the other") func faults() throws {
+    @Test("a deleted table's stream survives successive crashes and disk losses") func faults()
+        throws
+    {
         for seed in Seeds.first(4) {
             var plan = Self.plan(seed)
             // Disks are rebuilt by snapshots.
@@ -86,7 +90,8 @@ import Testing
         }
     }
 
-    @Test("go when their time is over, and the partitions with them") func retention() throws {
+    @Test("a deleted table's stream and partitions are removed after the retention period")
+    func retention() throws {
         var plan = Self.plan(1)
         plan.tune = { $0.shardLimits.keptFor = .seconds(10) }
         let cluster = self.cluster(plan, 1...5)
@@ -110,7 +115,7 @@ import Testing
         #expect(cluster.run(within: .seconds(1)) { self.groups(cluster) == 1 } != nil)
     }
 
-    @Test("stay in a region that leaves the table, which begins another when it comes back")
+    @Test("a region that leaves a table keeps its stream and starts a new one on rejoining")
     func replica() throws {
         for seed in Seeds.first(3) {
             var plan = Self.plan(seed)

@@ -33,7 +33,8 @@ import Testing
         return partitions
     }
 
-    @Test("keep their partitions, but are no tables") mutating func places() throws {
+    @Test("a deleted table with a stream keeps its partitions in the catalog")
+    mutating func places() throws {
         let dropped = try self.seal("music")
         let sealed = try #require(self.catalog.deletedTables.first)
         let partitions = self.catalog.partitions(of: sealed.id)
@@ -49,13 +50,15 @@ import Testing
         #expect(self.catalog.placement(of: partitions[0].id)?.replicas[0] == next)
     }
 
-    @Test("are those that served and had a stream") mutating func others() throws {
+    @Test("a deleted table is not retained if it had no stream or was never active")
+    mutating func others() throws {
         #expect(try self.seal("plain", stream: nil).count == 8)
         #expect(try self.seal("unborn", .creating).count == 8)
         #expect(self.catalog.deletedTables.isEmpty)
     }
 
-    @Test("are limited in number: the oldest go first") mutating func limit() throws {
+    @Test("the oldest deleted table is dropped at the retention limit") mutating func limit() throws
+    {
         for _ in 0..<Catalog.deletedTablesMax { try self.seal("music") }
         let first = self.catalog.deletedTables[0]
         let partitions = self.catalog.partitions(of: first.id).map(\.id)
@@ -65,7 +68,7 @@ import Testing
         #expect(self.catalog.liveOrDeletedTable(first.id) == nil)
     }
 
-    @Test("let their triggers be changed and removed, and nothing else") mutating func triggers()
+    @Test("only the triggers of a deleted table can be changed") mutating func triggers()
         throws
     {
         try self.seal("music")
@@ -85,7 +88,7 @@ import Testing
         #expect(self.catalog.checkInvariants() == [])
     }
 
-    @Test("take no change that was made of the table while it was there")
+    @Test("a change proposed before the table was deleted is rejected as stale")
     mutating func overtaken() throws {
         var record = CatalogSamples.record("music", Requests.plain, .active)
         record.settings.stream = CatalogSamples.stream
@@ -95,7 +98,8 @@ import Testing
         #expect(self.apply(.changeTable(table)) == .stale(table.id))
     }
 
-    @Test("are forgotten when no stream of theirs can be read") mutating func rounds() throws {
+    @Test("a deleted table is dropped from the catalog when its streams expire")
+    mutating func rounds() throws {
         try self.seal("music")
         let sealed = self.catalog.deletedTables[0].id
         var rounds = CatalogReconciler(

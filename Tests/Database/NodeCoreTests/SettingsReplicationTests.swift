@@ -5,7 +5,8 @@ import TestSupport
 import Testing
 
 @Suite("A table's settings replication mode") struct SettingsReplicationTests {
-    @Test("is stored in a section, which other regions do not receive") func section() throws {
+    @Test("the settings replication mode is stored in a section that stays in its region")
+    func section() throws {
         let plain = CatalogSamples.record("music", Requests.plain, .active)
         let sections = try GoldenBytes("settings-replication").lines(
             of: FormatVersions.recordSections

@@ -6,7 +6,8 @@ import Testing
 
 /// A client holds the numbers of an iterator, and may send any.
 @Suite("Shard iterators") struct ShardIteratorTests {
-    @Test("are good for fifteen minutes, and when their maker's clock was ahead") func age() {
+    @Test("an iterator is valid for 15 minutes, even if issued by a clock that is ahead") func age()
+    {
         let minute: UInt64 = 60_000_000_000
         let issuedAt = WallTime(nanoseconds: 100 * minute)
         let iterator = ShardIterator(
@@ -21,7 +22,7 @@ import Testing
         }
     }
 
-    @Test("are answered, whichever of their numbers is made up") func madeUp() throws {
+    @Test("iterators with arbitrary field values get a response") func madeUp() throws {
         let cluster = Cluster(Cluster.Plan(seed: 1))
         var request = CreateTableRequest(table: "music", schema: Requests.plain)
         request.stream = .keysOnly

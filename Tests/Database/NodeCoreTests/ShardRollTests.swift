@@ -7,7 +7,7 @@ import Testing
 
 /// How shards give way before their time.
 @Suite("An operator who rolls shards") struct ShardRollTests {
-    @Test("gets the next ones once, however often that is said") func rolls() throws {
+    @Test("repeated requests to roll a shard create only one child shard") func rolls() throws {
         let cluster = Cluster(Cluster.Plan(seed: 1))
         var request = CreateTableRequest(table: "music", schema: Requests.plain)
         request.stream = .keysOnly

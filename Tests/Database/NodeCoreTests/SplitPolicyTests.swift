@@ -90,7 +90,7 @@ private struct Region {
         }
     }
 
-    @Test("reads of all replicas together, for long enough and without a break") func heat() {
+    @Test("a partition splits after sustained read load across its replicas") func heat() {
         var region = Region(born: 1)
         #expect(region.run(seconds: 9, self.reading(999, self.keys)).isEmpty)
         #expect(region.run(seconds: 4, self.reading(1_000, self.keys)).isEmpty)
@@ -100,7 +100,7 @@ private struct Region {
         #expect(region.run(seconds: 9, self.reading(5_000, [self.keys[0]])).isEmpty)
     }
 
-    @Test("a large partition at its middle, and only so many at once") func size() {
+    @Test("large partitions split at their midpoint, a limited number at a time") func size() {
         var region = Region(born: 4)
         let decisions = region.run(seconds: 1) { node, place, entry in
             guard node == 0 else { return }
@@ -127,7 +127,10 @@ private struct Region {
         #expect(region.run(seconds: 30).isEmpty)
     }
 
-    @Test("what is unknown, lukewarm or not small is not merged", arguments: 0..<4)
+    @Test(
+        "partitions with unknown metrics, moderate load or a large size are not merged",
+        arguments: 0..<4
+    )
     func notCold(reason: Int) {
         var region = Region(born: 1)
         region.execute(.split(region.partitions[0], at: KeyBoundary(1 << 63)))

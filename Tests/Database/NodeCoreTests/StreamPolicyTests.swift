@@ -18,7 +18,9 @@ import Testing
         return writer.bytes
     }
 
-    @Test("follow the record as a section of format 17") func layout() throws {
+    @Test("stream policies are encoded as a format 17 section after the table record") func layout()
+        throws
+    {
         let plain = Self.bytes(CatalogSamples.record("music"))
         let section = try GoldenBytes("stream-policies").lines(of: FormatVersions.recordSections)[0]
         #expect(Self.bytes(Self.record) == [9] + plain + section)
@@ -26,7 +28,7 @@ import Testing
         #expect(try TableRecord(decoding: &reader) == Self.record)
     }
 
-    @Test("are not sent to other regions") func regional() {
+    @Test("stream policies are not sent to other regions") func regional() {
         #expect(Self.record.hasSections)
         #expect(!Self.record.shared.hasSections)
     }

@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test("states that pass last as long each time") func passingStates() throws {
+    @Test("every table update lasts at least the control plane delay") func passingStates() throws {
         var plan = self.plan(1)
         plan.tune = { $0.controlPlaneDelay = .seconds(1) }
         let cluster = Cluster.withTable("music", plan)
@@ -145,7 +145,7 @@ import Testing
         }
     }
 
-    @Test("items of unknown tables are refused at once, and so are tables being made")
+    @Test("item requests on an unknown table fail as not found on every node")
     func unknownTables() {
         let cluster = Cluster(self.plan(3))
         cluster.run(for: .seconds(2))

@@ -82,7 +82,7 @@ import Testing
 
     // MARK: What clients see
 
-    @Test("all happens, or nothing and every reason is told", arguments: [1, 4])
+    @Test("a transaction applies all actions, or none and reports every reason", arguments: [1, 4])
     func allOrNothing(partitions: Int) throws {
         let cluster = Self.cluster(1, partitions: partitions)
         let names = partitions == 1 ? ["a", "b", "c"] : try Self.names(cluster, 3)
@@ -151,7 +151,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("the same request made twice at once: both hear the same")
+    @Test("two concurrent requests with one token both succeed and apply once")
     func twins() throws {
         for seed in Seeds.first(10) {
             let cluster = Self.cluster(seed)
@@ -250,7 +250,7 @@ import Testing
         return .internalServer
     }
 
-    @Test("leaders that die with marks: their successors have them, and whoever asks hears of it")
+    @Test("write intents survive a leader crash, and a retry applies the transaction once")
     func deadLeader() throws {
         for seed in Seeds.first(5) {
             let cluster = Self.cluster(seed)
@@ -285,7 +285,7 @@ import Testing
     }
 
     @Test(
-        "a decision that comes after recovery's is none",
+        "a coordinator cannot commit a transaction that recovery has aborted",
         arguments: [nil, .decidedTwice] as [Primitives.InjectedBug?]
     )
     func lateDecision(bug: Primitives.InjectedBug?) throws {
@@ -319,7 +319,7 @@ import Testing
         #expect(outcome?.isSuccess == (bug != nil))
     }
 
-    @Test("items whose transaction nobody can decide are told of, with what they wait for")
+    @Test("items locked by an undecided transaction are reported with the blocking partition")
     func heldItems() throws {
         let cluster = Self.cluster(7)
         let leaders = (0..<4).compactMap { cluster.leader(of: "music", partition: $0) }
@@ -354,7 +354,7 @@ import Testing
         }
     }
 
-    @Test("more than a log entry holds, in one partition")
+    @Test("a transaction larger than one log entry commits in a single partition")
     func large() throws {
         let cluster = Self.cluster(4, partitions: 1)
         let names = (0..<14).map { "n\($0)" }
@@ -367,7 +367,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("an item that comes and goes between two looks is noticed")
+    @Test("a transactional read retries if an item is created and deleted between its passes")
     func passingItem() throws {
         let cluster = Self.cluster(5)
         let names = try Self.names(cluster, 2)

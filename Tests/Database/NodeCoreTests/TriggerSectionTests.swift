@@ -16,7 +16,7 @@ import Testing
         return record
     }
 
-    @Test("only mappings that older nodes would mishandle need it") func isUsed() {
+    @Test("the trigger section is omitted for settings that older nodes handle") func isUsed() {
         #expect(!Self.record([.onFailure("http://localhost:9000")]).hasSections)
         #expect(
             !Self.record([.tag([DynamoAPI.Tag(key: "k", value: "")]), .untag(keys: ["k"])])
@@ -24,7 +24,7 @@ import Testing
         )
     }
 
-    @Test("its golden bytes are written and read") func golden() throws {
+    @Test("the trigger section round-trips and matches its golden bytes") func golden() throws {
         let changes: [TriggerChange] = [
             .tag([DynamoAPI.Tag(key: "team", value: "red")]), .qualifiedFunction("f:live"),
             .onFailure("arn:aws:sqs:us-east-1:000000000000:q"),

@@ -52,7 +52,7 @@ import Testing
         lane.nextDueBatch(now: self.at(seconds))?.changes.map(\.sequence)
     }
 
-    @Test("one batch is under way at a time, and the next begins behind it") func order() {
+    @Test("only one batch is in flight, and the next starts where it ended") func order() {
         var settings = TriggerSettings()
         settings.batchSize = 2
         var lane = self.calling(settings, changes: 3)
@@ -101,7 +101,7 @@ import Testing
     }
 
     @Test(
-        "what comes before the lowest named change is done",
+        "a partial failure is retried from the lowest reported sequence number",
         arguments: [
             ([3], [3, 4]), ([4, 2], [2, 3, 4]), ([nil], [1, 2, 3, 4]), ([99], [1, 2, 3, 4]),
         ] as [([UInt64?], [UInt64])]
@@ -148,7 +148,8 @@ import Testing
         #expect(discarded?.changes.map(\.sequence) == [2])
     }
 
-    @Test("names count only for functions that are to give them") func unexpectedFailures() {
+    @Test("reported item failures are ignored unless failure reporting is enabled")
+    func unexpectedFailures() {
         let settings = TriggerSettings()
         var lane = self.calling(settings, changes: 4)
         #expect(
@@ -186,7 +187,7 @@ import Testing
         #expect(last?.window?.isOver == true)
     }
 
-    @Test("an answer to a former reader's call is none to this one's") func formerCall() {
+    @Test("a response to an earlier invocation is ignored") func formerCall() {
         var reader = self.reader
         reader.enqueue(self.change(7), now: self.at(1))
         reader.makeBatches(now: self.at(1), wall: self.wall(100))
@@ -198,7 +199,7 @@ import Testing
         #expect(reader.counters.processed == 1)
     }
 
-    @Test("a reader's place is behind what its function has taken") func place() {
+    @Test("a checkpoint does not advance past unprocessed records") func place() {
         let trigger = Trigger(
             1,
             stream: self.wall(1),

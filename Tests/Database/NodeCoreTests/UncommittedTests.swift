@@ -33,7 +33,10 @@ import Testing
         return cluster
     }
 
-    @Test("a refusal waits for the write that it rests on", arguments: Witness.allCases)
+    @Test(
+        "a rejection that depends on an uncommitted write waits for its commit",
+        arguments: Witness.allCases
+    )
     func rejection(_ witness: Witness) throws {
         let cluster = Self.cluster()
         let key = Requests.key("a", 1)

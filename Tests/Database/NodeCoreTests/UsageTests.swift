@@ -18,7 +18,9 @@ extension HeavyHitterSketch {
 }
 
 @Suite("The keys that weigh most") struct FrequentKeysTests {
-    @Test("ten thousand are counted exactly, and counting begins anew") func exact() throws {
+    @Test("10,000 keys are counted exactly, and taking the rankings resets the sketch") func exact()
+        throws
+    {
         var keys = HeavyHitterSketch(writeWeight: 3)
         for number in 1...10_000 as ClosedRange<UInt64> { keys.read(key(number), number) }
         keys.recordAccess(key(7), hash: 7, of: TableID(1), reads: 0, writes: 4_000)
@@ -34,7 +36,7 @@ extension HeavyHitterSketch {
     }
 
     @Test(
-        "of more, bounds enclose the truth, and are no wider than promised",
+        "beyond the sketch's capacity, counts stay within the error bounds",
         arguments: 1...5 as ClosedRange<UInt64>
     )
     func bounds(seed: UInt64) throws {
@@ -63,7 +65,7 @@ extension HeavyHitterSketch {
         #expect(((truth.values.max() ?? 0)...total / 50).contains(ranking.othersMax))
     }
 
-    @Test("of long keys fewer are kept") func longKeys() {
+    @Test("the sketch keeps fewer keys when they are long") func longKeys() {
         var keys = HeavyHitterSketch(kept: 100, writeWeight: 1)
         for number in 0..<1_000 as Range<UInt64> {
             keys.read(key(number, padding: 2_000))

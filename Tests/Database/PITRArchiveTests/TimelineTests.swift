@@ -45,7 +45,7 @@ import Testing
         }
     }
 
-    @Test("what is written at the watermark, or by a clock that was set back, counts later")
+    @Test("a write timestamped at or before the watermark takes effect just after it")
     func promise() throws {
         let leader = try self.leader()
         try leader.write("c", 1, at: 45)
@@ -88,7 +88,7 @@ import Testing
         #expect(try self.vault.values(at: 25) == ["a": 1, "b": 2])
     }
 
-    @Test("whichever byte of a log has rotted, it is the right table or none") func rot() throws {
+    @Test("a corrupt byte in a log gives either the correct table or an error") func rot() throws {
         let file = try #require(try self.leader().file)
         let bytes = try #require(self.vault.files[file])
         var unnoticed = 0
@@ -103,7 +103,9 @@ import Testing
         #expect(unnoticed == 2 * ArchiveBlock.tailBytes)
     }
 
-    @Test("a copy that has rotted, or lacks an item, is damaged") func rottenCopy() throws {
+    @Test("a snapshot with a damaged or missing item is reported as corrupt") func rottenCopy()
+        throws
+    {
         _ = try self.leader()
         func expectDamaged() {
             let error = #expect(throws: ArchiveError.self) { try self.vault.values(at: 20) }
@@ -126,7 +128,7 @@ import Testing
         }
     }
 
-    @Test("the next leader repeats what is torn or has rotted, and no change counts twice")
+    @Test("the next leader's log covers damaged blocks without duplicating changes")
     func overlap() throws {
         let leader = try self.leader()
         let file = try #require(leader.file)
@@ -191,7 +193,7 @@ import Testing
         return whole
     }
 
-    @Test("logs go on in those of heirs, through a split and a merge") func children() throws {
+    @Test("the restore window is continuous through a split and a merge") func children() throws {
         _ = try self.lineage()
         #expect(try self.vault.window == 10...45)
         for time in [10, 19, 20, 29, 30, 39, 40, 45] {
@@ -200,7 +202,7 @@ import Testing
         }
     }
 
-    @Test("a copy goes when a later one is old enough, and with it the logs that only it needs")
+    @Test("a superseded snapshot is pruned together with the logs that only it needs")
     func retention() throws {
         let whole = try self.lineage()
         try Leader.copy([whole])

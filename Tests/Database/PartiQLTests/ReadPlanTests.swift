@@ -60,7 +60,10 @@ import Testing
         return try ConditionExpression(parsing: clause.text, &names)
     }
 
-    @Test("20,000 random conditions", arguments: [0x16 as UInt64]) func model(seed: UInt64) throws {
+    @Test(
+        "read plans return exactly the matching items for 20,000 random conditions",
+        arguments: [0x16 as UInt64]
+    ) func model(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         var keyed = 0
         for _ in 0..<20_000 {
@@ -91,7 +94,10 @@ import Testing
     }
 
     /// The short way to an item may only be taken where the long one leads to the same.
-    @Test("20,000 point reads, right and wrong", arguments: [0x17 as UInt64])
+    @Test(
+        "the point-read fast path agrees with the planner on 20,000 random statements",
+        arguments: [0x17 as UInt64]
+    )
     func points(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         func pick<Element>(_ choices: [Element]) -> Element {

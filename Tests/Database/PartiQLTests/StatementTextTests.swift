@@ -20,7 +20,7 @@ import Testing
     }
 
     @Test(
-        "semicolons part them, but for those in quotes and comments",
+        "statements split at semicolons outside quotes and comments",
         arguments: [
             ("", []), (" \n-- nothing; here\n/* ; */ ", []), ("a;b", ["a", "b…"]),
             ("a;;b;", ["a", "", "b"]), ("a ';' b; c", ["a ';' b", "c…"]),

@@ -51,7 +51,7 @@ import Testing
         #expect((last.line, last.column, last.length) == (4, 1, 3))
     }
 
-    @Test("what is nested beyond all use is refused, and the rest is not")
+    @Test("deep nesting is accepted up to a limit and rejected beyond it")
     func nesting() throws {
         func nested(_ depth: Int) -> [UInt8] {
             let (open, close) = (

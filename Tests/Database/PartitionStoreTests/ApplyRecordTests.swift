@@ -22,7 +22,7 @@ struct ApplyRecordTests {
         return rig
     }
 
-    @Test("a write tells its stamp, its id and what it replaced, in the same turn too")
+    @Test("an apply record has the write's timestamp, ID and previous version")
     func writes() throws {
         var rig = Self.recording(0)
         for write in ["w1", "w2"] { _ = try rig.evaluate(Self.put(write)) }
@@ -58,7 +58,7 @@ struct ApplyRecordTests {
         #expect(records[1].previousTimestamp == records[0].timestamp)
     }
 
-    @Test("a partition that is not told to keeps no records")
+    @Test("a partition keeps no apply records unless recording is enabled")
     func off() throws {
         var rig = Rig()
         try rig.run(Self.put("w1"))

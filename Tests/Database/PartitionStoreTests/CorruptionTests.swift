@@ -52,7 +52,7 @@ struct CorruptionTests {
         }
     }
 
-    @Test("a record survives; its cut header is corrupt")
+    @Test("an item record round-trips, and a truncated header is corrupt")
     func records() throws {
         let vector = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
             .addingWrite(at: HybridTimestamp(time: 9, region: RegionID(2)))

@@ -103,7 +103,9 @@ import Testing
         }
     }
 
-    @Test("so do those of a partition that is archived, and its blocks") func archived() throws {
+    @Test("an archived partition's entries and blocks match their golden bytes") func archived()
+        throws
+    {
         var rig = Rig(region: 0, id: 60, mode: .wall)
         rig.wall = 1 << 32
         rig.append(
@@ -141,7 +143,7 @@ import Testing
         #expect(try GoldenBytes("archive").differences(samples, from: FormatVersions.backups) == [])
     }
 
-    @Test("and those of a partition that shares its log with other regions") func shared() throws {
+    @Test("an MRSC partition's entries and records match their golden bytes") func shared() throws {
         var rig = Rig(region: 0, id: 60, mode: .wall)
         let entries = [[], [1, 2], [3]].map { MRSCSharedLogState.Entry(term: 2, payload: $0) }
         let commands: [SharedLogCommand] = [
@@ -164,7 +166,7 @@ import Testing
         )
     }
 
-    @Test("what is of a later format is called so, and not corrupt") func later() throws {
+    @Test("data in a newer format is reported as newer, not as corrupt") func later() throws {
         var rig = Rig()
         #expect(throws: StoreError.newerFormat("a log entry of kind 200")) {
             try rig.partition.applyLogEntry([200, 1, 2], at: 1, rig.store)

@@ -331,7 +331,7 @@ private struct IndexRig {
         #expect(found == [0, 3, 6, 9, 1, 4, 7, 2, 5, 8])
     }
 
-    @Test("keys of several attributes come back from entries") func keysComeBack() throws {
+    @Test("multi-attribute keys round-trip through index entry keys") func keysComeBack() throws {
         let definition = IndexDefinition(
             name: "many",
             keys: IndexKeys(

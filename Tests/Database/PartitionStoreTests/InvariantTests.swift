@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Invariants of a partition")
 struct InvariantTests {
-    @Test("a partition in use is sound, in a turn and between turns") func sound() throws {
+    @Test("a partition keeps its invariants during and between turns") func sound() throws {
         var rig = ApplyRecordTests.recording(0)
         for write in ["a", "b", "c"] {
             _ = try rig.evaluate(ApplyRecordTests.put(write))

@@ -88,7 +88,7 @@ struct OverlayTests {
         #expect(try rig.partition.verifyAgainstStore(rig.store) == [])
     }
 
-    @Test("what the store shows moves with its commits, not with what is applied")
+    @Test("the store cursor advances on commit, not on apply")
     func settled() throws {
         var rig = Rig()
         try rig.run(Rig.put("a", 1, 1))

@@ -76,7 +76,7 @@ struct PagingTests {
         #expect(page.items.isEmpty && page.count == 2)
     }
 
-    @Test("a slice of tombstones is bounded work and says where to go on")
+    @Test("a page over tombstones stops at the record limit and returns a cursor")
     func slices() throws {
         var rig = try Self.filled()
         for sort in 0..<9 { _ = try rig.evaluate(Rig.delete("a", sort)) }

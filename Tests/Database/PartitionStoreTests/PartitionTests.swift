@@ -148,7 +148,7 @@ struct PartitionTests {
         #expect(decided.outcome?.old == Rig.item("a", 1, 2))
     }
 
-    @Test("whoever leads after a region was given items: deletions leave a trace")
+    @Test("once enabled, tombstones are still written after a restart")
     func tombstonesKept() throws {
         var rig = Rig(isGlobal: false)
         try rig.run(Rig.put("a", 1, 1))

@@ -15,7 +15,9 @@ import Testing
         return rig
     }
 
-    @Test("do not wait for their time to come again") func delay() throws {
+    @Test("the replication delay does not hold back changes from before a reboot") func delay()
+        throws
+    {
         let rig = try Self.source()
         for (now, isHeld) in [(Self.before, true), (Self.after, false)] {
             let pace = OutboundChangeCollector.DelayPolicy(
@@ -33,13 +35,14 @@ import Testing
         }
     }
 
-    @Test("have no lag of zero, when their time comes again") func lag() {
+    @Test("changes from before a reboot record no lag sample") func lag() {
         var meter = LagMeter()
         meter.record(committedAt: Self.before, appliedAt: Self.after)
         #expect(meter.summary(lastSeconds: 60, now: Self.before).count == 0)
     }
 
-    @Test("blame no clock for a conflict") func lead() throws {
+    @Test("a conflict with a change from before a reboot reports no clock skew") func lead() throws
+    {
         var rig = Rig(region: 1)
         rig.clocks.hybrid = HybridClock(mode: .hybrid, region: RegionID(1), unskewedOrigin: 0)
         rig.clocks.now = Self.after

@@ -97,7 +97,7 @@ struct RemoteTests {
         #expect(rig.partition.replicationCursor(to: RegionID(0), since: joined) == cursor)
     }
 
-    @Test("what came in is a duplicate, what is missing a gap, and only applied changes count")
+    @Test("inbound batches are checked for duplicates and gaps, also after a restart")
     func order() throws {
         let source = try Self.source()
         var target = Rig(region: 0, id: 60)
@@ -156,7 +156,7 @@ struct RemoteTests {
         #expect(target.partition.conflictCounts.concurrent == 1)
     }
 
-    @Test("what one command cannot hold is cut, and goes on where it was cut")
+    @Test("an inbound batch larger than one command is applied in parts")
     func cut() throws {
         var source = Rig(region: 1, id: 50)
         let padding = [UInt8](repeating: 0x78, count: 300_000)
@@ -183,7 +183,7 @@ struct RemoteTests {
         #expect(try target.records() == (try source.records()))
     }
 
-    @Test("a batch decided again changes nothing, and says so")
+    @Test("a repeated batch changes nothing and counts as superseded")
     func again() throws {
         var whole = try #require(try Self.source().batch(after: Self.start))
         var target = Rig(region: 0, id: 60)
@@ -294,7 +294,7 @@ struct RemoteTests {
         #expect(hybrid.partition.conflictCounts == ConflictCounts())
     }
 
-    @Test("wall stamps: of a clock that is right again only what it stamped while ahead wins on")
+    @Test("wall timestamps: after a clock is corrected, only its skewed writes keep winning")
     func healedClock() throws {
         var source = Rig(region: 1, id: 50, mode: .wall)
         let (right, ahead) = (source.wall, source.wall + 9_000_000)
@@ -321,7 +321,7 @@ struct RemoteTests {
         #expect(second.isLost == false && second.timestamp?.time == first.time + 1)
     }
 
-    @Test("a backfill in chunks while writes go on leaves the joiner equal", arguments: 1...20)
+    @Test("a chunked backfill with concurrent writes converges to the source", arguments: 1...20)
     func backfill(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         var source = Rig(region: 1, id: 50)

@@ -64,7 +64,7 @@ import Testing
         }
     }
 
-    @Test("heirs have what their parent had at the end, whatever is repeated late")
+    @Test("child partitions get the parent's final items despite late duplicates")
     func split() throws {
         var parent = try self.parent()
         let copy = try self.copy(of: parent)
@@ -92,7 +92,7 @@ import Testing
         )
     }
 
-    @Test("the heir of a merge opens when both parents have closed") func merge() throws {
+    @Test("a merged partition opens when both parents have closed") func merge() throws {
         var child = Rig(id: 8, isChild: true)
         for (place, range) in Self.halves.enumerated() {
             #expect(child.partition.stage == .inheriting)
@@ -116,7 +116,7 @@ import Testing
         #expect(!parent.partition.allowsProposal(proposal))
     }
 
-    @Test("a partition with a mark does not close") func marked() throws {
+    @Test("a partition with a write intent does not close") func marked() throws {
         var parent = try self.parent()
         let share = PartitionSubtransaction(
             OriginTransactionInfo(TransactionID(time: 5, number: 1), writes: 2),

@@ -40,7 +40,7 @@ import Testing
         }
     }
 
-    @Test("tell what happened to an item, with what it was before")
+    @Test("stream records have the event type and both images, in order")
     mutating func events() throws {
         try self.rig.run(Rig.put("a", 1, 1))
         try self.rig.run(Rig.put("a", 1, 2))
@@ -53,7 +53,7 @@ import Testing
         #expect(told.map(\.position) == told.map(\.position).sorted())
     }
 
-    @Test("tell items as they were, whatever changed of them")
+    @Test("each old image equals the previous new image under random writes")
     mutating func formerItems() throws {
         var random = SplitMix64(seed: 7)
         for _ in 0..<300 {
@@ -74,7 +74,7 @@ import Testing
         #expect(told.count > 200 && told.map(\.oldImage) == before)
     }
 
-    @Test("keep once what a change left as it was")
+    @Test("unchanged attributes are stored once for both images")
     mutating func sharedBytes() throws {
         var map = Rig.item("a", 1).unpacked()
         map[Array("text".utf8)] = .string([UInt8](repeating: 0x61, count: 1_000))
@@ -87,21 +87,21 @@ import Testing
         #expect(try self.told().last?.oldImage?.size ?? 0 > 1_000)
     }
 
-    @Test("tell nothing of a write that leaves the item as it was")
+    @Test("a write that changes nothing produces no stream record")
     mutating func unchanged() throws {
         for _ in 0..<3 { try self.rig.run(Rig.put("a", 1, 1)) }
         try self.rig.run(Rig.delete("a", 2))
         #expect(try self.told().count == 1)
     }
 
-    @Test("tell of proposed versions, not of stored ones")
+    @Test("old images reflect earlier writes that are proposed but not yet applied")
     mutating func pipelined() throws {
         for value in 1...3 { _ = try self.rig.evaluate(Rig.put("a", 1, value)) }
         try self.rig.settle()
         #expect(try self.told().map(\.oldImage) == [nil, Rig.item("a", 1, 1), Rig.item("a", 1, 2)])
     }
 
-    @Test("of keys alone keep no former items")
+    @Test("a keys-only stream stores no old images")
     mutating func keysOnly() throws {
         let other = Partition.DesiredStream(StreamID(WallTime(nanoseconds: 9_000_000)), [])
         try self.follow(other, catalog: 2)
@@ -111,7 +111,7 @@ import Testing
         #expect(self.rig.partition.streams.all.map { $0.end != nil } == [true, false])
     }
 
-    @Test("change in one region what comes from another, once")
+    @Test("a replicated change that arrives twice produces one stream record")
     mutating func remote() throws {
         var other = Rig(region: 1)
         try other.run(Rig.put("a", 1, 7))
@@ -123,7 +123,7 @@ import Testing
         #expect(try self.told().map(\.newImage) == [Rig.item("a", 1, 7)])
     }
 
-    @Test("go on in another shard, in which clocks that were set back count on")
+    @Test("record times never decrease across a shard roll, even if the clock is set back")
     mutating func rolls() throws {
         try self.rig.run(Rig.put("a", 1, 1))
         self.rig.wall = 5
@@ -140,7 +140,7 @@ import Testing
         #expect(told.map { $0.position.entry > shards[1].start } == [false, true])
     }
 
-    @Test("end when nobody wants them, but not by a catalog that is late")
+    @Test("a stream closes when disabled, but not on an outdated catalog")
     mutating func ends() throws {
         try self.follow(nil, catalog: 0)
         #expect(self.rig.partition.streams.open != nil)
@@ -150,7 +150,7 @@ import Testing
         #expect(try self.told().isEmpty)
     }
 
-    @Test("are forgotten shard by shard, by age and by size")
+    @Test("shards are trimmed by age and by size")
     mutating func forgotten() throws {
         var limits = Partition.ShardLimits()
         (limits.ageMax, limits.keptFor) = (1_000_000_000, 3_000_000_000)
@@ -171,7 +171,7 @@ import Testing
         #expect(self.rig.partition.streams.shortenedAt == self.rig.clocks.wall)
     }
 
-    @Test("of a deleted table stay, and nothing else")
+    @Test("a deleted table keeps only its stream records, until they expire")
     mutating func seals() throws {
         try self.rig.run(Rig.put("a", 1, 1))
         try self.rig.run(Rig.delete("a", 1))
@@ -200,7 +200,7 @@ import Testing
         #expect(self.rig.partition.streams.all.isEmpty && self.rig.partition.streamedFrom == nil)
     }
 
-    @Test("that gave way by size wait for as much again")
+    @Test("a stream trimmed by size is not trimmed again without new writes")
     mutating func sizes() throws {
         var limits = Partition.ShardLimits()
         limits.bytesMax = 4_000
@@ -214,7 +214,7 @@ import Testing
         #expect(self.rig.partition.streams == shards)
     }
 
-    @Test("outlive the process and the leader")
+    @Test("shards and old images survive a restart")
     mutating func restart() throws {
         try self.rig.run(Rig.put("a", 1, 1))
         let shards = self.rig.partition.streams

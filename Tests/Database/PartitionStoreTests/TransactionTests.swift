@@ -51,7 +51,7 @@ import Testing
         }
     }
 
-    @Test("a marked item, or a marked absence, is nobody else's until the marks are lifted")
+    @Test("a write intent locks an existing or absent item until it is released")
     func marks() throws {
         var rig = Rig(isGlobal: false)
         try rig.run(Rig.put("a", 1, 1))
@@ -82,7 +82,7 @@ import Testing
         #expect(rig.partition.hasNoIntents && rig.partition.checkInvariants() == [])
     }
 
-    @Test("another region's version that comes in between loses, and the ledger says so")
+    @Test("a remote write between prepare and commit loses and is recorded as a conflict")
     func remoteInBetween() throws {
         var rig = Rig(region: 0)
         var elsewhere = Rig(region: 1)
@@ -101,7 +101,7 @@ import Testing
         #expect(conflict.winnerTransaction == Self.tag && conflict.loserTransaction == nil)
     }
 
-    @Test("a wall clock that is set back takes no part out of what was decided")
+    @Test("a prepared transaction commits even if the wall clock is set back")
     func wallClock() throws {
         var rig = Rig(isGlobal: false, mode: .wall)
         rig.wall = 5_000
@@ -136,7 +136,7 @@ import Testing
         #expect(applied.transactions.count == 2 && Set(applied.transactions) == [Self.tag])
     }
 
-    @Test("what was decided, and which tokens were used, is forgotten when it is old")
+    @Test("transaction decisions and tokens expire after the retention period")
     func forgetting() throws {
         var rig = Rig()
         let use = IdempotencyTokenAndHash(token: [1, 2, 3], fingerprint: 7)
@@ -162,7 +162,7 @@ import Testing
         #expect(try rig.partition.idempotencyRecord(for: use.token, in: rig.store) == nil)
     }
 
-    @Test("a decision that is not carried out is never forgotten")
+    @Test("a transaction decision does not expire before it is executed")
     func unfinished() throws {
         var rig = Rig()
         #expect(try rig.prepare(Self.share(Self.tag, home: 1, Rig.put("a", 1, 1))))
@@ -182,7 +182,7 @@ import Testing
         #expect(try rig.commit(Self.tag.id))
     }
 
-    @Test("a token is whose request came first, until nobody who made that request is left")
+    @Test("an idempotency token belongs to its first request until released or expired")
     func claims() throws {
         var rig = Rig()
         let first = IdempotencyTokenAndHash(token: [1], fingerprint: 7)

@@ -28,7 +28,7 @@ import Testing
     }
 
     @Test(
-        "the ideal heeds zones, and the ring is near it",
+        "ring moves are within an eighth of the zone-aware minimum",
         arguments: [
             ("abc", "abc", 0), ("abc", "abca", 600), ("abc", "abcd", 900), ("abc", "abcabc", 1_800),
             ("abcabc", "abcab", 600), ("aaaa", "aaaaa", 720), ("a", "abc", 2_400),

@@ -88,7 +88,7 @@ private struct Follower {
     }
 
     @Test(
-        "it acknowledges nothing of the log that it gave up, however the snapshot ends",
+        "a follower that installs a snapshot acknowledges no entry of its discarded log",
         arguments: 0..<4
     )
     func saysNothing(end: Int) throws {

@@ -99,7 +99,7 @@ private struct Loner {
         try self.loner.put("b", times: 400, at: 20)
     }
 
-    @Test("ends when it has read its share of the log, with or without changes")
+    @Test("a page ends at its log byte limit, even without records")
     func bounded() throws {
         var position = StreamPosition(entry: self.loner.shard)
         var counts: [Int] = []
@@ -115,7 +115,7 @@ private struct Loner {
         #expect(try self.loner.group.readAllStreamRecords()?.count == 2)
     }
 
-    @Test("is found by its time, if need be by reading on", arguments: [256, 1 << 20])
+    @Test("seeking by time skips no record, even at the log byte limit", arguments: [256, 1 << 20])
     func times(logBytesMax: Int) throws {
         let places = try [5, 15, 25].map { second in
             try self.loner.group.findStreamPosition(

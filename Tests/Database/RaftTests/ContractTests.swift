@@ -21,7 +21,7 @@ import Testing
         }
     }
 
-    @Test("nothing is applied that was not handed over")
+    @Test("marking an entry as applied before it was delivered traps")
     func appliesWhatIsDelivered() async {
         await #expect(processExitsWith: .failure) {
             var host = Host()

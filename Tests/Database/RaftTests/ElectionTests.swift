@@ -3,7 +3,7 @@ import Raft
 import Testing
 
 @Suite("Raft §5.1 and §5.2: terms and leader election") struct ElectionTests {
-    @Test("servers start as followers of nobody, in the term they left")
+    @Test("a server starts as a follower without a leader, in its stored term")
     func startsAsFollower() {
         let host = Host(term: 4)
         #expect(!host.replica.isLeader)

@@ -50,7 +50,7 @@ struct InvariantTests {
         )
     }
 
-    @Test("a sound log is sound") func sound() {
+    @Test("a valid log passes the invariant checks") func sound() {
         let disk = Self.disk(terms: [1, 1, 2, 2, 2])
         let replica = Self.replica(disk)
         #expect(replica.checkInvariants().isEmpty)
@@ -67,7 +67,7 @@ struct InvariantTests {
         }
     }
 
-    @Test("what was not asked for is not looked at") func bounded() {
+    @Test("the log check reads only the requested number of entries") func bounded() {
         let disk = Self.disk(terms: [2, 1, 2, 2, 2])
         #expect(Self.replica(disk).checkDurableLog(countMax: 3, disk).isEmpty)
     }

@@ -149,7 +149,7 @@ import Testing
         #expect(!group[1].replica.isVoter)
     }
 
-    @Test("followers of a former leader that lives on, and is no voter, elect another")
+    @Test("followers elect a new leader when the old one is alive but no longer a voter")
     func formerLeaderIsNoVoter() throws {
         var group = Group(voters: 3)
         group.elect(1)

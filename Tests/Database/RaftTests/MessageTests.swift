@@ -42,7 +42,7 @@ import Testing
     }
 
     @Test(arguments: Self.samples)
-    func roundTrips(_ message: RaftMessage) throws {
+    func everyMessageRoundTrips(_ message: RaftMessage) throws {
         var reader = ByteReader(self.encoded(message))
         #expect(try RaftMessage(decoding: &reader) == message)
         #expect(reader.isAtEnd)
@@ -75,7 +75,7 @@ import Testing
         #expect((1_000..<20_000).contains(accepted))
     }
 
-    @Test("what no leader sends is refused")
+    @Test("malformed append messages and unknown message kinds are rejected")
     func refused() {
         func entry(_ term: UInt64, _ kind: Entry.Kind = .command, _ payload: [UInt8] = []) -> Entry
         {

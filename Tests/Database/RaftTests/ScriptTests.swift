@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Transcripts replay as written") struct ScriptTests {
     @Test(arguments: try Script.all(beside: #filePath))
-    func replays(_ script: Script) throws {
+    func eachScriptReproducesItsTranscript(_ script: Script) throws {
         var group = Group(voters: 1)
         let actual = script.replayed { GroupCommand.run($0, on: &group) }
         try script.check(actual)

@@ -18,7 +18,7 @@ import Testing
 
     /// In a few parts, so that they run beside each other.
     @Test(arguments: 0..<4)
-    func survives(part: Int) {
+    func randomizedRunsViolateNoRaftInvariant(part: Int) {
         for seed in Self.seeds where seed % 4 == part {
             var trial = Trial(seed: seed)
             trial.run()
@@ -38,7 +38,7 @@ import Testing
         }
     }
 
-    @Test("chaos reaches what it is for: elections, truncations, snapshots, memberships")
+    @Test("randomized runs cover elections, truncations, snapshots and membership changes")
     func reachesRarePaths() {
         var marks = Trial.Marks()
         for seed in Self.seeds.prefix(60) {

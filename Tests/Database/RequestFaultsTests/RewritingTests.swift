@@ -4,7 +4,7 @@ import RequestFaults
 import Testing
 
 @Suite("Rewriting requests and responses") struct RewritingTests {
-    @Test func unprocessedPositions() throws {
+    @Test func theSecondHalfOrAllSelectedKeysAreLeftUnprocessed() throws {
         #expect(
             UnprocessedItemsSplit.chooseUnprocessed(among: [0, 1, 2, 3], filter: RequestFilter())
                 == [2, 3]
@@ -39,7 +39,7 @@ import Testing
         ("{'pk': {'N': '1'}}", false), ("{'other': {'S': 'b'}}", false),
         ("{'pk': {'S': 'b'}, 'day': {'S': 'x'}}", false),
     ])
-    func schemas(item: String, fits: Bool) throws {
+    func aBatchIsValidatedAgainstItsTableSchemas(item: String, fits: Bool) throws {
         let table = try json(
             """
             {'KeySchema': [{'AttributeName': 'pk', 'KeyType': 'HASH'}],
@@ -62,7 +62,7 @@ import Testing
         #expect(!UnprocessedItemsSplit.isBatchValidForSchemas(batch, tables: [:]))
     }
 
-    @Test func shortPages() {
+    @Test func aShortPageFaultLimitsTheRequestAndKeepsPagination() {
         #expect(
             TruncatedPageFault.limitRequestToOneItem(["Limit": 9, "TableName": "t"]) == [
                 "Limit": 1, "TableName": "t",
@@ -79,14 +79,14 @@ import Testing
         #expect(TruncatedPageFault.makeClientResponse(from: select) == ["NextToken": "n"])
     }
 
-    @Test func conflicts() throws {
+    @Test func conflictErrorsMatchTheOperationAndSelectedAction() throws {
         let error = try summary("TransactWriteItems", transaction).makeConflictError(at: [1, 2])
         #expect(error.reasons.map(\.code.rawValue) == ["None", "TransactionConflict", "None"])
         let put = try summary("PutItem", "{'TableName': 'shop'}")
         #expect(put.makeConflictError(at: [0]).kind == .transactionConflict)
     }
 
-    @Test func throttles() throws {
+    @Test func throttlingErrorsMatchTheOperationAndTable() throws {
         let query = try summary("Query", "{'TableName': 'shop', 'IndexName': 'i'}")
         let onDemand = query.makeThrottlingError(at: [0], region: "r", table: nil)
         #expect(onDemand.kind == .throttling)

@@ -22,20 +22,24 @@ import Testing
         ("stale-index", "ExecuteStatement", "accepted"),
         ("transaction-conflict", "TransactGetItems", "accepted"),
     ])
-    func operations(effect: String, operation: String, expected: String) {
+    func effectsAreValidatedAgainstTheSelectedOperations(
+        effect: String,
+        operation: String,
+        expected: String
+    ) {
         let message = self.rejection {
             try RequestFaultRule(effect: effect, operations: [operation])
         }
         #expect(message.contains(expected))
     }
 
-    @Test(arguments: RequestFaultEffect.allCases) func noEffectNeedsOptions(
+    @Test(arguments: RequestFaultEffect.allCases) func everyEffectIsValidWithoutOptions(
         effect: RequestFaultEffect
     ) throws {
         #expect(try RequestFaultRule(effect: effect.rawValue).effect == effect)
     }
 
-    @Test func selectorsAndOptions() {
+    @Test func invalidSelectorsAndOptionsAreRejectedWithTheCause() {
         let cases: [(String, () throws -> RequestFaultRule)] = [
             ("selected by an index", { try RequestFaultRule(effect: "lost-response", index: "i") }),
             (
@@ -74,7 +78,7 @@ import Testing
         for (expected, make) in cases { #expect(self.rejection(make).contains(expected)) }
     }
 
-    @Test func defaultFailures() throws {
+    @Test func eachEffectHasItsDefaultFailure() throws {
         let internalError = try #require(InjectedErrorResponse.find(named: "500"))
         #expect(try RequestFaultRule(effect: "lost-response").failure == .error(internalError))
         #expect(try RequestFaultRule(effect: "late-write").failure == .timeout)

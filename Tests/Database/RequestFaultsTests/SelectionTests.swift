@@ -8,11 +8,13 @@ import Testing
         ("pk=a*b*c", "axbxbc", true), ("pk=ab*ba", "aba", false), ("pk=a", "ab", false),
         (#"pk=a\*"#, "ab", false), (#"pk=a\,b"#, "a,b", true), ("pk=a,sk=*", "a", false),
     ])
-    func keyPatterns(pattern: String, value: String, matches: Bool) throws {
+    func keyPatternsMatchOnlyTheExpectedValues(pattern: String, value: String, matches: Bool) throws
+    {
         #expect(try KeyPattern(pattern).matches { $0 == "pk" ? value : nil } == matches)
     }
 
-    @Test(arguments: ["", "pk", "=a", "pk=a,b"]) func malformedKeyPatterns(text: String) {
+    @Test(arguments: ["", "pk", "=a", "pk=a,b"]) func malformedKeyPatternsAreRejected(text: String)
+    {
         #expect(throws: KeyPattern.SyntaxError.self) { try KeyPattern(text) }
     }
 
@@ -52,7 +54,7 @@ import Testing
             """
         ),
     ])
-    func keysAreFound(operation: String, body: String) throws {
+    func aKeyFilterMatchesTheKeyInEachOperation(operation: String, body: String) throws {
         let request = try summary(operation, body)
         for (key, expected) in [("pk=7", [0]), ("pk=8", nil), ("sk=*", nil)] {
             let filter = RequestFilter(table: "shop", key: try KeyPattern(key))
@@ -60,7 +62,7 @@ import Testing
         }
     }
 
-    @Test func regionOperationAndIndex() throws {
+    @Test func aFilterSelectsByRegionOperationAndIndex() throws {
         let scan = try summary("Scan", "{'TableName': 'shop', 'IndexName': 'by-day'}")
         let filter = RequestFilter(region: "r", operations: ["Query", "Scan"], index: "by-day")
         #expect(filter.matchingItemPositions(in: scan, region: "r") == [0])
@@ -71,7 +73,7 @@ import Testing
         #expect(RequestFilter(index: "other").matchingItemPositions(in: scan, region: "r") == nil)
     }
 
-    @Test func requestsWithoutParts() throws {
+    @Test func tableOperationsMatchByTableButNeverByKey() throws {
         let request = try summary("DescribeTable", "{'TableName': 'shop'}")
         #expect(RequestFilter(table: "shop").matchingItemPositions(in: request, region: "r") == [])
         #expect(
@@ -94,7 +96,7 @@ import Testing
         }
     }
 
-    @Test func nthAndTimes() {
+    @Test func nthAndTimesSelectWhichRequestsAreHit() {
         #expect(self.hits(FaultInjectionCounter()) == [1, 2, 3, 4, 5, 6])
         #expect(self.hits(FaultInjectionCounter(nth: 3)) == [3])
         #expect(self.hits(FaultInjectionCounter(times: 2)) == [1, 2])

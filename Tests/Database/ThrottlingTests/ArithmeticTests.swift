@@ -45,7 +45,7 @@ import Throttling
     }
 
     @Test(
-        "which limit comes first on demand",
+        "the lowest on-demand limit sets the rate and the throttling cause",
         arguments: [
             (4_000, 0, nil, 4_000, .keyRange), (4_000, 1_999, nil, 4_000, .keyRange),
             (4_000, 5_000, nil, 10_000, .keyRange), (30_000, 5_000, nil, 30_000, .keyRange),
@@ -61,7 +61,7 @@ import Throttling
     }
 
     @Test(
-        "what is provisioned is saved for 300 seconds and no longer",
+        "unused provisioned capacity accumulates for at most 300 seconds",
         arguments: [(0, 50), (60, 350), (300, 1_550), (5_000, 1_550)] as [(UInt64, Int)]
     )
     func burst(idle: UInt64, expected: Int) {
@@ -73,7 +73,7 @@ import Throttling
     }
 
     @Test(
-        "a key has what one partition has",
+        "a hot key is limited to one partition's throughput",
         arguments: [(.write, 1_000), (.read, 3_000)] as [(CapacityKind, Int)]
     )
     func hotKey(use: CapacityKind, limit: Int) {
@@ -83,7 +83,7 @@ import Throttling
         #expect(client.causes == [.keyRange])
     }
 
-    @Test("a partition takes what the others leave") func adaptive() {
+    @Test("a hot partition can use the capacity that the others leave unused") func adaptive() {
         var client = Client(.provisioned(400))
         _ = client.ask(2_000, seconds: 100, units: 10)
         #expect(abs(client.ask(800, seconds: 10, isHot: true) - 4_000) <= 10)
