@@ -10,7 +10,7 @@ import Testing
     }
 
     @Test(
-        "seeds are taken, and what was found once breaks nothing",
+        "fuzz seeds are accepted, and past findings no longer crash",
         arguments: Harness.all.map(\.name)
     )
     func inputs(name: String) throws {
