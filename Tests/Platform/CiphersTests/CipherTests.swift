@@ -29,7 +29,7 @@ struct CipherTests {
         }
     }
 
-    @Test("what another implementation wrote by the documented layouts is read")
+    @Test("data encrypted by another implementation of the documented format decrypts")
     func knownResponses() throws {
         let header = Self.bytes(
             hex: "61746f6c6c656e6377a0623c000102030405060708090a0b0c0d0e0f71ec9b62"
@@ -60,7 +60,7 @@ struct CipherTests {
         #expect(FileCipher(self.keys).applyingKeystream(to: text, at: 0) != hidden)
     }
 
-    @Test("a rotten header is damage, and a key that is missing is not")
+    @Test("a corrupt header is distinguished from a missing key")
     func headers() throws {
         let header = FileCipher(self.keys).header
         for index in header.indices {
@@ -113,7 +113,7 @@ struct CipherTests {
         #expect(throws: KeyError.self) { try Self.open(new, thief) }
     }
 
-    @Test("more partitions than it keeps keys for")
+    @Test("values decrypt with more partitions than the key cache holds")
     func manyPartitions() throws {
         let cipher = ValueCipher(self.keys)
         let sealed = (0..<1_100).map { cipher.encrypt([9], at: Array("place".utf8), partition: $0) }

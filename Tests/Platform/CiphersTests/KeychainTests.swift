@@ -28,7 +28,10 @@ struct KeychainTests {
         }
     }
 
-    @Test("what is no key is refused", arguments: ["", "ab", String(repeating: "g", count: 64)])
+    @Test(
+        "a malformed key file is rejected",
+        arguments: ["", "ab", String(repeating: "g", count: 64)]
+    )
     func rejectsRubbish(text: String) {
         let file = KeyFile()
         file.write(text)

@@ -79,7 +79,7 @@ private final class StoppedCluster {
     private static let file = "regions: [us, eu, ap]"
     private static let music = OfflineNodeReader.Table(name: "music", regions: ["us", "eu"])
 
-    @Test("another order, more regions and other partitions are welcome")
+    @Test("a restart accepts reordered regions, new regions and another partition count")
     func admitted() throws {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
@@ -89,7 +89,7 @@ private final class StoppedCluster {
         #expect(more.joining == ["sa"] && more.membership.regionIndex(named: "sa") == 3)
     }
 
-    @Test("what would lose data is refused, every reason at once, with ways out")
+    @Test("a topology that would lose data is rejected with all causes and remedies")
     func refused() throws {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
@@ -100,7 +100,7 @@ private final class StoppedCluster {
         ] { #expect(error.message.contains(part), "\(error.message)") }
     }
 
-    @Test("regions with tables come and go once the cluster serves, and so do their nodes")
+    @Test("changes to regions with tables are deferred until the cluster is running")
     func later() throws {
         let cluster = try StoppedCluster("regions: [us, eu]")
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
@@ -110,7 +110,7 @@ private final class StoppedCluster {
         #expect(admission.membership.nodes(of: "us").count == 3 && admission.discarded == [])
     }
 
-    @Test("a region that is begun anew joins the others as a new one, whatever it held")
+    @Test("a region that is reset discards its data and joins as a new region")
     func renewed() throws {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
@@ -140,7 +140,7 @@ private final class StoppedCluster {
         )
     }
 
-    @Test("without tables, or when asked to, everything begins anew")
+    @Test("an incompatible topology starts fresh only without tables or on request")
     func again() throws {
         let cluster = try StoppedCluster(Self.file)
         #expect(try !cluster.admit("regions: [eu, us, ap]").startsFresh)
@@ -167,7 +167,7 @@ private final class StoppedCluster {
         #expect(error.message.contains("belongs to cluster c, and this is cluster d"))
     }
 
-    @Test("a lost charter is found with the nodes")
+    @Test("a missing membership file is recovered from the nodes")
     func lostMembership() throws {
         let cluster = try StoppedCluster(Self.file)
         try FileManager.default.removeItem(atPath: cluster.directory.membershipFile)

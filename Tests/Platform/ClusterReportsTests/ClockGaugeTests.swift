@@ -26,7 +26,7 @@ struct ClockGaugeTests {
         #expect(try #require(gauge.offset(now: now)).error < .milliseconds(15), "seed \(seed)")
     }
 
-    @Test("a clock that was set is believed at once, by a worse reading too")
+    @Test("a clock step is accepted at once, even from a less precise reading")
     func step() {
         var gauge = ClockOffsetEstimator()
         #expect(gauge.offset(now: 0) == nil)

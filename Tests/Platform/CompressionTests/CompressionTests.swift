@@ -15,14 +15,14 @@ struct CompressionTests {
         }
     }
 
-    @Test("gzip comes back as it went", arguments: [0, 1, 100, 65_536, 65_537, 1_000_000])
+    @Test("gzip data round-trips", arguments: [0, 1, 100, 65_536, 65_537, 1_000_000])
     func roundTrip(count: Int) throws {
         let body = self.sample(count, seed: UInt64(count))
         let packed = try #require(Deflater.compress(body, as: .gzip))
         #expect(try Inflater.decompressGzip(packed[...], limit: Self.limit) == body)
     }
 
-    @Test("what HTTP calls deflate comes back, too") func deflate() throws {
+    @Test("HTTP deflate data round-trips, and damaged data is rejected") func deflate() throws {
         let body = self.sample(70_000, seed: 3)
         let packed = try #require(Deflater.compress(body, as: .deflate))
         #expect(try Inflater.decompressZlib(packed[...], limit: Self.limit) == body)
@@ -33,7 +33,7 @@ struct CompressionTests {
         }
     }
 
-    @Test("members behind each other join; what follows them and is none is passed over")
+    @Test("concatenated gzip members are joined, and trailing garbage is ignored")
     func members() throws {
         let one = try #require(Deflater.compress(Array("{\"Table".utf8), as: .gzip))
         let two = try #require(Deflater.compress(Array("Name\":1}".utf8), as: .gzip))
@@ -66,7 +66,7 @@ struct CompressionTests {
         }
     }
 
-    @Test("what is cut anywhere is malformed")
+    @Test("gzip data truncated at any byte is malformed")
     func cuts() throws {
         let body = self.sample(3_000, seed: 7)
         let packed = try #require(Deflater.compress(body, as: .gzip))
@@ -133,7 +133,7 @@ struct AcceptEncodingTests {
         ("br,identity;q=0.5,gzip;q=0.0001", .gzip),
     ]
 
-    @Test("examples", arguments: examples)
+    @Test("the encoding is negotiated from the accept encoding header", arguments: examples)
     func prefers(value: String, encoding: ContentEncoding?) {
         let bytes = Array(value.utf8)
         #expect(ContentEncoding.negotiate(bytes, acceptEncoding: 0..<bytes.count) == encoding)

@@ -37,7 +37,7 @@ import Testing
         #expect(try self.count(.gzip, []) == 0)
     }
 
-    @Test("what is cut off, or of another kind, is refused") func rejectsDamage() {
+    @Test("truncated or uncompressed input is rejected") func rejectsDamage() {
         for (codec, bytes) in [(Decompressor.Codec.gzip, self.member(100)), (.zstd, Self.frame)] {
             for end in 1..<bytes.count {
                 #expect(throws: CompressionError.malformed) {

@@ -41,7 +41,7 @@ import Testing
         #expect(try self.post.decodeRequest(path: "/tables", query: [], body: later) == filter)
     }
 
-    @Test func anotherKindsOptionIsNoTypo() throws {
+    @Test func anOptionOfAnotherFaultKindIsAccepted() throws {
         let body = Array(#"{"kind": "freeze", "target": "a", "force": false}"#.utf8)
         let request = try SupervisorAPI.injectFault.decodeRequest(
             path: "/v1/faults",

@@ -22,7 +22,7 @@ import Testing
         #expect(DashboardAssets.file(at: "/page/../Film.swift") == nil)
     }
 
-    @Test("nothing leads to another machine")
+    @Test("dashboard files contain no link to an external host")
     func local() throws {
         for name in DashboardAssets.names + ["index.html"] {
             let text = try String(
@@ -36,7 +36,7 @@ import Testing
         }
     }
 
-    @Test("nothing in a film can end the script that holds it")
+    @Test("timeline data cannot close its HTML script element")
     func saved() {
         let page = String(
             decoding: DashboardAssets.makeStandalonePage(Array(#"{"title":"</script><b>"}"#.utf8)),

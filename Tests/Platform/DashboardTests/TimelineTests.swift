@@ -24,14 +24,14 @@ import Testing
         last: UInt64 = .max
     ) throws -> [JSONValue] { try #require(try self.json(film, last: last)[name]?.array) }
 
-    @Test("an empty film is whole JSON")
+    @Test("an empty timeline encodes as complete JSON")
     func empty() throws {
         let json = try self.json(self.film())
         #expect(json["kind"] == "cluster" && json["moments"] == [] && json["experiment"] == .null)
         #expect(json["ways"] == [[0, 1], [1, 0]])
     }
 
-    @Test("what is unknown is null, and a bound stays a bound")
+    @Test("unknown values encode as null, and bounds stay bounds")
     func unknown() throws {
         var film = self.film()
         var moment = TimelineSample(at: 1_000_000)
@@ -44,7 +44,7 @@ import Testing
         #expect(told["conflicts"] == .null)
     }
 
-    @Test("the last part has its moments, its events, and every fault that reaches into it")
+    @Test("a timeline's tail has its samples, its events and every overlapping fault")
     func lastPart() throws {
         var film = self.film()
         for second in 1...60 { film.appendSample(TimelineSample(at: UInt64(second) * 1_000_000)) }
@@ -63,7 +63,7 @@ import Testing
         #expect(film.events.map(\.text) == ["early", "late"])
     }
 
-    @Test("it keeps to its limits, and to every fault in force")
+    @Test("a timeline stays within its limits and keeps every active fault")
     func limits() throws {
         var limits = TimelineLimits()
         (limits.samplesMax, limits.eventsMax, limits.faultsMax) = (100, 10, 5)
@@ -99,7 +99,7 @@ import Testing
         #expect(film.events.filter { $0.kind == .conflict }.map(\.count).reduce(0, +) == 99)
     }
 
-    @Test("a fault that was told the same again is no news")
+    @Test("updating a fault with identical data reports no change")
     func news() {
         var film = self.film()
         var fault = TimelineFault(id: "f1", kind: "kill", title: "", from: 0, state: .measuring)

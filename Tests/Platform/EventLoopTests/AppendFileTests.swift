@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test(
-        "half a line, whose writer was killed, goes when the file is opened again",
+        "reopening a file removes an incomplete last line",
         arguments: [
             ("", "", true), ("a\nb\n", "a\nb\n", false), ("a\nhal", "a\n", false),
             ("half", "", true), (String(repeating: "x", count: 9_000), "", true),
@@ -55,7 +55,7 @@ import Testing
         #expect(try Self.text(path) == after + "next\n")
     }
 
-    @Test("a full disk is told once, and nothing is taken afterwards") func full() throws {
+    @Test("a full disk is reported once, and the file stays failed") func full() throws {
         let file = try AppendOnlyFile("/dev/full", emptied: false)
         var told: [LoopError] = []
         file.onFailure = { told.append($0) }

@@ -94,7 +94,7 @@ struct ConnectionTests {
         #expect(drained == 1)
     }
 
-    @Test("patience ends where many times too much waits")
+    @Test("a slow reader far over the output limit is aborted before its timeout")
     func ceiling() throws {
         let loop = try EventLoop()
         var pair: (client: TCPConnection, server: TCPConnection)?
@@ -111,7 +111,7 @@ struct ConnectionTests {
         server.abort()
     }
 
-    @Test("a peer that goes on reading is not shed, however long that takes")
+    @Test("a slow peer is not disconnected while it keeps reading")
     func slowReader() throws {
         let loop = try EventLoop()
         var pair: (client: TCPConnection, server: TCPConnection)?

@@ -12,7 +12,7 @@ import Testing
         }
     }
 
-    @Test("who is let in follows from the address")
+    @Test("loopback and wildcard addresses are recognized")
     func reach() throws {
         #expect(ListenAddress.loopback.isLoopback && !ListenAddress.loopback.isWildcard)
         #expect(try #require(ListenAddress("127.9.9.9")).isLoopback)

@@ -22,7 +22,7 @@ import Topology
         )
     }
 
-    @Test("a region's keys go over the file's, and its ports are those of its place")
+    @Test("a region's DAX settings override the defaults, and its position sets its ports")
     func settings() throws {
         let plans = try self.plans()
         #expect(plans.map(\.port) == [8_400, 8_424])
@@ -33,7 +33,7 @@ import Topology
     }
 
     @Test(
-        "what is wrong is told with what is allowed",
+        "invalid DAX settings are reported with the allowed values",
         arguments: [
             ("dax: 3", "dax is '3'; expected on, off, or a mapping such as {nodes: 3}"),
             ("dax: {nodes: 12}", "nodes of dax is '12'; expected a whole number from 1 to 11"),
@@ -61,7 +61,7 @@ import Topology
         )
     }
 
-    @Test("of faults that overlap each heals alone, and a restart ends only kills by name")
+    @Test("overlapping faults heal independently, and a restart clears only that node's kills")
     func holds() throws {
         let nodes = try self.plans().flatMap(\.nodes)
         var holds = DaxProcessFaults()

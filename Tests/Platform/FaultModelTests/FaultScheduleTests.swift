@@ -17,7 +17,7 @@ import Topology
         return try FaultSchedule(request.timing, of: fault, in: topology)
     }
 
-    @Test("ends with the last occurrence, unless only a heal ends the fault")
+    @Test("a schedule ends with its last occurrence unless it lasts until healed")
     func span() throws {
         #expect(try self.schedule([:]).span == nil)
         #expect(try self.schedule([:], kind: "restart").span == 0)
@@ -27,7 +27,7 @@ import Topology
         #expect(counted.span == .milliseconds(7_300))
     }
 
-    @Test("skips the occurrences that are already over")
+    @Test("a schedule skips occurrences that are already over")
     func skipping() throws {
         let schedule = try self.schedule(["forMs": 300, "everyMs": 1_000, "count": 8])
         let elapsed: [UInt64] = [300, 1_299, 1_300, 5_100, 7_299, 7_300]

@@ -43,21 +43,23 @@ extension ReceivedResponse {
         return results.first
     }
 
-    @Test func responseInPieces() throws {
+    @Test func aResponseSentByteByByteIsReassembled() throws {
         #expect(try self.exchange((head + "hello").map { String($0) }) == .success("hello"))
     }
 
-    @Test func malformedOrTooLarge() throws {
+    @Test func malformedOrOversizedResponsesFail() throws {
         #expect(try self.exchange(["SSH-2.0-OpenSSH\r\n"]) == .failure(.malformed))
         let response = "HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello!"
         #expect(try self.exchange([response]) == .failure(.tooLarge))
     }
 
-    @Test func timeout() throws {
+    @Test func anIncompleteResponseTimesOut() throws {
         #expect(try self.exchange([head], timeout: 10_000_000) == .failure(.timedOut))
     }
 
-    @Test(arguments: [false, true]) func closedEarly(readsUntilClose: Bool) throws {
+    @Test(arguments: [false, true]) func anEarlyCloseFailsUnlessItDelimitsTheBody(
+        readsUntilClose: Bool
+    ) throws {
         let truncated =
             try self.exchange([head, "he"], closes: true, readsUntilClose: readsUntilClose)
         #expect(truncated == .failure(.closed))

@@ -179,20 +179,20 @@ struct StoreConformance<Subject: Store> {
 
 @Suite("Every store")
 struct ConformanceTests {
-    @Test("RocksDB's does what every store must")
+    @Test("the RocksDB store passes the conformance checks")
     func rocks() throws {
         let workspace = Workspace()
         let store = try workspace.open()
         try StoreConformance(store: store) { try store.commit(turn: 1) }.run()
     }
 
-    @Test("the one in memory does the same")
+    @Test("the in-memory store passes the conformance checks")
     func memory() throws {
         let store = MemoryStore()
         try StoreConformance(store: store) { try store.commit() }.run()
     }
 
-    @Test("RocksDB's does it from tables on disk as well")
+    @Test("the RocksDB store passes the conformance checks when flushed after each commit")
     func rocksFlushed() throws {
         let workspace = Workspace()
         let store = try workspace.open()

@@ -51,7 +51,7 @@ struct DamageTests {
         }
     }
 
-    @Test("what is on disk is known by its turn")
+    @Test("the last flushed commit advances on flush and on close")
     func flushedTurn() throws {
         let workspace = Workspace()
         let store = try workspace.open()

@@ -15,7 +15,7 @@ private func rejection(_ body: () throws -> Void) -> String {
 
 @Suite("Data directories")
 struct DirectoryTests {
-    @Test("what was committed is there after reopening, what was pending is not")
+    @Test("reopening keeps committed writes and drops pending ones")
     func reopen() throws {
         let workspace = Workspace()
         var store: RocksStore? = try workspace.open()
@@ -56,7 +56,7 @@ struct DirectoryTests {
         }
     }
 
-    @Test("the charter is kept, and replaced by the next one")
+    @Test("the stored membership is replaced each time the store opens with a new one")
     func membership() throws {
         let workspace = Workspace()
         var identity = Workspace.identity
@@ -157,7 +157,7 @@ struct DirectoryTests {
         #expect(try workspace.open(create: false).texts(.item) == ["a=1"])
     }
 
-    @Test("nor is a name that was to become its identity in the way")
+    @Test("a leftover temporary identity file does not prevent opening")
     func interruptedAtOnce() throws {
         let workspace = Workspace()
         let path = workspace.path

@@ -30,7 +30,7 @@ struct EncryptionTests {
         try [UInt8](Data(contentsOf: URL(fileURLWithPath: self.workspace.newestFile(".sst"))))
     }
 
-    @Test("it does what every store must", arguments: [false, true])
+    @Test("an encrypted store passes the conformance checks", arguments: [false, true])
     func conforms(flushes: Bool) throws {
         let store = try self.open()
         try StoreConformance(store: store) {
@@ -69,7 +69,7 @@ struct EncryptionTests {
         #expect(try store.texts(.item) == ["a=1", "b=2"])
     }
 
-    @Test("other keys, or none, are told from damage")
+    @Test("a wrong or missing key is reported as an encryption error, not as corruption")
     func otherKeys() throws {
         try self.fill()
         let other = KeyFile("b")
@@ -82,7 +82,7 @@ struct EncryptionTests {
         }
     }
 
-    @Test("a table with a rotten header is refused")
+    @Test("a table file with a damaged header is reported as corrupt")
     func rottenTable() throws {
         try self.fill()
         try damage(self.workspace.newestFile(".sst"), at: 20)
@@ -90,7 +90,7 @@ struct EncryptionTests {
         #expect(error == error.map { .corrupt($0.message) })
     }
 
-    @Test("a part of a copy is sealed anew, and read")
+    @Test("partitions copied from an encrypted checkpoint are readable")
     func extracts() throws {
         let (partition, store) = (PartitionID(7), try self.open())
         let key = PartitionStoreKeys.itemRecordKey(partition, [1])

@@ -21,7 +21,7 @@ import Testing
         return store
     }
 
-    @Test("it is given back although nothing more is written")
+    @Test("deleted space is reclaimed without further writes")
     func givenBack() throws {
         let workspace = Workspace()
         let store = try self.filled(workspace)
@@ -35,7 +35,7 @@ import Testing
         #expect(try store.texts(.item).count == 100)
     }
 
-    @Test("it is not begun where all stores of the disk would not have the room")
+    @Test("compaction does not start unless the disk has room for all its stores")
     func shared() throws {
         let workspace = Workspace()
         let store = try self.filled(workspace)
@@ -45,7 +45,7 @@ import Testing
         #expect(store.reclaimSpace(among: 2))
     }
 
-    @Test("the room that it needs is that of what lives")
+    @Test("the free space required for compaction depends on live data")
     func littleLives() throws {
         let workspace = Workspace()
         let store = try self.filled(workspace)
@@ -59,7 +59,7 @@ import Testing
     }
 
     @Test(
-        "a store that is closed meanwhile has all that lives, however far it has come",
+        "closing a store during compaction keeps all live data",
         arguments: 0..<8
     )
     func closed(yields: Int) throws {

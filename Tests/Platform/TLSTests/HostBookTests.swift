@@ -44,7 +44,7 @@ struct HostBookTests {
         #expect(isIntact, "\(heard.count) of \(message.count) bytes arrived")
     }
 
-    @Test("who has another key is told so, and the listener hears of nobody")
+    @Test("a client with the wrong key gets a key mismatch and is never accepted")
     func otherKey() throws {
         let (loop, port) = try Self.loop(host: "127.0.0.1")
         _ = try loop.listen(port: port) { _ in Issue.record("a stranger was let in") }

@@ -57,20 +57,20 @@ struct PeerTests {
         return outcome
     }
 
-    @Test("the same key: all arrives, and nothing can be read on the way")
+    @Test("peers with the same key exchange all data encrypted")
     func sameKey() throws {
         let outcome = try Self.talk(dialling: 1, dialled: 1)
         #expect(outcome.heard == Self.message)
         #expect(outcome.wire.firstRange(of: Self.message[..<16]) == nil)
     }
 
-    @Test("another key: no handshake, and nothing is sent")
+    @Test("peers with different keys fail the handshake and deliver no data")
     func otherKey() throws {
         let outcome = try Self.talk(dialling: 1, dialled: 2)
         #expect(!outcome.isEstablished && outcome.heard.isEmpty && !outcome.wire.isEmpty)
     }
 
-    @Test("a bit that is changed on the way ends the connection, and is not heard")
+    @Test("a bit flipped in transit ends the connection and is never delivered")
     func tampering() throws {
         let outcome = try Self.talk(dialling: 1, dialled: 1) { piece, before in
             if piece.indices.contains(40_000 - before) { piece[40_000 - before] ^= 1 }

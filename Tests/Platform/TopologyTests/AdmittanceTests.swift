@@ -9,7 +9,7 @@ struct AdmittanceTests {
         return ClusterClientCredentials(settings, directory: "") { _ in Array(file.utf8) }
     }
 
-    @Test("a stranger's key gives way to the root's, and one that was taken away does not")
+    @Test("an unknown access key is replaced by the root key, but a revoked key is not")
     func keepsWhatConfines() throws {
         let alice = ClientEnvironment.current.settingVariables(["AWS_ACCESS_KEY_ID": "ALICE"])
         let before = try Self.door(users: #""alice": {"key": "ALICE"}"#)

@@ -16,7 +16,7 @@ import Topology
         ClusterMembership(bootstrapping: try Self.read(text), cluster: "c")
     }
 
-    @Test("it is read as it was written, and nothing else passes for one")
+    @Test("membership round-trips through text, and malformed text is rejected")
     func text() throws {
         var membership = try self.founded()
         membership.markRegionBootstrapped("eu")
@@ -78,7 +78,7 @@ import Topology
         #expect(admitted.nodeNames[3] == "eu-a#3" && admitted.zone(of: admitted.nodes[15]) == "x")
     }
 
-    @Test("what is gone has its place in the numbered topology, and no port")
+    @Test("a removed region keeps its IDs reserved and has no ports")
     func gone() throws {
         let topology = try Self.read("regions: [eu]\nnetwork: {latency: 5ms}")
         var membership = try self.founded("regions: [us, eu]")
@@ -89,7 +89,7 @@ import Topology
         #expect(numbered.region(named: "us") == nil)
     }
 
-    @Test("every key that does not fit is told at once, with both values")
+    @Test("all topology mismatches are reported with the stored and requested values")
     func mismatches() throws {
         let membership = try self.founded()
         let topology = try Self.read(
@@ -109,7 +109,7 @@ import Topology
         )
     }
 
-    @Test("a charter of other numbers continues nothing")
+    @Test("a membership with different IDs is not a later version")
     func continues() throws {
         let membership = try self.founded()
         for other in ["regions: [eu, us, ap]", "regions: [us, eu]", "regions: [us]"] {

@@ -5,7 +5,7 @@ import Topology
 struct HostTests {
     private static let regions = "regions: [us-east-1, eu-west-1]\n"
 
-    @Test("a node's host goes over its region's, and its three ports lead there")
+    @Test("a node's host overrides its region's and applies to its three ports")
     func hosts() throws {
         let topology = try read(
             Self.regions + "hosts: {eu-west-1-c: 10.0.1.7, eu-west-1: West.example, us-east-1: e}"
@@ -22,7 +22,7 @@ struct HostTests {
     }
 
     @Test(
-        "what could be an option, a command or half an address is no host",
+        "hosts that resemble an option, a command or a partial address are rejected",
         arguments: [
             "-oProxyCommand=x", "a b", "a;b", "a..b", "10.0.0", "10.0.0.256", "::1", "a:22",
         ]
@@ -35,7 +35,7 @@ struct HostTests {
     }
 
     @Test(
-        "hosts are refused that leave a node without, name nobody, or meet other keys",
+        "missing hosts, unknown names and conflicting settings are rejected",
         arguments: [
             ("hosts: {us-east-1: e}", "eu-west-1-a has no host, nor do 2 more nodes"),
             ("hosts: {us-east-1: e, eu-west-2: w}", "is neither a region nor a node"),

@@ -21,7 +21,7 @@ struct QuantityTests {
     }
 
     @Test(
-        "what is no duration says why",
+        "an invalid duration is rejected with the cause",
         arguments: [
             ("70", .missingUnit), ("0", .missingUnit), ("1.5", .missingUnit), ("", .malformed),
             ("ms", .malformed), ("-5ms", .malformed), ("+5ms", .malformed), ("1m30", .missingUnit),
@@ -127,7 +127,7 @@ struct QuantityTests {
         }
     }
 
-    @Test("what is written can be read again")
+    @Test("formatted quantities parse back to the same value")
     func roundTrip() throws {
         for value in [0, 1, 999, 1_000, 1_001, 69_650_000, 70_000_000, 1_500_000_000, .max]
             as [UInt64]

@@ -72,7 +72,7 @@ extension TopologyChangePlan {
 
 @Suite("Plans: what it takes to make a cluster what somebody wishes")
 struct TopologyPlanTests {
-    @Test("new nodes go to the emptiest zones, and nobody's number or port shifts")
+    @Test("new nodes join the emptiest zones without changing existing IDs or ports")
     func adding() throws {
         var cluster = try Cluster("regions: [us, eu]")
         let before = cluster.topology.nodes
@@ -127,7 +127,7 @@ struct TopologyPlanTests {
         #expect(ring.map(\.name) == ["us-a", "us-c", "us-b", "us-b2"])
     }
 
-    @Test("a newcomer that is called back leaves the old node in its place")
+    @Test("removing a joining replacement keeps the original node")
     func goingBack() throws {
         var cluster = try Cluster("regions: [us]")
         cluster.begin(cluster.removing("us-b", isReplaced: true))
@@ -135,7 +135,7 @@ struct TopologyPlanTests {
         #expect(cluster.removing("us-b").differences == [])
     }
 
-    @Test("a newcomer that is given up, even twice, leaves a node in each of three zones")
+    @Test("aborting a join, even twice, leaves a node in each of three zones")
     func givingUp() throws {
         var cluster = try Cluster("regions: [{name: us, nodes: 4}]")
         cluster.begin(try cluster.plan("regions: [{name: us, nodes: 4, zones: [a, b, d]}]"))
@@ -146,7 +146,7 @@ struct TopologyPlanTests {
         }
     }
 
-    @Test("what copies, zones or limits forbid is refused")
+    @Test("node changes that violate the replication factor, zones or limits are rejected")
     func rejections() throws {
         var cluster = try Cluster("regions: [us]")
         #expect(cluster.removing("us-a").reasons.contains("2 nodes, and replication-factor is 3"))
@@ -195,7 +195,7 @@ struct TopologyPlanTests {
         #expect(try cluster.plan("regions: [us]").reasons.hasPrefix("cannot list the tables of ap"))
     }
 
-    @Test("a region that is still new goes at once only if it is known to have no table")
+    @Test("a new region is removed at once only if it is known to have no table")
     func newRegions() throws {
         var cluster = try Cluster("regions: [us]")
         cluster.begin(try cluster.plan("regions: [us, eu]"))
@@ -213,7 +213,7 @@ struct TopologyPlanTests {
         #expect(empty.rejections.isEmpty && empty.membership.regions[1].state == .gone)
     }
 
-    @Test("links, clocks and settings are told as the file has them")
+    @Test("a plan lists changed links, clocks and settings with their old and new values")
     func settings() throws {
         let cluster = try Cluster("regions: [us, eu, ap]\nnetwork: {latency: 5ms}")
         let plan = try cluster.plan(
@@ -238,7 +238,7 @@ struct TopologyPlanTests {
     }
 
     @Test(
-        "every other key is a difference, and is refused where processes cannot take it",
+        "other changed keys are listed, and rejected unless they can be applied live",
         arguments: [
             ("replication-factor: 2", false), ("durability: disk", false), ("stamps: wall", false),
             ("ports: {peers: 9200}", false), ("kinesis: http://localhost:4566", false),

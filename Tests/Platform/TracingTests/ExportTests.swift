@@ -12,12 +12,12 @@ import Tracing
             ("http://localhost:80@example.org", nil), ("http://localhost:80/a b", nil),
         ] as [(String, String?)]
     )
-    func address(text: String, read: String?) {
+    func collectorAddressesAreNormalizedOrRejected(text: String, read: String?) {
         #expect(TraceSettings(address: text)?.address == read)
     }
 
     @Test(arguments: [(0, 0), (100_000, 100), (1_000_000, 1_000)] as [(UInt32, Int)])
-    func share(millionths: UInt32, ofThousand: Int) throws {
+    func theConfiguredShareOfTracesIsSampled(millionths: UInt32, ofThousand: Int) throws {
         var settings = try #require(TraceSettings(address: "http://localhost:4318"))
         settings.millionths = millionths
         #expect((0..<1_000).count { settings.shouldSample(UInt128($0 * 1_000)) } == ofThousand)
@@ -63,7 +63,12 @@ import Tracing
             (503, "busy", "503", true),
         ] as [(Int, String, String?, Bool)]
     )
-    func responses(status: Int, body: String, error: String?, isFailure: Bool) {
+    func aSpanRecordsTheErrorTypeOfItsResponse(
+        status: Int,
+        body: String,
+        error: String?,
+        isFailure: Bool
+    ) {
         var span = Span("a", .server, id: 1, under: TraceContext(trace: 1, span: 0), at: 0)
         span.recordResponse(status: status, body: Array(body.utf8)[...])
         #expect(span.attributes.first { $0.key == "error.type" }?.value == error.map { .text($0) })
@@ -74,7 +79,7 @@ import Tracing
         arguments: [([], 0), ([0x0A, 0], 0), ([0x0A, 2, 0x08, 7], 7), ([0x7B, 0x7D], 0)]
             as [([UInt8], UInt64)]
     )
-    func rejected(response: [UInt8], count: UInt64) {
+    func theRejectedSpanCountIsReadFromTheResponse(response: [UInt8], count: UInt64) {
         #expect(OTLP.rejectedCount(in: response) == count)
     }
 }

@@ -25,7 +25,7 @@ import Tracing
             ("X-Amzn-Trace-Id: \(root);Parent=\(span);Sampled=?", nil),
         ] as [(String, Bool?)]
     )
-    func isRead(line: String, isSampled: Bool?) {
+    func validHeadersGiveTheParentAndSamplingFlag(line: String, isSampled: Bool?) {
         let expected = TraceHeader(parent: Self.context, isSampled: isSampled)
         #expect(self.header("Host: here", line) == expected)
     }
@@ -38,9 +38,9 @@ import Tracing
         "traceparent: 00-\(trace)-0000000000000000-01", "traceparents: 00-\(trace)-\(span)-01",
         "X-Amzn-Trace-Id: Parent=\(span)", "X-Amzn-Trace-Id: Root=1-4bf92f35",
     ])
-    func countsAsAbsent(line: String) { #expect(self.header(line) == nil) }
+    func malformedHeadersAreIgnored(line: String) { #expect(self.header(line) == nil) }
 
-    @Test func theLastTraceparentGoesOverAllElse() {
+    @Test func theLastTraceparentOverridesOtherHeaders() {
         let own = TraceContext(trace: 1, span: 2)
         let found = self.header(
             "traceparent: " + Self.context.traceparent,

@@ -32,13 +32,13 @@ struct YAMLParserTests {
         )
     }
 
-    @Test("nothing but blanks and comments is no document", arguments: ["", "\n\n", "# a\n"])
+    @Test("text with only blanks and comments parses to nil", arguments: ["", "\n\n", "# a\n"])
     func nothing(text: String) throws {
         #expect(try parse(text) == nil)
     }
 
     @Test(
-        "what is not read is refused where it stands",
+        "invalid or unsupported YAML is rejected with its line and column",
         arguments: [
             ("a: &x 1\n", 1, 4, "an anchor"), ("a: &x 1\nb: *x\n", 1, 4, "an anchor"),
             ("b: *x\n", 1, 4, "an alias"), ("a: !!int 1\n", 1, 4, "a tag"),
@@ -98,7 +98,7 @@ struct YAMLParserTests {
         }
     }
 
-    @Test("bytes that are no UTF-8 have a line and column")
+    @Test("invalid UTF-8 is reported with its line and column")
     func invalidText() {
         let error = #expect(throws: YAMLError.self) {
             try YAMLParser.parseDocument(in: Array("a: 1\nbc: ".utf8) + [0xFF, 0x0A])
