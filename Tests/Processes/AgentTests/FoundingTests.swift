@@ -6,14 +6,14 @@ import Testing
 struct FoundingTests {
     private typealias Word = BootstrapDecision.DiskIdentity
 
-    @Test("a cluster is founded only when all are heard")
+    @Test("a cluster bootstraps only after every agent responds")
     func founding() {
         let (a, b, c) = (Word(disk: "a"), Word(disk: "b"), Word(disk: "c"))
         #expect(BootstrapDecision(alone: 0, among: [a, nil, nil]) == .waitForAgents(for: [1, 2]))
         #expect(BootstrapDecision(alone: 0, among: [a, b, c]) == .bootstrap(["a", "b", "c"]))
     }
 
-    @Test("one list is enough to tell a founder who is late from a disk that has come since")
+    @Test("one member list distinguishes a late initial member from a replaced disk")
     func late() {
         let first = Word(disk: "a", initialMembers: ["a", "b", "c"])
         #expect(
@@ -26,7 +26,7 @@ struct FoundingTests {
         )
     }
 
-    @Test("data whose list is lost, and lists that differ, make nobody a founder")
+    @Test("a node does not bootstrap if member lists are lost or disagree")
     func doubt() {
         let own = Word(disk: "c")
         #expect(
@@ -37,7 +37,7 @@ struct FoundingTests {
         #expect(BootstrapDecision(alone: 2, among: lists + [own]) == .rejoin(["a", "b", "x"]))
     }
 
-    @Test("a disk of an earlier founding is outnumbered, and misleads nobody")
+    @Test("the majority's member list overrides a disk from an earlier bootstrap")
     func earlier() {
         let old = Word(disk: "x", initialMembers: ["x", "y", "z", "d"])
         let new = Word(disk: "b", initialMembers: ["a", "b", "c", "d"])
@@ -64,7 +64,7 @@ struct FoundingTests {
         #expect(BootstrapDecision(alone: 0, among: [lost, nil, nil, nil]) == .resume([]))
     }
 
-    @Test("no node is started before most of its region can say whether its disk was put back")
+    @Test("a node starts only after a majority of its region responds")
     func region() {
         let list = ["a", "b", "c", "d"]
         let (a, b, d) = (
@@ -82,7 +82,7 @@ struct FoundingTests {
         #expect(BootstrapDecision(of: 0, in: [0, 1, 2], among: [a, b, nil, nil]) == .resume(list))
     }
 
-    @Test("what is known of starts never goes back, and a disk that was replaced stays behind")
+    @Test("start counters never decrease, and a replaced disk stays outdated")
     func starts() {
         var known = PeerRestartCounters()
         known.recordStartCount(4, of: "a", disk: "first")
@@ -100,7 +100,7 @@ struct FoundingTests {
     }
 
     /// Agents ask, hear some of the others, and lose their disks, in any order; one keeps its own.
-    @Test("no node founds twice", arguments: UInt64(1)...50)
+    @Test("no node bootstraps twice", arguments: UInt64(1)...50)
     func once(seed: UInt64) {
         var random = SplitMix64(seed: seed)
         var words = (0..<4).map { Word(disk: "disk \($0)") }

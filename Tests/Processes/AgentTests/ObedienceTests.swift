@@ -16,7 +16,7 @@ struct ObedienceTests {
         AgentDesiredState { ($0.supervisor, $0.sequence, $0.deed) = (from, sequence, action) }
     }
 
-    @Test("an order that comes after a later one is void, also after its supervisor has left")
+    @Test("an out-of-order command is outdated, even after its supervisor detaches")
     func overtaken() {
         var obedience = SupervisorLease(timeout: .seconds(60))
         #expect(obedience.admitCommand(Self.order("a", 2), now: 0) == .accept)
@@ -44,7 +44,7 @@ struct ObedienceTests {
         )
     }
 
-    @Test("orders lapse once, and hold again when their supervisor is back")
+    @Test("a supervisor's lease expires once and is renewed by its next command")
     func lapse() {
         var obedience = SupervisorLease(timeout: 10)
         _ = obedience.admitCommand(Self.order("a", 1), now: 0)

@@ -3,7 +3,7 @@ import Primitives
 import Testing
 
 @Suite("A process that ended is started again") struct RestartPolicyTests {
-    @Test("at once, then later and later while it does not last, and at once after a good life")
+    @Test("restart delays grow exponentially and reset after a healthy uptime")
     func pauses() {
         var policy = RestartPolicy()
         #expect(policy.recordExit(after: .seconds(3_600)) == 0)
@@ -14,13 +14,13 @@ import Testing
         #expect(policy.consecutiveExits == 1)
     }
 
-    @Test("a first end soon after the start is no row yet") func firstEnd() {
+    @Test("the first early exit restarts without a delay") func firstEnd() {
         var policy = RestartPolicy()
         #expect(policy.recordExit(after: 0) == 0)
         #expect(policy.recordExit(after: 0) == RestartPolicy.firstPause)
     }
 
-    @Test("no number of ends leads to more than the longest pause") func bounded() {
+    @Test("the restart delay never exceeds its maximum") func bounded() {
         var policy = RestartPolicy()
         for _ in 0..<1_000 { #expect(policy.recordExit(after: 0) <= RestartPolicy.pauseMax) }
     }

@@ -219,7 +219,7 @@ import Topology
         #expect(expectation.matchesProbe(self.probe([microseconds], arrived: 1)) == isAccepted)
     }
 
-    @Test("a cut there, a cut back and no cut are told apart by what the receiver counted")
+    @Test("the receiver's count distinguishes a forward cut, a reverse cut and no cut")
     func cuts() {
         let nothing = self.probe([], arrived: 0)
         let oneWay = self.probe([], arrived: 5)
@@ -236,7 +236,7 @@ import Topology
         #expect(probes.map(none.matchesProbe) == [false, false, false, true])
     }
 
-    @Test("a link that was cut may be busy with what had to wait, but is no faster than it was")
+    @Test("a probe of a healed link may be slower than configured, but not faster")
     func healedCut() {
         let healed = ExpectedLinkBehavior(
             forward: self.plain,

@@ -30,7 +30,7 @@ import Topology
         return expectation.probeResultDiffers(after, from: old)
     }
 
-    @Test("a cut, unless the link was already cut")
+    @Test("a probe verifies a cut unless the link was already cut")
     func cuts() {
         let nothing = self.probe([], arrived: 0)
         #expect(self.tells(from: self.plain, to: .cut, nothing))
@@ -39,7 +39,7 @@ import Topology
     }
 
     @Test(
-        "a delay, if it is more than the noise; jitter by the middle of the round trips",
+        "a probe verifies delay and jitter only if they exceed the noise",
         arguments: [
             (100, 0, [170, 170, 170, 170, 170], true), (1, 0, [71, 71, 71, 71, 71], false),
             (0, 40, [71, 80, 95, 99, 108], true), (0, 1, [70, 70, 71, 71, 71], false),
@@ -54,7 +54,7 @@ import Topology
         #expect(self.tells(from: slow, to: self.plain, before) == isTold)
     }
 
-    @Test("a loss and a limit, if bursts can show them")
+    @Test("a probe verifies loss and bandwidth limits only if a burst can measure them")
     func bursts() {
         let trips = self.probe([70, 70, 70, 70, 70])
         var after = trips
@@ -74,7 +74,7 @@ import Topology
         #expect(!self.tells(from: self.plain, to: wide, after))
     }
 
-    @Test("an endpoint's misbehaviour, unless a client would have met the same before")
+    @Test("a probe verifies an endpoint fault only if the response differs from before")
     func endpoints() {
         func respond(_ status: Int, _ milliseconds: UInt64) -> HTTPResult {
             .success(
@@ -100,7 +100,7 @@ import Topology
         #expect(!silenced.differsFromEffect(silent) && !late.differsFromEffect(slow))
     }
 
-    @Test("a clock, if it was not as right before")
+    @Test("a clock reading distinguishes offset and drift from noise")
     func clocks() {
         let right = ClockReading(error: 1_000, driftPPM: 0, settings: .exact)
         #expect(
@@ -111,7 +111,7 @@ import Topology
         #expect(!right.measuredSkewMatches(ClockSettings(driftPPM: 400)))
     }
 
-    @Test("what is wrong is not called unproved")
+    @Test("a failed measurement is not reported as unverified")
     func measurement() {
         func measurement(_ ok: Bool) -> FaultEffectMeasurement {
             FaultEffectMeasurement(

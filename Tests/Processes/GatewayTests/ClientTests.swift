@@ -26,7 +26,7 @@ import Testing
         #expect(world.wait { silent.responses.count == 1 })
     }
 
-    @Test("what is slow but keeps coming is borne")
+    @Test("each received byte extends a request's timeout")
     func slow() throws {
         let world = try World { limits in
             limits.timeouts.request = 1
@@ -120,7 +120,7 @@ import Testing
         #expect(world.wait { stuck.responses.count == 1 && behind.responses.count == 1 })
     }
 
-    @Test("answers that nobody reads are not kept beyond a bound")
+    @Test("a client is disconnected when its unread responses exceed the limit")
     func unread() throws {
         let world = try World { limits in
             limits.unreadBytesMax = 1 << 20
@@ -252,7 +252,7 @@ import Testing
         #expect(client.responses.map(\.body) == ["west-0:{}"])
     }
 
-    @Test("nothing behind Connection: close is carried out")
+    @Test("requests after Connection: close are not executed")
     func behindTheLast() throws {
         let world = try World()
         let client = world.client(port: world.gateway.port(of: "eu-west-1"))

@@ -31,7 +31,7 @@ import Testing
         #expect(client.responses.allSatisfy { $0.status == 200 })
     }
 
-    @Test("gets no requests until that is ended") func leftAlone() throws {
+    @Test("a drained node gets no requests until the drain is canceled") func leftAlone() throws {
         let world = try self.world()
         #expect(try self.drain("east-0", ms: 600_000, world).status == 200)
         self.ask(4, world)
@@ -41,7 +41,7 @@ import Testing
         #expect(world.east.map(\.requests) == [2, 6])
     }
 
-    @Test("gets them again when its time is over") func endsByItself() throws {
+    @Test("a drained node gets requests again when the drain expires") func endsByItself() throws {
         let world = try self.world()
         try self.drain("east-0", ms: 1, world)
         let start = world.loop.now
@@ -50,14 +50,14 @@ import Testing
         #expect(world.east.map(\.requests) == [2, 2])
     }
 
-    @Test("is asked all the same where no other serves") func lastOne() throws {
+    @Test("a drained node still gets requests if no other node serves") func lastOne() throws {
         let world = try self.world()
         let response = try self.drain("west-0", ms: 600_000, world)
         #expect(try JSONValue(parsing: Array(response.body.utf8))["used"]?.bool == true)
         self.ask(2, world, region: "eu-west-1")
     }
 
-    @Test("must be known, and not for ever") func refused() throws {
+    @Test("a drain of an unknown node or of unbounded duration is rejected") func refused() throws {
         let world = try self.world()
         #expect(try self.drain("north-0", ms: 1, world).status == 404)
         #expect(try self.drain("east-0", ms: .max, world).status == 400)

@@ -30,7 +30,7 @@ import Testing
         #expect(client.responses[0].body == "west-0:{}")
     }
 
-    @Test("a region that the cluster has not is told with those that it has")
+    @Test("an unknown region is rejected with the list of the cluster's regions")
     func unknownRegion() throws {
         let world = try World()
         let client = world.client()
@@ -125,7 +125,7 @@ import Testing
         #expect(world.east.map(\.requests) == [0, 0])
     }
 
-    @Test("a node that dies with a request answers 500, and the connection goes on")
+    @Test("a node crash during a request returns 500 and keeps the client connected")
     func deadMidRequest() throws {
         let world = try World()
         world.west[0].behaviour = .die
@@ -185,7 +185,7 @@ import Testing
         #expect(client.responses[0].body.contains("No node in eu-west-1 responds."))
     }
 
-    @Test("a node that hangs is taken out of the turn, then given up with what it was asked")
+    @Test("a hung node leaves the rotation, and its pending request then fails with 500")
     func hangingNode() throws {
         let world = try World()
         world.east[0].behaviour = .hang
@@ -203,7 +203,7 @@ import Testing
         #expect(Set((first.responses + second.responses).map(\.status)) == [200, 500])
     }
 
-    @Test("a node that some others do not hear is asked when there is no better one")
+    @Test("a partly reachable node gets requests only if no node is healthy")
     func partlyHeard() throws {
         let world = try World()
         world.east[0].heartbeat = "not heard by all of "
@@ -223,7 +223,7 @@ import Testing
         #expect(Set(client.responses.suffix(2).map(\.body)) == ["east-0:{}", "east-1:{}"])
     }
 
-    @Test("a node that has become worse takes nothing of what waits") func worseNode() throws {
+    @Test("a node whose health has degraded gets no queued requests") func worseNode() throws {
         let world = try World { limits in
             limits.connectionsPerNodeMax = 1
             limits.suspectAfter = 60_000_000_000
@@ -343,7 +343,7 @@ import Testing
     }
 
     @Test(
-        "error answers as told, by name or by status",
+        "an error fault returns the error selected by name or status",
         arguments: [
             ("AccessDeniedException", 400, "AccessDeniedException"),
             ("throttling", 400, "ThrottlingException"), ("503", 503, "ServiceUnavailable"),

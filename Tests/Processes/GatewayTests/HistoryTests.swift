@@ -164,7 +164,7 @@ private let getK =
     "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"k\"}},\"ConsistentRead\":true}"
 
 @Suite("A gateway's history tells what was asked and what became of it") struct HistoryTests {
-    @Test("a put and a read, with the versions that headers tell")
+    @Test("puts and reads are recorded with the versions from the response headers")
     func versions() throws {
         let recording = try Recording()
         #expect(try recording.ask("PutItem", putK).status == 200)
@@ -188,7 +188,7 @@ private let getK =
         #expect(recording.nodes.flatMap(\.historyHeaders) == [false, true, true])
     }
 
-    @Test("what is asked is in the file before a node hears of it")
+    @Test("a request is written to the history before it is sent to a node")
     func writesAhead() throws {
         let recording = try Recording()
         var told: [Bool] = []
@@ -206,7 +206,7 @@ private let getK =
         #expect(told == [true])
     }
 
-    @Test("the gateway that follows one that died goes on with its history")
+    @Test("a restarted gateway continues the existing history")
     func goesOn() throws {
         let recording = try Recording()
         // Without a name of its own, at the timestamp 18.1.
@@ -258,7 +258,7 @@ private let getK =
         #expect(rejection.previous == .write(w7))
     }
 
-    @Test("a write that a dying node took with it stays open; a read that died is over")
+    @Test("after a node crash, a write is recorded as unknown and a read as failed")
     func lost() throws {
         let recording = try Recording()
         _ = try recording.ask("PutItem", putK)
@@ -287,7 +287,7 @@ private let getK =
         }
     }
 
-    @Test("a page of an index, with its rows and where it ends")
+    @Test("an index page is recorded with its rows and key range")
     func page() throws {
         let recording = try Recording()
         let body =
@@ -319,7 +319,7 @@ private let getK =
         #expect(end.last.map { names.displayName($0) } == "k|x|1.5")
     }
 
-    @Test("a count shows no rows, and so it says nothing")
+    @Test("a COUNT scan records no page contents")
     func count() throws {
         let recording = try Recording()
         let body = "{\"TableName\":\"tab\",\"Select\":\"COUNT\"}"
@@ -331,7 +331,7 @@ private let getK =
         }
     }
 
-    @Test("an item that comes without its key says nothing, and is not absent")
+    @Test("an item returned without its key is recorded as unknown, not absent")
     func projectedBatch() throws {
         let recording = try Recording()
         let body =
@@ -347,7 +347,7 @@ private let getK =
     }
 
     /// What comes after it would be missed in the former table, or be taken for it.
-    @Test("a table that follows a deleted one is told, also when no answer says that it was made")
+    @Test("a recreated table is recorded even if the CreateTable response is lost")
     func tableWithoutResponse() throws {
         let recording = try Recording()
         let create = Recording.create
@@ -371,7 +371,7 @@ private let getK =
     }
 
     /// Its items would appear in a table without any recorded write.
-    @Test("where a replica has followed a deleted table, a table that is refused is not told")
+    @Test("a rejected CreateTable is not recorded after a replica replaces a deleted table")
     func tableBesideReplica() throws {
         let recording = try Recording()
         let create = Recording.create
@@ -389,7 +389,7 @@ private let getK =
         #expect(replica.region == 1 && replica.origin == 1)
     }
 
-    @Test("a table that is made is told, and a replica of it with where it is from")
+    @Test("table creation is recorded, and replica creation with its source region")
     func tables() throws {
         let recording = try Recording()
         let create = Recording.create
@@ -411,7 +411,7 @@ private let getK =
         #expect(replica.region == 0 && replica.origin == 1 && replica.table == made.table)
     }
 
-    @Test("what no node was asked has failed for certain")
+    @Test("a request that reached no node is recorded as failed")
     func unsent() throws {
         let recording = try Recording()
         _ = try recording.ask("PutItem", putK)
@@ -427,7 +427,7 @@ private let getK =
         #expect(history.names.displayName(rejection.error) == "ServiceUnavailableException")
     }
 
-    @Test("remarks of faults lie between the operations, and only programs may make them")
+    @Test("fault events are recorded only with the control header")
     func logEvents() throws {
         let recording = try Recording()
         let body = Array("{\"type\":\"fault\",\"text\":\"f1: kill a\"}".utf8)
@@ -530,7 +530,7 @@ private let getK =
             ("SET a.w = :w", nil), ("SET w = :w + :n", nil), ("w =", nil), ("=", nil), ("", nil),
         ]
     )
-    func assigned(text: String, name: String?) {
+    func theWriteNameIsExtractedFromAnUpdateExpression(text: String, name: String?) {
         #expect(Self.text(text).assignedWrite == name)
     }
 
@@ -542,7 +542,7 @@ private let getK =
             ("w = :w AND a = :n", .text("w = :w AND a = :n")), ("w = :n", .text("w = :n")),
         ]
     )
-    func condition(text: String, condition: RecordedCondition) {
+    func conditionExpressionsParseToRecordedConditions(text: String, condition: RecordedCondition) {
         #expect(Self.text(text).parseCondition(schema: Self.schema) == condition)
     }
 }

@@ -36,7 +36,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         }
     }
 
-    @Test("what was written, what was replaced, and what a condition saw")
+    @Test("a transaction records its writes, replaced versions and condition results")
     func committed() throws {
         var history = try self.record(
             "TransactWriteItems",
@@ -69,7 +69,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         #expect(check.write == .nothing && check.timestamp == nil)
     }
 
-    @Test("a cancelled one fails, and only the condition at fault says what it saw")
+    @Test("a cancelled transaction records a version only for its failed condition")
     func cancelled() throws {
         var history = try self.record(
             "TransactWriteItems",
@@ -95,7 +95,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         #expect(rejections.map(\.previous) == [.unknown, .unknown, .write(w7)])
     }
 
-    @Test("a request that repeats another changed nothing, and nobody knows when that one did")
+    @Test("the writes of an idempotent retry are recorded with an unknown outcome")
     func repeated() throws {
         let history = try self.record(
             "TransactWriteItems",
@@ -111,7 +111,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         #expect(check.write == .unknown)
     }
 
-    @Test("without an answer writes stay open, and reads have failed")
+    @Test("after a server error, writes have an unknown outcome and checks have failed")
     func lost() throws {
         let history = try self.record(
             "TransactWriteItems",
@@ -126,7 +126,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         }
     }
 
-    @Test("items that were read at one moment; a tombstone is no item")
+    @Test("a transactional read records each version, and a tombstone as an absent item")
     func read() throws {
         let projected = key + #","ProjectionExpression":"n"}}"#
         var history = try self.record(

@@ -127,7 +127,7 @@ private final class World {
         #expect(world.wait { client.responses.count == 2 })
     }
 
-    @Test("answers that nobody reads are bounded over all connections: the oldest goes")
+    @Test("the oldest connection is closed when unread responses exceed the total limit")
     func unread() throws {
         var limits = NodeServerLimits()
         limits.unreadBytesMax = 17 << 20
@@ -147,7 +147,7 @@ private final class World {
         #expect(clients[0].responses.isEmpty)
     }
 
-    @Test("an answer that is too long to be sent becomes an error that says so")
+    @Test("an oversized response is replaced by an error that suggests fewer items")
     func tooLong() throws {
         var limits = NodeServerLimits()
         #expect(
@@ -173,7 +173,7 @@ private final class World {
         #expect(turns.values.allSatisfy { $0.count <= 2 })
     }
 
-    @Test("only so much of scans and of large requests is under way, and others pass them")
+    @Test("concurrent scans and large requests are limited without blocking other requests")
     func inFlight() throws {
         let padding = String(repeating: "x", count: 2_000)
         let put = World.operation("PutItem", #","Item":{"pk":{"S":"\#(padding)"}}"#)
@@ -211,7 +211,7 @@ private final class World {
         #expect(world.wait { world.operations == 4 })
     }
 
-    @Test("what has waited too long is refused, so that SDKs ask again, and is not carried out")
+    @Test("a request that is queued too long is throttled and not executed")
     func late() throws {
         var limits = NodeServerLimits()
         limits.scansMax = 1
@@ -223,7 +223,7 @@ private final class World {
         #expect(world.operations == 1)
     }
 
-    @Test("what waits for a client that has gone is not carried out")
+    @Test("a queued request is not executed if its client has disconnected")
     func gone() throws {
         var limits = NodeServerLimits()
         limits.scansMax = 1
@@ -237,7 +237,7 @@ private final class World {
         #expect(world.wait { clients[2].responses.count == 1 })
     }
 
-    @Test("nothing behind Connection: close is carried out, and the answer arrives")
+    @Test("a request with Connection: close gets its response, and later ones are not executed")
     func behindTheLast() throws {
         let world = try World()
         let client = world.client()
@@ -254,7 +254,7 @@ private final class World {
         #expect(world.operations == 0)
     }
 
-    @Test("what is no HTTP is answered once, behind the answers before it")
+    @Test("malformed HTTP gets one 400, after the earlier responses")
     func malformed() throws {
         let world = try World()
         let client = world.client()

@@ -17,7 +17,7 @@ import Topology
         )
     }
 
-    @Test func links() throws {
+    @Test func linkSettingsAreDecodedWithDefaults() throws {
         let text =
             "\"latencyUs\":1500,\"jitterUs\":2,\"lossPpm\":3,\"bandwidth\":4,\"cut\":true"
         let link = try Self.link(text)
@@ -35,7 +35,7 @@ import Topology
         #expect(empty == .instant)
     }
 
-    @Test func clocks() throws {
+    @Test func clockSettingsAreDecodedWithDefaults() throws {
         let clock = try Self.clock("{\"offsetNs\":-5,\"driftPpm\":40}")
         #expect(clock == ClockSettings(offsetNanoseconds: -5, driftPPM: 40))
         #expect(try Self.clock("{}") == .exact)
@@ -62,7 +62,7 @@ import Topology
             ("driftPpm", "-1000001"), ("driftPpm", "true"),
         ]
     )
-    func immenseClocks(name: String, value: String) throws {
+    func outOfRangeClockSettingsAreRejectedByName(name: String, value: String) throws {
         let fault = #expect(throws: APIError.self) { try Self.clock("{\"\(name)\":\(value)}") }
         #expect(fault?.message.contains("\(name)\" must be") == true)
     }

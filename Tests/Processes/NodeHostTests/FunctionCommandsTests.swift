@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 @Suite("Commands that triggers call") struct FunctionCommandsTests {
-    @Test("one whose leader may have been replaced waits, and begins when the lease is back")
+    @Test("a trigger command waits until its leader holds the lease again")
     func lease() throws {
         let loop = try EventLoop()
         var leased: Set<UInt64> = [2]

@@ -10,7 +10,7 @@ import Testing
         .message(.work(call: 1, .catalog, work), from: NodeID(node))
     }
 
-    @Test("they wait while the stream to their node is full; nothing else does")
+    @Test("reads wait while the stream to their peer is full, but heartbeats do not")
     func backlog() throws {
         let loop = try EventLoop()
         var backlog = PeerAdmissionControl.backlogBytesMax + 1

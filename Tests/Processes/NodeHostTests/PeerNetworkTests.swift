@@ -136,7 +136,7 @@ private final class World {
         #expect(world.reports.isEmpty)
     }
 
-    @Test("of a stream that another took the place of nothing is delivered, however late")
+    @Test("delayed frames of a replaced stream are not delivered")
     func replaced() throws {
         let world = try World(latency: .milliseconds(400))
         let old = world.stream(world.hello(1) + world.probe(1))
@@ -158,7 +158,7 @@ private final class World {
         #expect(world.wait { world.events == ["1 connected", "1 says 1"] })
     }
 
-    @Test("what a narrow link held back is there once it is wide, and blocks nothing behind it")
+    @Test("frames held by a bandwidth limit arrive in order once it is removed")
     func healed() throws {
         let world = try World()
         let sender = NodeID(1)
@@ -203,7 +203,7 @@ private final class World {
         #expect(world.receivesProbes(through: 5))
     }
 
-    @Test("who is not in the topology, or uses this node's name, is refused, told once")
+    @Test("a peer with an unknown or duplicate node ID is rejected and reported once")
     func strangers() throws {
         let world = try World()
         for sender in [7, .max, 0] as [UInt16] {
@@ -226,7 +226,7 @@ private final class World {
         )
     }
 
-    @Test("what is no stream of this cluster is refused")
+    @Test("connections from another cluster or protocol are closed")
     func foreign() throws {
         let world = try World()
         let other = world.stream(FrameFormat.encodeHello(from: NodeID(1), clusterKey: 5))
@@ -237,7 +237,7 @@ private final class World {
         )
     }
 
-    @Test("who cannot read what this node holds, or holds what it cannot read, is refused by name")
+    @Test("a peer with incompatible formats is rejected, and the report names it")
     func otherFormats() throws {
         let world = try World(formats: FormatVersions(oldest: 10, written: 11, newest: 11))
         let others = [(10, 12, 12), (10, 10, 10)] as [(UInt16, UInt16, UInt16)]
@@ -351,7 +351,7 @@ private final class World {
         #expect(world.wait { world.dialled.map(\.bytes) == expected })
     }
 
-    @Test("a later format is on record before anything of it is taken, and others are told")
+    @Test("a newer format is persisted before its messages are accepted, and then advertised")
     func laterEntries() throws {
         let world = try World(formats: FormatVersions(oldest: 10, written: 10, newest: 13))
         let later = FormatVersions(oldest: 10, written: 12, newest: 13)

@@ -32,7 +32,7 @@ import Testing
         )
     }
 
-    @Test("whatever is not known to be well") func doubts() {
+    @Test("every unhealthy or unknown node state is reported as a problem") func doubts() {
         #expect(self.observation().problems == [])
         let cases: [(String, (inout UpgradeHealthReport) -> Void)] = [
             ("a is not running: exit status 1", { $0.nodes[0].lastExit = "exit status 1" }),
@@ -70,7 +70,7 @@ import Testing
         )
     }
 
-    @Test("a stream that was refused since, by the same process or a new one") func rejections() {
+    @Test("newly rejected peer connections are reported, also after a restart") func rejections() {
         var later = self.observation()
         #expect(later.rejectedPeerConnections(since: self.observation()) == [])
         later.nodes[0].report?.pid = 8

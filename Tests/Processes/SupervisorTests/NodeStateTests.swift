@@ -12,14 +12,14 @@ import Testing
         .init { ($0.ready, $0.disk) = (ready, disk) }
     }
 
-    @Test("whose disk is full answers errors, and is not ready")
+    @Test("a node with a full or failing disk reports that state instead of ready")
     func fullDisk() {
         let full = self.report(disk: "full")
         #expect(NodeState(phase: "ready", report: full).text == "disk full")
         #expect(NodeState(phase: "ready", report: self.report(disk: "fails")).text == "disk fails")
     }
 
-    @Test("who lost his disk is refilled until he was seen whole, also when nobody can tell")
+    @Test("a node that lost its disk counts as rebuilding until it is seen in sync")
     func rebuild() {
         var state = NodeState(phase: "ready", report: self.report())
         #expect(state.text == "ready")
@@ -37,7 +37,7 @@ import Testing
         #expect(state.text == "starting")
     }
 
-    @Test("what a process cannot say is told for it")
+    @Test("silent, frozen, dead and leaderless nodes get their own states")
     func silent() {
         var state = NodeState(phase: "ready", report: nil)
         #expect(state.text == "silent")
@@ -52,7 +52,7 @@ import Testing
         #expect(state.text == "leaderless")
     }
 
-    @Test("how far a refill is, or that nobody knows")
+    @Test("status shows rebuild progress, or a question mark if it is unknown")
     func metrics() {
         func line(_ copies: RebuildProgress?) -> String {
             let node = ClusterStatus.Node { ($0.state, $0.copies) = ("refilling", copies) }
@@ -81,7 +81,7 @@ import Testing
         return ClusterHealthLabel.makeLabel(phase: "ready", of: status, isImpaired: isImpaired)
     }
 
-    @Test("it is ready when every node is, and degraded while one is refilled")
+    @Test("the status is ready only if all nodes and the gateway are healthy, else degraded")
     func word() {
         #expect(self.word(["ready", "ready"]) == "ready")
         for state in ["refilling", "dead", "silent", "disk full", "leaderless"] {
@@ -103,7 +103,7 @@ import Testing
         }
     }
 
-    @Test("a copy that falls behind, or whose group elects a leader, stays refilled")
+    @Test("a rebuilt replica still counts as in sync while it lags or elects a leader")
     func steady() {
         let looks = [(9, 8, 17), (10, 7, 17), (9, 7, 17), (6, 3, 17), (12, 4, 17), (17, 0, 17)]
         #expect(self.whole(looks) == [9, 10, 10, 10, 12, 17])
@@ -111,7 +111,7 @@ import Testing
         #expect(self.whole([(17, 0, 17), (16, 0, 21)]) == [17, 17])
     }
 
-    @Test("one that is made anew does not count any more")
+    @Test("replicas that are rebuilt again or deleted stop counting as in sync")
     func lost() {
         #expect(self.whole([(17, 0, 17), (14, 3, 17), (13, 3, 17)]) == [17, 14, 14])
         #expect(self.whole([(17, 0, 17), (9, 0, 13)]) == [17, 9], "a table was deleted")

@@ -34,14 +34,14 @@ import Testing
         )
     }
 
-    @Test func aStaleEntryTellsWhatDiffers() throws {
+    @Test func aStaleEntryReportsTheDifferingAttributes() throws {
         let sample = Self.sample(Self.entry(Self.item(10)), Self.newer)
         let entry = try #require(sample.stale.first)
         #expect([entry.key, entry.cached, entry.stored] == ["id=a", "price=10", "price=12"])
         #expect(entry.writtenIn == "eu" && sample.longestLeft == 2 * Self.second)
     }
 
-    @Test func whatAReaderWouldGetDecides() {
+    @Test func anEntryIsStaleOnlyIfAReadWouldDiffer() {
         let gone: JSONValue = ["item": .null]
         let cases: [(entry: JSONValue, stored: JSONValue?, count: JSONValue)] = [
             (Self.entry(Self.item(10)), ["stamp": "1.0"], 0),
@@ -97,7 +97,7 @@ import Testing
         return json.filled()
     }
 
-    @Test func aNodeThatDoesNotResponseIsUnknown() {
+    @Test func anUnresponsiveNodeMakesTotalsIncomplete() {
         let report = Self.report(Self.node("a", hits: 3), Self.silent)
         #expect(report.totals?.base.hits == 3 && report.totals?.extra.isWhole == false)
         #expect(Self.report(Self.silent).totals == nil)
@@ -143,7 +143,7 @@ import Testing
         #expect(ledger.busiestNode(of: restarted) == "c")
     }
 
-    @Test func eventsAreFewAndNeverOfWhatIsUnknown() {
+    @Test func cacheEventsAreRateLimitedAndSkipUnknownSamples() {
         let old = Self.entry(Self.item(10))
         let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))
         let fresh = Self.sample(old, ["stamp": "1.0"])

@@ -93,7 +93,7 @@ extension ClusterReplicationSummary {
         return summary
     }
 
-    @Test("leaders that answer count exactly")
+    @Test("backlogs are exact when all leaders respond")
     func exact() {
         let summary = self.summary([(5, [self.us, self.eu, self.ap])])
         let backlogs = summary.backlogs(now: 6 * second)
@@ -110,7 +110,7 @@ extension ClusterReplicationSummary {
         #expect(summary.unreplicatedData(now: 6 * second).isEmpty)
     }
 
-    @Test("what arrived without a receipt is not missing, and of the rest bounds are known")
+    @Test("changes that arrived but are unacknowledged do not count toward the backlog")
     func withoutReceipts() {
         var (eu, ap) = (self.eu, self.ap)
         eu.held["us"] = 44
@@ -130,7 +130,7 @@ extension ClusterReplicationSummary {
         #expect(cut.laggingReplicationLinks(in: summary).map(\.missing) == [96])
     }
 
-    @Test("what a region holds that died nobody knows: the backlog is a bound")
+    @Test("the backlog toward a dead region is an upper bound")
     func towardsTheDead() throws {
         let summary = self.summary([
             (5, [self.us, self.eu, self.ap]), (9, [self.us, nil, self.ap]),
@@ -142,7 +142,7 @@ extension ClusterReplicationSummary {
         #expect(backlog.makeBacklogBounds(now: 9 * second).changes == .atMost(100))
     }
 
-    @Test("a region that died leaves what it had counted, less what others hold by now")
+    @Test("a dead region's last report gives a lower bound on its backlog")
     func dead() throws {
         let summary = self.summary([
             (5, [self.us, self.eu, self.ap]), (17, [nil, self.eu, self.ap]),
@@ -162,7 +162,7 @@ extension ClusterReplicationSummary {
 
     /// What was all elsewhere, but for tables that only "us" has.
     @Test(
-        "of a region that died, the tables that only it has are named",
+        "the report names the tables that exist only in a dead region",
         arguments: [
             (
                 true, 1,
@@ -208,7 +208,7 @@ extension ClusterReplicationSummary {
         #expect(LagView.renderNoGlobalTables(stranded, style: .plain).hasSuffix("\n" + text))
     }
 
-    @Test("what was on its way when it died counts as soon as somebody has it")
+    @Test("changes that arrive after their region dies reduce its backlog")
     func late() throws {
         var eu = self.eu
         eu.held["us"] = 110
@@ -220,7 +220,7 @@ extension ClusterReplicationSummary {
         #expect(summary.unreplicatedData(now: 9 * second).first?.backlog.changes == .atLeast(30))
     }
 
-    @Test("what was never heard of is unknown, not zero")
+    @Test("the backlog of a region that never responded is unknown, not zero")
     func unheard() throws {
         let summary = self.summary([(5, [nil, self.eu, self.ap])])
         let backlog = try #require(summary.backlogs(now: 9 * second)[self.route("us", "eu")])
@@ -232,7 +232,7 @@ extension ClusterReplicationSummary {
         #expect(summary.unreplicatedData(now: 9 * second).first?.backlog.changes == .unknown)
     }
 
-    @Test("leaders count on towards a region that died; between two dead ones nobody knows")
+    @Test("a live leader reports its backlog to a dead region; between dead ones it is unknown")
     func deadDestinations() {
         let summary = self.summary([(5, [self.us, self.eu, self.ap]), (9, [nil, nil, self.ap])])
         let backlogs = summary.backlogs(now: 9 * second)
@@ -241,7 +241,7 @@ extension ClusterReplicationSummary {
         #expect(backlogs[self.route("us", "ap")]?.changes == .atLeast(100))
     }
 
-    @Test("while a partition has no leader, its other replicas say the least")
+    @Test("followers give a lower bound on a leaderless partition's backlog")
     func leaderless() throws {
         var follower = self.us
         follower.leads = false
@@ -270,7 +270,7 @@ extension ClusterReplicationSummary {
         #expect(summary.backlogs(now: 9 * second)[self.route("us", "eu")]?.changes == .unknown)
     }
 
-    @Test("whoever left the table while the region was dead is no destination any more")
+    @Test("a dead region has no backlog toward a region that has unlinked it")
     func unlinked() {
         var eu = self.eu
         eu.linked = ["eu", "ap"]
@@ -325,7 +325,7 @@ extension ClusterReplicationSummary {
         #expect(lacking([self.us.json, alone, ap], at: 5) == [])
     }
 
-    @Test("an answer that was overtaken changes nothing")
+    @Test("an out-of-order response is ignored")
     func overtaken() {
         var summary = self.summary([
             (5, [self.us, self.eu, self.ap]), (9, [nil, self.eu, self.ap]),
@@ -341,7 +341,7 @@ extension ClusterReplicationSummary {
 
 @Suite("Nodes are asked every second") struct ListeningPaceTests {
     @Test(
-        "less often when they answer slowly, and never seldom",
+        "the poll interval grows with the response time, up to a limit",
         arguments: [(0, 1_000), (50, 1_000), (120, 2_400), (900, 5_000)] as [(UInt64, UInt64)]
     )
     func pause(answering: UInt64, pause: UInt64) {
@@ -359,7 +359,7 @@ extension ClusterReplicationSummary {
         return summary.replicaSets(among: among)
     }
 
-    @Test("a namesake that was never linked is a table of its own")
+    @Test("an unlinked table with the same name is listed separately")
     func separate() {
         let found = self.tables([
             Node(region: 0, linked: ["us", "ap"]), Node(region: 1, linked: []),
@@ -382,7 +382,7 @@ extension ClusterReplicationSummary {
         #expect(summary.replicaSets(among: Set(regions)).map(\.present) == [["eu", "ap"]])
     }
 
-    @Test("who does not answer, or still joins, is named and not compared")
+    @Test("silent and joining regions are listed but not compared")
     func left() {
         let found = self.tables([
             nil, Node(region: 1, joining: "ap"), Node(region: 2, joining: "ap"),
@@ -417,7 +417,7 @@ extension ClusterReplicationSummary {
         #expect(self.tables(nodes, among: ["us"]).map(\.present) == [[]])
     }
 
-    @Test("a cut is over when what was committed then has arrived, whatever came since")
+    @Test("a watermark is reached when earlier commits arrive, regardless of later ones")
     func cut() {
         var summary = ClusterReplicationSummary(regions: regions)
         let eu = Node(region: 1, held: ["us": 0])
@@ -437,7 +437,7 @@ extension ClusterReplicationSummary {
     /// What is known later: in which regions the table is, what they link it with, and where a
     /// change of the cut is still to arrive.
     @Test(
-        "nothing is still to arrive in a region that has left the table",
+        "no changes are pending for a region that has left the table",
         arguments: [
             (tables: [0, 1, 2], linked: ["us", "eu", "ap"], awaiting: ["eu", "ap"]),
             (tables: [0, 1, 2], linked: ["us", "ap"], awaiting: ["ap"]),

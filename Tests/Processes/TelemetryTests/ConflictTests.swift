@@ -36,7 +36,7 @@ func conflict(
     private let us = ConflictIndex.ConflictLogID(region: "us", partition: 1)
     private let eu = ConflictIndex.ConflictLogID(region: "eu", partition: 9)
 
-    @Test("what several regions decided is one entry; numbers follow the decisions")
+    @Test("a conflict seen in several regions is one entry, numbered by resolution time")
     func merging() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
@@ -51,7 +51,7 @@ func conflict(
     }
 
     /// In "eu" another write followed the first winner before the loser came.
-    @Test("a write that lost to several others is one, told with the newest of them")
+    @Test("a write that lost several conflicts is listed once, with the newest winner")
     func oneLoss() throws {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30, margin: 5)], of: self.us)
@@ -76,7 +76,7 @@ func conflict(
         #expect(again.latestConflicts().entries.map(\.number) == [1])
     }
 
-    @Test("what only a region has that cannot be asked is not listed, and keeps its number")
+    @Test("a conflict known only to an unreachable region is hidden but keeps its ID")
     func unreadable() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
@@ -115,7 +115,7 @@ func conflict(
         #expect(again.latestConflicts().entries.map(\.number) == [1, 2, 3])
     }
 
-    @Test("its memory follows the ledgers") func memory() {
+    @Test("the conflict index shrinks when ledgers drop entries") func memory() {
         var index = ConflictIndex()
         index.append((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
         _ = index.assignConflictIDs { _, _ in true }
@@ -132,7 +132,7 @@ func conflict(
         #expect(index.text.utf8.count { $0 == UInt8(ascii: "\n") } == limit + 2)
     }
 
-    @Test("what no ledger keeps is forgotten, and its number is not given again")
+    @Test("a conflict that no ledger holds is dropped, and its ID is not reused")
     func forgetting() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
@@ -165,7 +165,7 @@ struct ConflictStoryTests {
         ConflictView.clockSkewNote(story)
     }
 
-    @Test("only what differs is told")
+    @Test("a conflict report lists only the attributes that differ")
     func differences() throws {
         let story = JSONValue(encoding: try self.story(conflict(1, key: "x", at: 1)))
         #expect(story["id"] == "c1" && story["marginNs"] == 5_000_000)
@@ -208,7 +208,7 @@ struct ConflictStoryTests {
 
     /// What "eu" wrote at 98 s has the timestamp of 100 s, although its clock was right.
     @Test(
-        "a region that carried another one's stamps on is not blamed for them",
+        "a region that only propagated skewed timestamps is not reported as skewed",
         arguments: [
             ([WrongClock("ap", 5)], "clock of ap 5.0 s ahead"),
             // Healed at 97 s, when it showed 102 s.
@@ -230,7 +230,7 @@ struct ConflictStoryTests {
         #expect(self.text(story) == text ?? unknown)
     }
 
-    @Test("a write that took long to commit blames nobody")
+    @Test("a slow commit is not reported as clock skew")
     func slowCommit() throws {
         let clocks = [WrongClock("eu", -3), WrongClock("us", -3, until: 50)]
         #expect(self.text(try self.story(self.skewed(0, -3_000), clocks)) == nil)
@@ -383,14 +383,14 @@ private struct WrongClock: Sendable {
         }
     }
 
-    @Test("all is told while all answer", arguments: [2, 3])
+    @Test("the report lists every conflict when all regions respond", arguments: [2, 3])
     func whole(responses: Int) throws {
         let report = try Self.report(responses: responses)
         #expect(report["silent"] == [] && report["total"] == 3)
         #expect(report["conflicts"]?.array?.count == 3)
     }
 
-    @Test("a leader that gives way between two questions makes its region silent")
+    @Test("a leader change between two queries marks the region as silent")
     func silent() throws {
         for responses in 0...1 {
             let report = try Self.report(responses: responses)

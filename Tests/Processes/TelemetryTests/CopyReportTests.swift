@@ -61,7 +61,7 @@ private enum Responses {
 @Suite("How copies stand, from what nodes say") struct CopyReportTests {
     private let first = [("r-a", 1), ("r-b", 1), ("r-c", 1)]
 
-    @Test("copies of a former life do not count, whatever a leader still believes")
+    @Test("rebuild progress ignores replicas of an earlier incarnation")
     func fillings() {
         let report = Responses.report([
             Responses.node(2),
@@ -78,7 +78,7 @@ private enum Responses {
         #expect(report.rebuildProgress(of: "r-x") == nil)
     }
 
-    @Test("a group is without a leader when nobody who answers leads it")
+    @Test("a group is leaderless if no responding node leads it")
     func leaderless() throws {
         let report = Responses.report([
             Responses.node(
@@ -97,7 +97,7 @@ private enum Responses {
         #expect(told.map(\.text) == ["r: music 5 has had no leader for at least 1.2 s"])
     }
 
-    @Test("nobody is told of an election, nor of a leader that is only not heard here")
+    @Test("brief elections and groups that still follow a leader are not reported")
     func transients() {
         let accounts = [
             Responses.account(0, self.first, silent: 300),
@@ -126,7 +126,7 @@ private enum Responses {
         #expect(!Responses.report([nil, Responses.node(0), rest]).isRegionLost("r"))
     }
 
-    @Test("what was on disks that were erased is lost, although their nodes are dead")
+    @Test("data on erased disks counts as lost even while their nodes are down")
     func erased() {
         let accounts = [Responses.account(0, self.first, silent: 1)]
         let one = Responses.node(1, groups: [0], accounts: accounts)
@@ -145,7 +145,7 @@ private enum Responses {
         #expect(none.impactOfErasing(disksOf: ["r-a"]).count == 1)
     }
 
-    @Test("it is lost at once, although the survivor still has a lease")
+    @Test("erasing a majority of disks marks a group as lost, even under a valid lease")
     func leased() {
         let accounts = [0, 5, 7].map { Responses.account($0, self.first, silent: 1) }
         var report = Responses.report([
@@ -163,7 +163,7 @@ private enum Responses {
         )
     }
 
-    @Test("many that are lost for one reason are told in one line") func toldTogether() {
+    @Test("groups lost for the same reason are summarized in one line") func toldTogether() {
         let ids = Array(UInt64(1)...12)
         let rest = Responses.node(
             1,
@@ -218,7 +218,7 @@ private enum Responses {
         #expect(way.hasSuffix("; repeat for music/by-year"))
     }
 
-    @Test("a table is not, and takes its region with it")
+    @Test("a lost table partition gives one message, with a hint to recover the region")
     func tables() throws {
         let told = self.told("music/by-year 2", "music 1")
         try #require(told.count == 1)
@@ -231,7 +231,8 @@ private enum Responses {
 @Suite("What would be lost with a disk") struct DiskLossesTests {
     private let voters = [("r-a", 1), ("r-b", 1), ("r-c", 1)]
 
-    @Test("a leader names what it would lose, and why") func endangered() {
+    @Test("the impact of erasing a disk lists the groups at risk and the reasons") func endangered()
+    {
         let group = NodeAPI.ReplicaHealth.AtRiskGroup {
             ($0.id, $0.name, $0.items, $0.left, $0.needed) = (5, "music 5", 40, 1, 2)
             $0.lacking = [.init { ($0.node, $0.condition) = ("r-a", "refilling") }]
@@ -249,7 +250,7 @@ private enum Responses {
         #expect(losses.table.contains("music 5") && losses.table.contains("40"))
     }
 
-    @Test("what nobody can say is never taken for safe") func unknown() {
+    @Test("erasing a disk is unsafe if a leader or the region does not respond") func unknown() {
         let accounts = [Responses.account(7, self.voters, leader: "r-c")]
         let report = Responses.report([
             Responses.node(1, led: [0, 5], accounts: accounts),
@@ -261,7 +262,7 @@ private enum Responses {
         #expect(silent.groups.map(\.reason) == ["no node in the region responds"])
     }
 
-    @Test("a group that has no copy there is none of its business") func elsewhere() {
+    @Test("erasing a disk does not affect groups without a replica on it") func elsewhere() {
         let accounts = [Responses.account(7, [("r-c", 1)])]
         let report = Responses.report([
             Responses.node(1, led: [0, 5], accounts: accounts), Responses.node(1), nil,

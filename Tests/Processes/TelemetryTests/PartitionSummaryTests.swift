@@ -49,7 +49,7 @@ import Testing
         #expect(!text.contains("hot key: j"))
     }
 
-    @Test("what a silent replica serves, and a leaderless partition holds, is not zero")
+    @Test("a silent replica's load and a leaderless partition's size are unknown, not zero")
     func unknown() {
         let tables = RegionPartitionSummary(region: "r", [("b", self.respond(self.follower))])
             .listing
@@ -59,7 +59,8 @@ import Testing
         #expect(partition.arrayMember("hottestKeys").first?["unitsMax"] == .null)
     }
 
-    @Test("a split by hand goes by a key, by the bytes, or by the tokens") func orders() {
+    @Test("a manual split uses the given key, the size midpoint or the token midpoint")
+    func orders() {
         func order(_ desired: JSONValue, lead: JSONValue, place: JSONValue = .null)
             -> ManualRepartitionStep
         {

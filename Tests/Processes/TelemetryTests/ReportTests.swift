@@ -46,7 +46,7 @@ import Testing
         #expect(report.backlogs[self.back]?.age == .exact(7))
     }
 
-    @Test("what passed before changes were sent is told apart from the way")
+    @Test("the delay before sending is reported separately")
     func untilSent() {
         var response = self.respond([[100, 3]], count: 3, max: 700)
         response.inbound[0].untilSent = [[UInt64(LogLinearBuckets.bucket(of: 90_000)), 3]]
@@ -56,7 +56,7 @@ import Testing
         #expect((89...91).contains(median), "\(median)")
     }
 
-    @Test("what nobody can say is null, what did not happen is zero")
+    @Test("unknown metrics are null, and counts without events are zero")
     func unknown() {
         var report = LagReport(
             backlogs: [self.route: .none, self.back: .unknownBacklog(lastResponseAt: nil)],
@@ -70,7 +70,7 @@ import Testing
         #expect(entries.map { $0["backlogChanges"] } == [0, .null])
     }
 
-    @Test("a count is not whole while its window reaches back to the end of a node")
+    @Test("a count is incomplete while its window includes a node's exit")
     func blindness() {
         var report = LagReport()
         report.addInboundLag(self.respond([[10, 1]], count: 1, max: 7).inbound)

@@ -41,7 +41,7 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         )
     }
 
-    @Test("are whole when every partition is spoken for") func whole() throws {
+    @Test("a stream summary is complete when every partition reports") func whole() throws {
         let stream = try self.stream(summary(node([1]), node([2])))
         #expect(stream["status"]?.string == "ENABLED" && stream["limit"]?.string == "time")
         #expect(stream["openShards"]?.int == 2 && stream["bytes"]?.int == 2_000)
@@ -50,7 +50,7 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         #expect(summary(node([1, 2])).makeReport(of: "other").streams.isEmpty)
     }
 
-    @Test("reach back as far as the two parents of a merge do") func merged() throws {
+    @Test("a merged stream's retention starts with the later of its parents") func merged() throws {
         func part(_ id: Int, _ from: String, _ to: String, since: Int) -> JSONValue {
             [
                 "partition": .integer(id), "range": ["from": .string(from), "to": .string(to)],
@@ -66,7 +66,8 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         #expect(try self.stream(summary(["streams": [stream]]))["keptSinceNs"]?.int == 20)
     }
 
-    @Test("are not known where a partition has no leader") func partly() throws {
+    @Test("a leaderless partition makes the stream status unknown and its counts lower bounds")
+    func partly() throws {
         let census = summary(node([1]), nil)
         let stream = try self.stream(census)
         #expect(stream["status"] == .null && stream["limit"] == .null)
@@ -74,12 +75,12 @@ private func summary(_ responses: JSONValue?...) -> ClusterStreamSummary {
         #expect(text.contains("≥ 1 ") && text.contains("≥ 1.0 kB"))
     }
 
-    @Test("of a region that is silent are missing, not absent") func silent() {
+    @Test("the stream status reports a region that does not respond") func silent() {
         let text = StreamStatusView(summary(nil, nil).makeReport(of: nil), .plain).text
         #expect(text.contains("no node in us responds"))
     }
 
-    @Test("tell when they forget by size, and whose table is gone") func ends() throws {
+    @Test("the stream status reports trimming by size and deleted tables") func ends() throws {
         let short = summary(node([1]), node([2], isShortened: true))
         #expect(try self.stream(short)["limit"]?.string == "size")
         #expect(short.shortStreams.count == 1 && summary(node([1, 2])).shortStreams.isEmpty)

@@ -129,7 +129,7 @@ private func digest(_ sum: UInt64, of span: HexKeyRange = .all) -> PartitionDige
     }
 
     @Test(
-        "what was written before is found to have arrived, however busy the keys are",
+        "a comparison confirms earlier writes while keys are still being written",
         arguments: [0, 2, 20, 200] as [UInt64],
         1...10 as ClosedRange<UInt64>
     )
@@ -185,7 +185,7 @@ private func digest(_ sum: UInt64, of span: HexKeyRange = .all) -> PartitionDige
         #expect(comparison.isEqual)
     }
 
-    @Test("what differs is different once it had its time to arrive")
+    @Test("a difference is reported once it outlasts the timeout")
     func timeout() {
         let version = ItemVersionDigest(
             key: "k",
@@ -226,7 +226,7 @@ private func digest(_ sum: UInt64, of span: HexKeyRange = .all) -> PartitionDige
         #expect(comparison.persistentDifferences(timeout: 100).map(\.key) == ["k"])
     }
 
-    @Test("a deletion and what never was are the same")
+    @Test("a tombstone compares equal to an absent item")
     func deletions() {
         let deleted = ItemVersionDigest(
             key: "k",

@@ -50,7 +50,7 @@ private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil)
 }
 
 @Suite("What a region saw of another's transactions") struct TransactionSummaryTests {
-    @Test("the parts that different nodes took in make one time apart")
+    @Test("transaction parts from different nodes form one partial-visibility interval")
     func together() throws {
         let json = summarize([
             node([part(at: 12, reads: [11, 12, 14])], committed: 3), node([part(at: 15)]),
@@ -65,7 +65,7 @@ private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil)
         #expect(table["cancelled"]?.int == 3)
     }
 
-    @Test("a part without the rest is apart, if the rest could not have come unseen")
+    @Test("a transaction counts as partly replicated only if no other part can have been missed")
     func apart() throws {
         let whole = try #require(
             summarize([node([part(at: 12)]), node()]).arrayMember("ways").first
@@ -93,7 +93,7 @@ private func summarize(_ eu: [JSONValue?], _ backlog: ReplicationBacklog? = nil)
         }
     }
 
-    @Test("items that wait for a partition are told of")
+    @Test("locked items are displayed with their partition and age")
     func held() {
         let held: JSONValue = [
             "partition": "bank 2", "waitsFor": "bank 4", "items": 3, "ageNs": .integer(14 * second),

@@ -62,7 +62,7 @@ private let quarter: JSONValue = "4000000000000000"
         summary.backlogs(now: 9 * second)[self.route]?.changes
     }
 
-    @Test("what a retired partition still owes counts, also after its region has died")
+    @Test("a retired partition's backlog counts, also after its region dies")
     func retired() {
         let us = self.us([1: (100, 60), 2: (7, 0), 3: (5, 5)])
         // The upper half of "us" shares no key with 11.
@@ -78,7 +78,7 @@ private let quarter: JSONValue = "4000000000000000"
         #expect(stranded?.backlog.changes == .atLeast(47))
     }
 
-    @Test("of changes that only some partitions have taken in, bounds are known")
+    @Test("changes received by only some partitions give bounds on the backlog")
     func partly() {
         let us = self.us([2: (50, 10), 3: (0, 0)])
         let eu = self.eu([11: [2: 20], 12: [2: 45]])

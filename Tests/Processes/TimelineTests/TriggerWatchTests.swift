@@ -63,7 +63,7 @@ private struct Partition {
         return (try #require(metrics.first), events.map { "\($0.kind): \($0.text)" })
     }
 
-    @Test("the oldest change counts, and what all partitions took")
+    @Test("trigger progress has the oldest pending age and the total over all partitions")
     mutating func metrics() throws {
         let first = try self.look(Partition(taken: 1), Partition(taken: 5), at: 1).trigger
         #expect(first.name == "orders → mailer" && first.oldest == 0 && first.processed == nil)
@@ -73,7 +73,7 @@ private struct Partition {
         )
     }
 
-    @Test("a partition that nobody answers for makes it unknown, not zero")
+    @Test("a partition without a report makes trigger progress unknown, not zero")
     mutating func unknown() throws {
         _ = try self.look(Partition(), Partition(), at: 1)
         let half = try self.look(Partition(), Partition(isThere: false), at: 2).trigger
@@ -85,7 +85,7 @@ private struct Partition {
         #expect(back.oldest == 0 && back.processed == nil)
     }
 
-    @Test("a failing function is told once, and once what waited is done with")
+    @Test("a failing function emits one event when it stalls and one when it recovers")
     mutating func events() throws {
         let stuck = Partition(age: second, failures: 2, error: "KeyError: 'price'\nmore")
         let began = try self.look(stuck, Partition(), at: 10)
@@ -104,7 +104,7 @@ private struct Partition {
         #expect(over.trigger.error == nil)
     }
 
-    @Test("a call that failed once is no news") mutating func once() throws {
+    @Test("a single failed invocation emits no event") mutating func once() throws {
         let failed = Partition(age: 1, failures: 1, error: "timeout")
         let told = try self.look(failed, Partition(), at: 1)
         #expect(told.trigger.error == nil && told.events == [])

@@ -37,7 +37,7 @@ import Timeline
         }
     }
 
-    @Test("programs read, and change things with their header")
+    @Test("reads need no control header, but changes do")
     func programs() throws {
         #expect(try self.status("GET / HTTP/1.1", "Host: HERE") == 200)
         #expect(try self.status("GET / HTTP/1.1", "Host: localhost:9000") == 200)
@@ -45,7 +45,7 @@ import Timeline
         #expect(try self.status("DELETE / HTTP/1.1", "Host: HERE", "x-atoll-control: 1") == 200)
     }
 
-    @Test("another page changes nothing, and reads nothing by a name that leads here")
+    @Test("requests with a foreign Host or Origin are rejected")
     func pages() throws {
         let control = "x-atoll-control: 1"
         #expect(try self.status("GET / HTTP/1.1", "Host: evil.example") == 421)
@@ -73,7 +73,7 @@ import Timeline
         )
     }
 
-    @Test("another page cannot ask in hiding either; links to the page work")
+    @Test("cross-site fetches are rejected, but navigation is allowed")
     func hidden() throws {
         func respond(_ site: String, _ mode: String) throws -> Int? {
             try self.status(
@@ -100,7 +100,8 @@ import Timeline
 }
 
 @Suite("A film's clock") struct FilmClockTests {
-    @Test("goes on while the machine sleeps, and times before that stay") func sleep() {
+    @Test("the timeline clock includes a system suspend and keeps earlier times unchanged")
+    func sleep() {
         let second: UInt64 = 1_000_000_000
         var clock = TimelineClock(startedAt: 5 * second, slept: 100 * second)
         #expect(clock.timelineTime(at: 4 * second) == 0)
