@@ -91,7 +91,7 @@ import Testing
         #expect(story.verdict(.linearizability)?.isInvalid == true)
     }
 
-    @Test("phantom: nobody wrote it; before a gateway began to watch, somebody may have")
+    @Test("phantom: an unwritten value is a violation unless it may predate the recording")
     func phantom() {
         var story = Story()
         story.get("ghost")
@@ -105,7 +105,7 @@ import Testing
         #expect(watched.verdict(.linearizability)?.isInvalid == true)
     }
 
-    @Test("a read of the future, a circle of writes, another key's item")
+    @Test("a read from the future, a write cycle and another key's value are violations")
     func impossible() {
         var future = Story()
         future.get("a")
@@ -200,7 +200,7 @@ import Testing
         #expect(story.verdict(.readYourWrites)?.isInvalid == true)
     }
 
-    @Test("a value that another region overwrote is no broken promise, and is counted")
+    @Test("an overwrite by another region is counted, but does not violate read-your-writes")
     func overwritten() {
         var story = Story()
         story.put("a", over: nil, at: HistoryTimestamp(5, 0))

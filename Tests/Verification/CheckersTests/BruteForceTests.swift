@@ -98,7 +98,7 @@ private struct Comparison {
         #expect(Enumeration.interleavings(6, overlap: 1).count == 1)
     }
 
-    @Test("everything that can be said, up to three operations: 406,466 histories")
+    @Test("the checker matches brute force on all histories of up to three operations")
     func everything() {
         let small = (1...2).map { self.compare($0, Enumeration.everything($0)).all }
         #expect(small == [14, 1_452])
@@ -106,7 +106,7 @@ private struct Comparison {
         #expect(counts.all == 405_000 / Self.share && counts.good > counts.all / 8)
     }
 
-    @Test("puts and reads, up to five operations: 518,750 histories")
+    @Test("the checker matches brute force on up to five puts and reads")
     func registers() {
         let counts = (1...5).map {
             self.compare(
@@ -120,7 +120,7 @@ private struct Comparison {
         #expect(counts[3].good == 6_882)
     }
 
-    @Test("chains of puts, deletes and reads, up to four operations: 62,358 histories")
+    @Test("the checker matches brute force on chains of up to four puts, deletes and reads")
     func chains() {
         let counts = (1...4).map {
             self.compare($0, overlap: 2, leavesOutPhantoms: true, Enumeration.chains($0))
@@ -129,7 +129,7 @@ private struct Comparison {
         #expect(counts.map(\.good) == [3, 37, 433, 5_155])
     }
 
-    @Test("puts and reads, two at a time, six operations: 753,300 histories")
+    @Test("the checker matches brute force on six puts and reads, two at a time")
     func sixOperations() {
         let counts = self.compare(
             6,

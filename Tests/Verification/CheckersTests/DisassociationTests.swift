@@ -28,7 +28,7 @@ import Testing
         return story
     }
 
-    @Test("it has not diverged, unless no disassociation is recorded") func apart() {
+    @Test("a replica may diverge only if its disassociation is recorded") func apart() {
         let writes = ["remaining", "alone", "remaining"]
         for result in self.ending(self.departure(), with: writes).judged().results {
             #expect(!result.verdict.isInvalid, "\(result.check): \(result.verdict)")
@@ -44,12 +44,15 @@ import Testing
         #expect(some.verdict(.convergence)?.isInvalid == true)
     }
 
-    @Test("it keeps every write that it acknowledged") func ownWrites() {
+    @Test("a disassociated replica must keep every write that it acknowledged") func ownWrites() {
         let story = self.ending(self.departure(), with: ["remaining", "before", "remaining"])
         #expect(story.verdict(.nothingLost)?.isInvalid == true)
     }
 
-    @Test("the others get its writes from before the request", arguments: [true, false])
+    @Test(
+        "writes from before a disassociation must reach the remaining regions",
+        arguments: [true, false]
+    )
     func earlierWrites(isEarlier: Bool) {
         var story = Story(host: .gateway)
         story.put("old", at: HistoryTimestamp(1, 0))

@@ -18,7 +18,7 @@ import Testing
         return HistoryChecker.runChecks(on: history, plan: plan)
     }
 
-    @Test("with the reason that it gives itself, and the verdict is not good")
+    @Test("missing final states with a recorded reason make convergence checks inconclusive")
     func reason() {
         let reason = "without final states: a region does not answer"
         for plan in [ConsistencyCheckOptions(), ConsistencyCheckOptions(groups: [.lww])] {
@@ -39,7 +39,7 @@ import Testing
         )
     }
 
-    @Test("without a reason, such as when the apply logs are not given, it names them")
+    @Test("missing final states without a reason skip convergence checks and list them")
     func silent() {
         for note in [nil, "something else"] {
             let report = self.report(note: note)

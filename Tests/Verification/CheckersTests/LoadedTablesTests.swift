@@ -17,7 +17,7 @@ struct LoadedTablesTests {
         return story
     }
 
-    @Test("they bear old names with new stamps, which is wrong in any other table")
+    @Test("old write names with new timestamps are valid only in a restored table")
     func oldNames() {
         for isLoaded in [true, false] {
             var story = self.restored(isLoaded: isLoaded)
@@ -27,7 +27,7 @@ struct LoadedTablesTests {
         }
     }
 
-    @Test("one that comes back after it was replaced is a stale read")
+    @Test("reading a restored item after it was overwritten is a stale read")
     func stale() {
         var story = self.restored()
         story.put("c", over: "a", at: HistoryTimestamp(9, 0))
@@ -35,14 +35,15 @@ struct LoadedTablesTests {
         #expect(story.verdict(.linearizability)?.counterexample != nil)
     }
 
-    @Test("who writes one again under its name gets no alarm")
+    @Test("reusing a restored item's write name is not a violation")
     func writtenAgain() {
         var story = self.restored()
         story.put("a", over: "a", at: HistoryTimestamp(9, 0))
         #expect(story.judged().results.allSatisfy { $0.verdict.counterexample == nil })
     }
 
-    @Test("one that a new replica got is not lost when it is replaced") func replaced() throws {
+    @Test("a restored item overwritten in a new replica is not a lost write") func replaced() throws
+    {
         var story = Story(host: .gateway)
         story.makeTable(isLoaded: true)
         story.makeTable(in: 1, from: 0)
@@ -55,7 +56,7 @@ struct LoadedTablesTests {
         #expect(losses.writes.isEmpty && losses.unattributed.isEmpty)
     }
 
-    @Test("a condition may find one that has no name")
+    @Test("a condition may find an unrecorded item only in a restored table")
     func unnamed() {
         for isLoaded in [true, false] {
             var story = Story(host: .gateway)

@@ -32,7 +32,7 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         #expect(judged > 0)
     }
 
-    @Test("and so do they after a trip through a file")
+    @Test("check counts and metrics are unchanged after a history round-trips through a file")
     func roundTrip() throws {
         for seed in 0..<20 as Range<UInt64> {
             let history = MiniCluster.history(seed: seed)

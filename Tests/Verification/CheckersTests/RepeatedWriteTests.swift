@@ -17,7 +17,7 @@ import Testing
     }
 
     @Test(
-        "a name means the attempt that may have written",
+        "a read of a retried write is matched to the attempt that may have succeeded",
         arguments: Outcome.allCases,
         Outcome.allCases
     )
@@ -34,7 +34,7 @@ import Testing
         }
     }
 
-    @Test("what was refused may not be seen before it is tried again") func seenEarly() {
+    @Test("reading a rejected write before its retry is a violation") func seenEarly() {
         var story = Story(host: .gateway)
         self.attempt(.failed, at: 1, &story)
         story.get("a", client: 2)

@@ -165,7 +165,7 @@ import Testing
         )
     }
 
-    @Test("one after the other is no conflict, whoever wins")
+    @Test("sequential writes in different regions do not conflict")
     func ordered() throws {
         var story = Story()
         story.apply("a", on: "n", of: 0, sequence: 1, at: self.early)
@@ -206,7 +206,7 @@ import Testing
         #expect(story.verdict(.linearizability) == .valid)
     }
 
-    @Test("a key that two regions write is judged where apply lines tell what landed")
+    @Test("a key written in two regions is checked only if apply records are available")
     func landings() {
         var story = Story()
         story.put("a", over: nil, at: self.early)
@@ -269,7 +269,7 @@ import Testing
         #expect(lost.verdict(.linearizability)?.isInvalid == true)
     }
 
-    @Test("what no operation explains is unknown, and what does not fit is refused")
+    @Test("an empty or inconsistent history gives an unknown verdict")
     func nothingToJudge() {
         let story = Story()
         #expect(story.judged().results.isEmpty)

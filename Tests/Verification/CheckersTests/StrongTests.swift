@@ -15,7 +15,7 @@ struct StrongTests {
         return story
     }
 
-    @Test("a stale read in another region is wrong there, and elsewhere for who asks")
+    @Test("a stale cross-region read fails for MRSC, and for MREC only in the cross-region check")
     func staleRead() throws {
         for isStrong in [true, false] {
             var story = self.story(isStrong: isStrong)

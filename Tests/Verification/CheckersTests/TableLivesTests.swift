@@ -24,7 +24,10 @@ import Testing
         }
     }
 
-    @Test("and its former items are missed by nobody", arguments: [true, false])
+    @Test(
+        "items of a deleted table do not count as lost when it is recreated",
+        arguments: [true, false]
+    )
     func madeAgain(hasApplies: Bool) {
         var story = self.madeAgain()
         if hasApplies {
@@ -43,14 +46,14 @@ import Testing
         self.expectGood(story)
     }
 
-    @Test("what comes back of a table that is gone is found")
+    @Test("reading an item of a deleted table is a violation")
     func returned() {
         var story = self.madeAgain()
         story.get("a")
         #expect(story.verdict(.linearizability)?.isInvalid == true)
     }
 
-    @Test("what the second one loses is found, and named after it")
+    @Test("a lost write in a recreated table is reported under that incarnation")
     func lost() throws {
         var story = self.madeAgain()
         story.put("c", key: "other", over: nil, at: HistoryTimestamp(12, 0))

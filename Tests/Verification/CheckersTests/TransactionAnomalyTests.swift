@@ -227,7 +227,7 @@ import Testing
         )
     }
 
-    @Test("a circle is as short as it can be told, however many versions lie between")
+    @Test("a reported cycle stays short despite many intermediate versions")
     func shortCircle() throws {
         var story = Story()
         story.transact([.put("a", "x", over: nil), .put("b", "y", over: nil)])
@@ -267,7 +267,7 @@ import Testing
         )
     }
 
-    @Test("another region may see a transaction by halves, and what it saw is no reproach here")
+    @Test("a partly visible transaction is a violation only in its own region")
     func replication() throws {
         var story = Story()
         let parts: [Part] = [.put("a", "x", over: nil, at: 1), .put("b", "y", over: nil, at: 1)]

@@ -55,7 +55,7 @@ import Testing
         }
     }
 
-    @Test("where little is told, no verdict is wrong, and few are unknown")
+    @Test("with partial version data, no verdict is wrong and unknown verdicts are bounded")
     func hardlyTold() {
         let (good, wrong) = self.compare(.some)
         #expect(good.unknown < good.all / 10 && wrong.unknown < wrong.all / 2)

@@ -10,7 +10,10 @@ import Testing
         return settings
     }
 
-    @Test("pass every check, in one region and in several", arguments: 0..<400 as Range<UInt64>)
+    @Test(
+        "valid transaction histories pass every check, in one region and in several",
+        arguments: 0..<400 as Range<UInt64>
+    )
     func honest(seed: UInt64) {
         let history = TransactionWorld.history(seed: seed, Self.settings(seed))
         let report = HistoryChecker.runChecks(on: history)
@@ -20,7 +23,7 @@ import Testing
         #expect(report[.transactions]?.checkedCount ?? 0 > 0)
     }
 
-    @Test("nothing is found wrong where no replica tells what it applied, and little unknown")
+    @Test("valid histories without apply logs never fail, and under a quarter are unknown")
     func withoutLines() {
         var unknown = 0
         for seed in 0..<400 as Range<UInt64> {

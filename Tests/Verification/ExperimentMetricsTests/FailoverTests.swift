@@ -39,7 +39,7 @@ import Testing
         values.map { .known($0 * Self.ms) }
     }
 
-    @Test("they add up to the whole; what came before the fault is none of them") func byChecks() {
+    @Test("failover phases sum to the total and ignore events before the fault") func byChecks() {
         let readings = self.readings(
             [(.redirected, 500), (.detected, 4_000), (.dnsChanged, 4_000), (.redirected, 5_500)],
             failing: 1_000..<5_500
@@ -47,7 +47,7 @@ import Testing
         #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
     }
 
-    @Test("a region that nobody is sent to is not what was detected") func standby() {
+    @Test("detection time ignores a health change that causes no DNS change") func standby() {
         let readings = self.readings(
             [(.detected, 2_000), (.detected, 4_000), (.dnsChanged, 4_000), (.redirected, 5_500)],
             failing: 1_000..<5_500
@@ -63,7 +63,7 @@ import Testing
         #expect(readings == self.known(6_500, 1_000, 4_000, 500, 1_000))
     }
 
-    @Test("what was not seen is unknown") func unseen() {
+    @Test("failover phases that were not observed are unknown") func unseen() {
         let isKnown = { (routes: [(RouteChange.Kind, UInt64)]?, failing: Range<UInt64>) in
             self.readings(routes, failing: failing).map { $0.value != nil }
         }
@@ -78,7 +78,7 @@ import Testing
         #expect(!isKnown([(.logTruncated, 1_100)] + early, 1_000..<1_500).contains(true))
     }
 
-    @Test("a healing is no failover") func healed() {
+    @Test("recovery through a heal does not count as a failover") func healed() {
         let begun: [(RouteChange.Kind, UInt64)] = [(.detected, 4_000), (.dnsChanged, 4_000)]
         let late = self.readings(begun + [(.redirected, 21_000)], failing: 1_000..<20_000)
         #expect(late[0] == .unknown("the fault ended before clients failed over"))

@@ -78,7 +78,10 @@ import Testing
         (["other put a"], nil, []),
     ]
 
-    @Test("are lost, unless they were carried over or replaced", arguments: Self.cases.indices)
+    @Test(
+        "writes to a replaced table count as lost unless copied or overwritten",
+        arguments: Self.cases.indices
+    )
     func lost(number: Int) throws {
         let (writes, held, lost) = Self.cases[number]
         let measures = try self.measures(writes, held: held.map { [$0] } ?? [])
@@ -86,7 +89,9 @@ import Testing
         #expect(measures.measureMetric(MetricSelector(.lost)) == .known(UInt64(lost.count)))
     }
 
-    @Test("are not known without names, or before the table has been read") func unknown() throws {
+    @Test("lost writes are inconclusive without write names or the table's contents") func unknown()
+        throws
+    {
         let none = Expectation("lost = 0", MetricSelector(.lost), .equal, 0)
         for measures in [
             try self.measures(["old put operation-1"], held: []),

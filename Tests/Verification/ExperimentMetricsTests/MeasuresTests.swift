@@ -46,7 +46,8 @@ import Testing
         #expect(try record.measures().measureMetric(overall).value ?? 0 > self.seconds(5.9))
     }
 
-    @Test("a fault that met nobody hides no harm that another one did") func harm() throws {
+    @Test("a fault without traffic does not hide the downtime of another fault") func harm() throws
+    {
         var record = Record()
         record.fault("region-down us-east-1 errors", from: 0, until: 500)
         record.ask(at: 100, error: "InternalServerError")
@@ -87,7 +88,7 @@ import Testing
     }
 
     @Test(
-        "what is the client's own affair is served, by whichever name",
+        "client errors do not reduce availability",
         arguments: ["ConditionalCheckFailed", "Repeated", "rows without their keys"]
     )
     func ownAffairs(error: String) throws {
@@ -117,7 +118,7 @@ import Testing
         #expect(responses == [.absent, .served, .failed, .absent, .absent])
     }
 
-    @Test("who gave up does not know how long an answer takes")
+    @Test("a timed-out request gives only a lower bound on latency")
     func impatience() throws {
         var record = Record()
         record.ask(at: 0, after: 1_000, error: "Timeout")
@@ -125,7 +126,7 @@ import Testing
         #expect(latency == .atLeast(Record.ms(1_000), "requests got no response"))
     }
 
-    @Test("what was good before a fault counts against its alarm")
+    @Test("successes before a fault count in the error rate that determines detection time")
     func alarm() throws {
         var record = Record()
         for start in 0..<1_100 as Range<UInt64> {
@@ -137,7 +138,7 @@ import Testing
         )
     }
 
-    @Test("what was not measured is not zero")
+    @Test("lag and convergence time are unknown without samples")
     func noZeros() throws {
         var record = Record()
         record.write("a", in: 1, at: 0, after: 50)
@@ -147,7 +148,7 @@ import Testing
         #expect(measures.measureMetric(MetricSelector(.converged)).value == nil)
     }
 
-    @Test("what a fault holds up counts, although it began before what is measured")
+    @Test("a write delayed by a fault counts even if it precedes the measured period")
     func earlierFault() throws {
         var record = Record()
         record.write("a", in: 0, at: 50, after: 8_948)
@@ -160,7 +161,7 @@ import Testing
         #expect(measures.measureMetric(MetricSelector(.lag)) == .known(Record.ms(8_948)))
     }
 
-    @Test("what a fault still holds up is not called none, although it was written before")
+    @Test("an earlier write that is still delayed prevents an exact RPO of zero")
     func stranded() throws {
         var record = Record()
         record.write("a", in: 0, at: 50, after: nil)
@@ -198,7 +199,7 @@ import Testing
         #expect(lost.value == 0 && lost != .known(0))
     }
 
-    @Test("late is what the lost region alone had, not what waits to return to it")
+    @Test("RPO counts only writes that the failed region had not replicated")
     func late() throws {
         var record = Record()
         record.write("a", in: 0, at: 0, after: 50)
@@ -215,7 +216,7 @@ import Testing
         #expect(measures.lostAndLateWrites().map(\.write) == ["b", "c"])
     }
 
-    @Test("what has not arrived when the record ends is no small lag")
+    @Test("a write that is unreplicated at the end makes lag a lower bound")
     func censored() throws {
         var record = Record()
         record.write("a", in: 0, at: 0, after: 50)
@@ -267,7 +268,7 @@ import Testing
         #expect(measures.firstViolationTime(of: limit) != nil)
     }
 
-    @Test("without requests nothing is known, and nothing holds")
+    @Test("a fault without requests makes the run inconclusive")
     func silence() throws {
         var record = Record()
         record.ask("a", at: 0)
@@ -281,7 +282,7 @@ import Testing
     }
 
     @Test(
-        "a strong read is old once a later write was acknowledged, and not while that is under way"
+        "a strong read is stale only after a newer write is acknowledged"
     )
     func oldReads() throws {
         var record = Record()
@@ -315,7 +316,7 @@ import Testing
         #expect(later.measureMetric(subject) == .atLeast(1, "not over"))
     }
 
-    @Test("an own newer write is no arrival of another region's")
+    @Test("a newer local write does not end the lag of a remote write")
     func arrivalsAreOfTheirRegion() throws {
         var record = Record()
         record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 6_000)
@@ -329,7 +330,7 @@ import Testing
         #expect(lag == .known(Record.ms(6_028)))
     }
 
-    @Test("writes without a stamp, and with a name that was used before, are told by their time")
+    @Test("writes with a reused name and no timestamp are matched by time")
     func namesakes() throws {
         var record = Record()
         record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
@@ -344,7 +345,7 @@ import Testing
         #expect(try record.measures().measureMetric(MetricSelector(.lost)) == .known(3))
     }
 
-    @Test("of puts only the last is lost: it had replaced the others")
+    @Test("only the last of several overwritten puts counts as lost")
     func puts() throws {
         var record = Record()
         record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
@@ -360,7 +361,7 @@ import Testing
         #expect(measures.lostAndLateWrites().map(\.write) == ["p30"])
     }
 
-    @Test("a put takes what was built up before it: only it is lost")
+    @Test("a put supersedes earlier updates, so only the put counts as lost")
     func putAfterUpdates() throws {
         var record = Record()
         record.fault("partition us-east-1 ⇄ eu-west-1", from: 0, until: 500)
@@ -375,7 +376,7 @@ import Testing
         #expect(try record.measures().lostAndLateWrites().map(\.write) == ["u40"])
     }
 
-    @Test("who has gone elsewhere before learns nothing of an outage")
+    @Test("a run is inconclusive if clients left the region before the fault")
     func warmUp() throws {
         var record = Record()
         record.ask(at: 0)
@@ -384,7 +385,7 @@ import Testing
         #expect(try record.measures().inconclusiveReason?.contains("affected no client") == true)
     }
 
-    @Test("the hits of a request fault are no outages of their own") func hits() throws {
+    @Test("hits of a request fault do not count as separate outages") func hits() throws {
         var record = Record()
         record.ask(at: 0)
         record.fault("request throttle on music", from: 1_000, until: 5_000)
@@ -397,7 +398,7 @@ import Testing
         #expect(measures.healedAt == Record.ms(5_000))
     }
 
-    @Test("calm between two outages does not make them better")
+    @Test("healthy time between two outages does not raise availability")
     func twoOutages() throws {
         var record = Record()
         for start in stride(from: 0, to: 10_000, by: 100) as StrideTo<Int> {
@@ -410,7 +411,7 @@ import Testing
         #expect((550_000...650_000).contains(try #require(reading.worstValue(in: .share))))
     }
 
-    @Test("who leaves during an outage does not end it")
+    @Test("downtime is a lower bound if the client stops during the outage")
     func leaving() throws {
         var record = Record()
         record.ask(at: 0)
@@ -424,7 +425,7 @@ import Testing
         }
     }
 
-    @Test("what a client is not told does not serve it")
+    @Test("a response that never reaches the client does not end downtime")
     func unheard() throws {
         var record = Record()
         record.ask(at: 0)
@@ -482,7 +483,7 @@ import Testing
         #expect(try record.measures().measureMetric(MetricSelector(.staleReads)) != .known(2))
     }
 
-    @Test("old items after a failover have not ended until they were read anew, or written")
+    @Test("cache staleness after a failover lasts until the item is refetched or written")
     func failover() throws {
         let subject = MetricSelector(.staleAfterFailover)
         var record = self.written()

@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test(
-        "they may still arrive if a disk survives",
+        "unreplicated writes are not certainly lost if a disk survives",
         arguments: ["restart us-east-1", "kill us-east-1-b wiped"]
     )
     func pending(fault: String) throws {

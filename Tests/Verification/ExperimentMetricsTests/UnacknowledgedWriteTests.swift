@@ -3,7 +3,10 @@ import History
 import Testing
 
 @Suite("Writes that execute after their client has left") struct UnacknowledgedWriteTests {
-    @Test("count neither as lost nor toward RPO", arguments: [false, true])
+    @Test(
+        "a write that its client abandoned counts neither as lost nor toward RPO",
+        arguments: [false, true]
+    )
     func notCounted(hasLeft: Bool) throws {
         var record = Record()
         let timestamp = record.ask("a", at: 10, after: nil)

@@ -90,7 +90,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
         #expect(parts == [7, nil])
     }
 
-    @Test("what is absent is unknown, what is null was not there")
+    @Test("a missing field means unknown, and null means an absent item")
     func absentIsUnknown() throws {
         let found = try events(
             """

@@ -3,7 +3,7 @@ import Primitives
 import Testing
 
 @Suite("Histories survive writing and reading") struct RoundTripTests {
-    @Test("what was written is what is read, whatever bytes the names hold", arguments: 0..<100)
+    @Test("histories round-trip with arbitrary bytes in names", arguments: 0..<100)
     func roundTrip(seed: UInt64) throws {
         var generator = HistoryGenerator(seed: seed)
         let history = generator.history(events: 60)

@@ -13,7 +13,7 @@ import Testing
     }
 
     @Test(
-        "no seed finds anything wrong",
+        "simulations with backups and restores pass every check",
         arguments: zip(
             [.full, .plain] as [ScenarioGenerator.TableFeatures],
             [.wide, .transactions] as [ScenarioGenerator.RequestKinds]

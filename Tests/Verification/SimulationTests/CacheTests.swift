@@ -11,7 +11,7 @@ import Testing
     }
 
     @Test(
-        "no seed finds anything wrong",
+        "simulations with caches pass every check",
         arguments: [.wide, .transactions] as [ScenarioGenerator.RequestKinds]
     )
     func seeds(requests: ScenarioGenerator.RequestKinds) {

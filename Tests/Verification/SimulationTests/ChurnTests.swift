@@ -4,7 +4,10 @@ import Testing
 
 /// A table that is made, shared, changed and deleted by several regions at once.
 @Suite("A table that comes and goes") struct ChurnTests {
-    @Test("regions come to the same tables", arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(
+        "regions converge on the same tables under churn",
+        arguments: 1...8 as ClosedRange<UInt64>
+    )
     func nothingWrong(seed: UInt64) {
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(8, tables: .churn))
     }
@@ -19,7 +22,7 @@ import Testing
         try SeedRuns.expectSurvivesFile(seed, given)
     }
 
-    @Test("it is drawn last, in a share of the seeds: all else of a seed stays")
+    @Test("some seeds have table churn, which leaves the rest of the scenario unchanged")
     func drawnLast() {
         let plain = SeedRuns.given(20, tables: .plain)
         var plans: [TableChurnPlan] = []
@@ -46,7 +49,7 @@ import Testing
         }
     }
 
-    @Test("its plan survives its file", arguments: [1, 2, 3] as [UInt64])
+    @Test("a churn plan round-trips through a scenario file", arguments: [1, 2, 3] as [UInt64])
     func roundTrip(seed: UInt64) throws {
         try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(20, tables: .churn))
     }

@@ -12,7 +12,10 @@ struct DenialTests {
         return given
     }
 
-    @Test("no seed finds anything wrong", arguments: [false, true]) func seeds(isStrong: Bool) {
+    @Test(
+        "simulations with revoked replication permissions pass every check",
+        arguments: [false, true]
+    ) func seeds(isStrong: Bool) {
         var given = self.given(isStrong: isStrong)
         let without = ScenarioGenerator.makeScenario(seed: 3, overrides: given)
         given.deniesReplication = true

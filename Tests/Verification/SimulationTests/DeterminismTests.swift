@@ -53,7 +53,7 @@ import Testing
         #expect(Set(hashes).count == hashes.count)
     }
 
-    @Test("a divergence is told by its first event") func divergenceIsTold() {
+    @Test("a divergence report names the first differing event") func divergenceIsTold() {
         let lines = Self.recorded(3).lines
         var other = lines
         other[100].hash ^= 1

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Replicas are disassociated under faults without losing a write")
 struct DisassociationTests {
-    @Test("no seed finds anything wrong") func seeds() throws {
+    @Test("simulations with disassociations pass every check") func seeds() throws {
         var given = SeedRuns.given(3, tables: .plain, requests: .single)
         let regions = Array(ClusterPlan.regionNames.prefix(3))
         given.plan = ClusterPlan(name: "3x1", regions: regions, nodesPerRegion: 1)

@@ -39,13 +39,16 @@ import Testing
         return (timedOut.count, timedOut.intersection(applied).count)
     }
 
-    @Test("all execute", arguments: [SimulatedEndpointFault.slow(.seconds(3)), .holding])
+    @Test(
+        "every timed-out late write is applied",
+        arguments: [SimulatedEndpointFault.slow(.seconds(3)), .holding]
+    )
     func executed(problem: SimulatedEndpointFault) throws {
         let (timedOut, applied) = try self.count(under: problem)
         #expect(timedOut > 0 && applied == timedOut)
     }
 
-    @Test("none executes at a silent endpoint that drops them")
+    @Test("no write is applied at a silent endpoint that drops requests")
     func dropped() throws {
         let (timedOut, applied) = try self.count(under: .silent)
         #expect(timedOut > 0 && applied == 0)

@@ -10,7 +10,7 @@ import Testing
         return given
     }
 
-    @Test("nothing is wrong", arguments: 1...8 as ClosedRange<UInt64>)
+    @Test("simulations with node changes pass every check", arguments: 1...8 as ClosedRange<UInt64>)
     func nothingWrong(seed: UInt64) throws {
         SeedRuns.expectNothingWrong(seed, Self.given())
         try SeedRuns.expectSurvivesFile(seed, Self.given())

@@ -17,7 +17,7 @@ import Testing
         return Simulator.run(DeterminismTests.scenario(seed), options)
     }
 
-    @Test("a run that is filmed is the same run", arguments: seeds)
+    @Test("recording a run does not change its trace", arguments: seeds)
     func changesNothing(seed: UInt64) {
         let plain = Simulator.run(DeterminismTests.scenario(seed), SimulationOptions())
         let filmed = Self.filmed(seed)
@@ -43,7 +43,7 @@ import Testing
         #expect(arrived * 10 > recording.messages.count * 8)
     }
 
-    @Test("what replicas hold last is what the history ends with", arguments: seeds)
+    @Test("the recording's last replica states match the history's final states", arguments: seeds)
     func holdsWhatIsThere(seed: UInt64) throws {
         let report = Self.filmed(seed)
         let recording = try #require(report.recording)
@@ -81,7 +81,7 @@ import Testing
         #expect(report.recording?.end == death)
     }
 
-    @Test("a long film has its moments further apart") func thinsMoments() throws {
+    @Test("a long recording is downsampled to its sample limit") func thinsMoments() throws {
         let recording = try #require(Self.filmed(7, every: .microseconds(500)).recording)
         #expect(recording.samples.count <= 6_001)
         #expect(recording.samples.count > 3_000)

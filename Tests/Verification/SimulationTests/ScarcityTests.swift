@@ -10,7 +10,7 @@ import Testing
     }
 
     @Test(
-        "no seed finds anything wrong",
+        "simulations with throttling pass every check",
         arguments: [.wide, .transactions, .statements] as [ScenarioGenerator.RequestKinds]
     )
     func seeds(requests: ScenarioGenerator.RequestKinds) {

@@ -4,7 +4,10 @@ import Simulation
 import Testing
 
 @Suite("Scenarios") struct ScenarioTests {
-    @Test("a scenario survives its file", arguments: [1, 2, 5, 8, 13, 21, 34, 55] as [UInt64])
+    @Test(
+        "a scenario round-trips through JSON",
+        arguments: [1, 2, 5, 8, 13, 21, 34, 55] as [UInt64]
+    )
     func roundTrip(seed: UInt64) throws {
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(30)
@@ -17,7 +20,7 @@ import Testing
     }
 
     @Test(
-        "a file that is no scenario is refused in words",
+        "an invalid scenario file is rejected with a message",
         arguments: [
             "{}", #"{"type":"scenario","format":2}"#, #"{"type":"scenario","format":1,"seed":17}"#,
             #"{"type":"scenario","format":1,"seed":"17"}"#,

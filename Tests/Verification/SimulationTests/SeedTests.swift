@@ -4,14 +4,17 @@ import Testing
 
 /// Whole clusters under faults, judged: a share of what `atoll sim` runs, and what it once found.
 @Suite("Seeds") struct SeedTests {
-    @Test("nothing is wrong under faults", arguments: 1...12 as ClosedRange<UInt64>)
+    @Test(
+        "ten-second simulations with faults pass every check",
+        arguments: 1...12 as ClosedRange<UInt64>
+    )
     func nothingWrong(seed: UInt64) {
         let report = SeedRuns.expectNothingWrong(seed, SeedRuns.given(10))
         #expect(report.operations > 0)
     }
 
     /// What takes time to come about: these are quick to run.
-    @Test("nothing is wrong in two minutes", arguments: [18, 25, 195] as [UInt64])
+    @Test("two-minute simulations pass every check", arguments: [18, 25, 195] as [UInt64])
     func longRuns(seed: UInt64) {
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(120))
     }
@@ -23,7 +26,7 @@ import Testing
         SeedRuns.expectNothingWrong(seed, given)
     }
 
-    @Test("nothing is wrong when replication is late", arguments: [3, 4] as [UInt64])
+    @Test("simulations with a replication delay pass every check", arguments: [3, 4] as [UInt64])
     func lateReplication(seed: UInt64) {
         var scenario = ScenarioGenerator.makeScenario(seed: seed, overrides: SeedRuns.given(10))
         scenario.plan.replicationDelay = ReplicationDelay(
@@ -49,7 +52,7 @@ import Testing
         #expect(report.succeeded > 100)
     }
 
-    @Test("a node that lost its disk twice is not taken for itself")
+    @Test("simulations with repeated disk losses pass every check")
     func secondDiskLoss() {
         var given = SeedRuns.given(30)
         given.faults = .kinds([.diskLoss])

@@ -5,7 +5,7 @@ import Testing
 
 /// Coincidences that few seeds draw by themselves, and the mistakes that only they show.
 @Suite("Situations") struct SituationTests {
-    @Test("nothing is wrong", arguments: StressPattern.allCases)
+    @Test("simulations of each stress pattern pass every check", arguments: StressPattern.allCases)
     func nothingWrong(situation: StressPattern) throws {
         var given = SeedRuns.given(5)
         given.stressPattern = situation
@@ -14,7 +14,9 @@ import Testing
     }
 
     /// Seeds take long to find it.
-    @Test("a tombstone that goes by its age is missed after a weekend") func weekend() throws {
+    @Test("dropping tombstones by age alone is caught as a convergence failure") func weekend()
+        throws
+    {
         let text = """
             {"type": "scenario", "format": 1, "seed": "1", "duration": 6700000000,
             "plan": {

@@ -3,7 +3,9 @@ import Simulation
 import Testing
 
 @Suite("Clients ask in PartiQL while everything breaks") struct StatementTests {
-    @Test("no seed finds anything wrong", arguments: 1...6) func seeds(seed: Int) {
+    @Test("simulations with PartiQL statements pass every check", arguments: 1...6) func seeds(
+        seed: Int
+    ) {
         let given = SeedRuns.given(8, requests: .statements)
         let report = SeedRuns.expectNothingWrong(UInt64(seed), given)
         #expect(report.operations > 0, "seed \(seed)")

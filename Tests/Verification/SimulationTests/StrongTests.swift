@@ -11,7 +11,7 @@ struct StrongTests {
         return given
     }
 
-    @Test("no seed finds anything wrong: with a witness and without, and when it is dissolved")
+    @Test("MRSC simulations pass every check, including witnesses and dissolved tables")
     func seeds() {
         let seeds: ClosedRange<UInt64> = 1...6
         let reports = seeds.map { SeedRuns.expectNothingWrong($0, self.given) }
@@ -23,7 +23,7 @@ struct StrongTests {
         #expect(plans.contains { $0.dissolvesAt != nil })
     }
 
-    @Test("a seed has one only when it is asked for, and it survives its file")
+    @Test("a scenario has an MRSC table only on request, and round-trips through its file")
     func file() throws {
         for seed in 1...10 as ClosedRange<UInt64> {
             #expect(

@@ -9,7 +9,7 @@ import Testing
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(8, tables: .full))
     }
 
-    @Test("what the table has is drawn last: all else of a seed stays")
+    @Test("table features leave the rest of a seed's scenario unchanged")
     func drawnLast() {
         let plain = SeedRuns.given(20, tables: .plain)
         for seed in 1...50 as ClosedRange<UInt64> {
@@ -43,7 +43,10 @@ import Testing
         )
     }
 
-    @Test("a table's plan survives its file", arguments: [1, 2, 3, 5, 8, 13] as [UInt64])
+    @Test(
+        "a table plan round-trips through a scenario file",
+        arguments: [1, 2, 3, 5, 8, 13] as [UInt64]
+    )
     func roundTrip(seed: UInt64) throws {
         try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(20, tables: .full))
     }

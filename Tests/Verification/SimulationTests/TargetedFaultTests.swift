@@ -27,7 +27,7 @@ import Testing
         return report
     }
 
-    @Test("they leave the rest of a seed unchanged, and survive a scenario file")
+    @Test("targeted faults leave the rest of a scenario unchanged and round-trip through a file")
     func drawing() throws {
         var given = Self.given(nodes: 3)
         try SeedRuns.expectSurvivesFile(2, given)
@@ -39,7 +39,8 @@ import Testing
         #expect(scenario == without)
     }
 
-    @Test("every one takes effect in a few seeds, and no check finds anything") func seeds() {
+    @Test("every targeted fault takes effect within a few seeds, and all checks pass") func seeds()
+    {
         var effects: [String: UInt64] = [:]
         for (seed, nodes) in [(1, 1), (2, 1), (3, 1), (1, 3)] as [(UInt64, Int)] {
             let given = Self.given(nodes: nodes)

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Money moves, and clients use transactions, while everything breaks")
 struct TransactionTests {
-    @Test("no seed finds anything wrong, and tellers get somewhere", arguments: 1...8)
+    @Test("simulations with transactions pass every check and complete transfers", arguments: 1...8)
     func seeds(seed: Int) {
         let given = SeedRuns.given(8, requests: .transactions)
         let report = SeedRuns.expectNothingWrong(UInt64(seed), given)

@@ -10,7 +10,8 @@ struct VectorTests {
         return given
     }
 
-    @Test("no seed finds anything wrong", arguments: [1, 2] as [UInt64]) func seeds(seed: UInt64)
+    @Test("simulations with vector searches pass every check", arguments: [1, 2] as [UInt64])
+    func seeds(seed: UInt64)
         throws
     {
         let report = SeedRuns.expectNothingWrong(seed, self.given)

@@ -4,13 +4,16 @@ import Testing
 
 /// Batches, queries and scans under faults.
 @Suite("Requests for several items") struct WideTests {
-    @Test("batches and pages say what is there", arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(
+        "simulations with batches and paged reads pass every check",
+        arguments: 1...8 as ClosedRange<UInt64>
+    )
     func nothingWrong(seed: UInt64) {
         SeedRuns.expectNothingWrong(seed, SeedRuns.given(8, requests: .wide))
     }
 
     /// A node answers at once what it holds itself, and not what it has to ask another for.
-    @Test("queries that are never answered at rest are a fault")
+    @Test("a simulation fails if queries never succeed without faults")
     func neverAnswered() {
         let plan = ClusterPlan(name: "one", regions: ["us-east-1"], nodesPerRegion: 3)
         var drawn = ScenarioGenerator.makeScenario(
@@ -32,7 +35,7 @@ import Testing
         #expect(failure?.text.contains("with no active fault") == true, "\(failure as Any)")
     }
 
-    @Test("whether there are any is drawn last: all else of a seed stays")
+    @Test("multi-item requests leave the rest of a seed's scenario unchanged")
     func drawnLast() {
         let single = SeedRuns.given(20, requests: .single)
         for seed in 1...50 as ClosedRange<UInt64> {
@@ -49,7 +52,10 @@ import Testing
         }
     }
 
-    @Test("the plan survives its file", arguments: [1, 2, 3, 5, 8, 13] as [UInt64])
+    @Test(
+        "a multi-item plan round-trips through a scenario file",
+        arguments: [1, 2, 3, 5, 8, 13] as [UInt64]
+    )
     func roundTrip(seed: UInt64) throws {
         try SeedRuns.expectSurvivesFile(seed, SeedRuns.given(20, requests: .wide))
     }

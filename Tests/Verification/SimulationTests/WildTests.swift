@@ -10,11 +10,14 @@ import Testing
         return given
     }
 
-    @Test("nothing is wrong", arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(
+        "simulations with extreme settings pass every check",
+        arguments: 1...8 as ClosedRange<UInt64>
+    )
     func nothingWrong(seed: UInt64) { SeedRuns.expectNothingWrong(seed, Self.given) }
 
     @Test(
-        "nothing is wrong under each fault alone",
+        "simulations of each extreme fault alone pass every check",
         arguments: FaultKind.wild,
         1...2 as ClosedRange<UInt64>
     )
@@ -40,7 +43,7 @@ import Testing
         #expect(Simulator.run(scenario, SimulationOptions()).failures.map(\.text) == [])
     }
 
-    @Test("an ambush strikes") func strikes() {
+    @Test("an ambush fault injects further faults, and every check passes") func strikes() {
         var scenario = ScenarioGenerator.makeScenario(
             seed: 1,
             overrides: SeedRuns.given(5, requests: .transactions)
@@ -53,7 +56,7 @@ import Testing
         #expect(report.faults > scenario.faults.count)
     }
 
-    @Test("they reach the ends of what topologies and clients may have") func ranges() throws {
+    @Test("generated scenarios reach the limits of topologies and workloads") func ranges() throws {
         let drawn = (1...300).map {
             ScenarioGenerator.makeScenario(seed: $0, overrides: Self.given)
         }

@@ -106,7 +106,7 @@ import Testing
         Found(seed: 4217, seconds: 15, mistake: "entries were written over a snapshot"),
     ]
 
-    @Test("it is good now", arguments: Self.found)
+    @Test("seeds that once failed pass every check", arguments: Self.found)
     func isGood(_ found: Found) {
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(found.seconds)
@@ -125,7 +125,7 @@ import Testing
     }
 
     /// A wrong run must not be shrunk into another one that is wrong for another reason.
-    @Test("failures are told apart by what is said, not by where")
+    @Test("failure signatures depend on the message, not on the regions")
     func signatures() {
         func signature(_ text: String) -> String {
             SimulationFailure(source: .liveness, text: text, at: .zero).signature

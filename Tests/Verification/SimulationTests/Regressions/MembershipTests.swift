@@ -18,7 +18,10 @@ import Testing
     /// Of `atoll sim --seed 1120 --for 20s`: a region's former cursor was taken for its new one, so
     /// that it was never filled; a confirmation of another region's change of the same generation
     /// was taken for one of the own; and a copy that was behind recreated a removed table.
-    @Test("it is filled again, and is gone where it was removed", arguments: [1, 2, 3, 4, 5, 6])
+    @Test(
+        "simulations in which regions leave and rejoin pass every check",
+        arguments: [1, 2, 3, 4, 5, 6]
+    )
     func rejoins(seed: UInt64) {
         let report = Self.report(seed, [.rejoin, .regionCut])
         #expect(report.failures.isEmpty, "seed \(seed): \(report.failures)")
@@ -28,7 +31,7 @@ import Testing
     /// that had not heard of all that it knew before.
     ///
     /// Judged as if it had never been away, it had lost an update.
-    @Test("it may know less than before it left")
+    @Test("a rejoined region may hold older versions than before it left")
     func comesBackWithLess() {
         var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(10)
