@@ -91,7 +91,7 @@ OUTAGE = "endpoint us-east-1 --shape errors --for 1h"
 @pytest.mark.parametrize("number", [1, 20])
 def test_a_fault_begins_exactly_at_its_request_and_ends_with_the_program(experiment, number):
     status, report, statuses = experiment(
-        "result = [put(key) for key in range(25)] + [put(0, 'eu-west-1')]",
+        "result = [put(key) for key in range(25)] + [put(25, 'eu-west-1')]",
         [{"at": f"request {number}", "fault": OUTAGE}],
     )
     assert statuses == [200] * (number - 1) + [503] * (26 - number) + [200]
