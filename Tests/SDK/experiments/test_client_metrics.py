@@ -220,11 +220,9 @@ def test_outages_and_errors_weigh_as_long_as_they_last(cluster, clients):
     added = [new - old for new, old in zip(after, before, strict=True)]
     for client, down, degraded in zip(both, added[::2], added[1::2], strict=True):
         error = slack(client)
-        assert (
-            impaired(client, 1 - error) - error
-            <= down + degraded
-            <= impaired(client, 1 + error) + 2 * error
-        )
+        # If backoff halves a client's rate, that time is both degraded and without service.
+        assert impaired(client, 1 - error) - error <= down + degraded
+        assert max(down, degraded) <= impaired(client, 1 + error) + 2 * error
     # Downtime needs intervals in which most calls fail, which the open loop rarely has.
     if len(both[1].failures) >= 8 and slack(both[1]) < 0.5:
         assert added[3] > 0
