@@ -10,7 +10,7 @@ extension SupervisorAPI.WriteConflictInfo {
 
     /// Returns why the conflict may be false, or nil if it is certain.
     ///
-    /// A region that has collected a tombstone starts the item's version vector anew, so its next
+    /// A region that has collected a tombstone restarts the item's version vector, so its next
     /// write looks concurrent with the delete. That write is later by at least the tombstone
     /// retention, less the most that a timestamp may lag.
     public func uncertainty(at scale: TimeScale) -> String? {
