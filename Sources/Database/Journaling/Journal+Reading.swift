@@ -97,8 +97,7 @@ extension Journal {
     ) throws(StoreError) -> Entry {
         if let entry = Entry(window, at: location - start, index, run.term) { return entry }
         // The entry extends past the window or is corrupt. Read it on its own.
-        let head = try self.files.read(run.segment, at: location, count: JournalRecord.headerBytes)
-        if let length = head.withUnsafeBytes({ JournalRecord.length($0, at: 0) }) {
+        if let length = window.withUnsafeBytes({ JournalRecord.length($0, at: location - start) }) {
             let bytes = try self.files.read(run.segment, at: location, count: length)
             if let entry = Entry(bytes, at: 0, index, run.term) { return entry }
         }

@@ -6,7 +6,8 @@ public import Raft
 extension Journal {
     func segmentHasRoom(for bytes: Int) -> Bool {
         guard self.isOpen, let newest = self.index.segments.newest else { return false }
-        return newest.bytes + bytes <= self.capacity
+        let free = self.capacity - newest.bytes
+        return bytes <= free || free > self.settings.unusedBytesMax
     }
 
     /// Seals the current segment and opens one that starts with every group's metadata.
@@ -115,6 +116,8 @@ extension Journal {
     private func adjustPinCount(_ group: PartitionID, by count: Int) {
         guard let position = self.index.logs.slot(of: group) else { return }
         self.index.logs[position].pinCount = max(0, self.index.logs[position].pinCount + count)
+        // An idle node has no further flush that would run a postponed truncation.
+        self.truncateIfFlushed(slot: position)
     }
 
     /// Records that the item store has flushed `turn`, and runs the truncations that waited for it.
@@ -162,25 +165,31 @@ extension Journal {
 
     // MARK: Compaction
 
-    /// Picks the segment with the lowest share of live data, if there is too much garbage.
-    private func pickSegmentToCompact(compactsSparse: Bool) {
-        guard self.compactingSegment == nil else { return }
-        let segments = self.index.segments
-        let live = segments.liveBytes
-        let allowed = max(
-            live * self.settings.garbagePercentMax / 100,
-            self.settings.garbageBytesMin
-        )
-        let isOverLimit = segments.bytes - live > allowed
-        guard isOverLimit || compactsSparse else { return }
-        let full = segments.all.dropLast().filter {
+    /// Returns the flushed segment that is most worth compacting, if any is.
+    private func findSegmentToCompact(compactsSparse: Bool) -> JournalSegment? {
+        let settings = self.settings
+        let full = self.index.segments.all.dropLast().filter {
             $0.liveEntries > 0 && !$0.isUnreadable && $0.lastTurn <= self.flushedTurn
+        }
+        // A slow log or a restart leaves whole files with a few entries, which are cheap to move.
+        let nearlyEmpty = full.filter { $0.liveBytes < settings.segmentBytes / 32 }
+        if nearlyEmpty.count * settings.segmentBytes > settings.garbageBytesMin {
+            return nearlyEmpty.first
         }
         let emptiest = full.min { one, other in
             one.liveBytes * other.bytes < other.liveBytes * one.bytes
         }
-        guard let emptiest, isOverLimit || emptiest.isSparse else { return }
-        let number = emptiest.number
+        if compactsSparse, emptiest?.isSparse == true { return emptiest }
+        // Garbage in other segments does not count, because moving entries cannot free it.
+        let garbage = full.reduce(0) { $0 + $1.bytes - $1.liveBytes }
+        let allowed = self.liveBytes * settings.garbagePercentMax / 100
+        return garbage > max(allowed, settings.garbageBytesMin) ? emptiest : nil
+    }
+
+    private func pickSegmentToCompact(compactsSparse: Bool) {
+        guard self.compactingSegment == nil,
+            let number = self.findSegmentToCompact(compactsSparse: compactsSparse)?.number
+        else { return }
         self.compactingSegment = number
         self.compactionCursors = self.index.logs.all.compactMap { log in
             log.runs.firstRun(inSegment: number, from: 0).map { (log.id, $0.first) }
@@ -189,10 +198,13 @@ extension Journal {
 
     /// Copies a bounded batch of live entries from the segment being compacted to the pending
     /// block.
-    func compactNextEntryBatch() {
+    ///
+    /// The batch grows with the `newBytes` of the last turn, so that writers cannot outrun it.
+    func compactNextEntryBatch(newBytes: Int) {
         guard let segment = self.compactingSegment else { return }
+        let bytesMax = max(self.settings.movedBytesMax, newBytes)
         var bytes = 0
-        while let next = self.compactionCursors.last, bytes < self.settings.movedBytesMax {
+        while let next = self.compactionCursors.last, bytes < bytesMax {
             // Skip entries that were truncated since compaction began.
             let run = self.index.logs.slot(of: next.group).flatMap {
                 self.index.logs[$0].runs.firstRun(inSegment: segment, from: next.index)
@@ -201,7 +213,7 @@ extension Journal {
                 self.compactionCursors.removeLast()
                 continue
             }
-            let limit = self.settings.movedBytesMax - bytes
+            let limit = bytesMax - bytes
             let first = max(run.first, next.index)
             guard let entries = try? self.readEntries(of: run, from: first, bytesMax: limit),
                 let last = entries.last

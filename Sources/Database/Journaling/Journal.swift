@@ -68,6 +68,24 @@ public final class Journal {
     /// The approximate size of the live entries in all segments.
     public var liveBytes: Int { self.index.segments.liveBytes }
 
+    /// The approximate size of the live entries and of all else that awaits a flush of the items.
+    public var retainedBytes: Int {
+        self.index.segments.all.reduce(0) {
+            $0 + ($1.lastTurn > self.flushedTurn ? $1.bytes : $1.liveBytes)
+        }
+    }
+
+    /// Returns the approximate size of a group's entries after `index`, without reading a file.
+    public func logBytes(of group: PartitionID, after index: UInt64) -> Int {
+        guard let slot = self.index.logs.slot(of: group) else { return 0 }
+        var bytes = 0
+        for run in self.index.logs.all[slot].runs.runs.reversed() {
+            bytes += self.index.segments.estimateBytes(of: run, after: index)
+            if run.first <= index { break }
+        }
+        return bytes
+    }
+
     // MARK: The pending block
 
     public var pendingBytes: Int { self.pending.byteCount }

@@ -33,7 +33,8 @@ struct JournalIndex {
         at offset: Int
     ) {
         switch record.kind {
-        case .put, .deleteRange: return
+        case .put, .deleteRange:
+            return self.segments.addObsoleteWeight(record.byteCount, to: segment)
         case .removed: return self.removeGroup(record.group)
         default: break
         }

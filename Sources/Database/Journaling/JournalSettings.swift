@@ -2,6 +2,9 @@
 public struct JournalSettings: Equatable, Sendable {
     /// The target size of a segment; a larger turn gets a larger segment.
     public var segmentBytes = 4 << 20
+    /// The most space that a full segment leaves unused; a turn that does not fit into more than
+    /// this extends the file.
+    public var unusedBytesMax = 512 << 10
     /// The amount of unflushed journal data that triggers a flush of the item store.
     ///
     /// It bounds the replay after a crash.
@@ -12,7 +15,7 @@ public struct JournalSettings: Equatable, Sendable {
     public var garbagePercentMax = 100
     /// The garbage that is tolerated however little live data there is.
     public var garbageBytesMin = 8 << 20
-    /// The bytes that compaction copies per turn.
+    /// The bytes that compaction copies per turn, unless the turn itself wrote more.
     public var movedBytesMax = 128 << 10
     /// The size of one coalesced read.
     public var readBytes = 64 << 10

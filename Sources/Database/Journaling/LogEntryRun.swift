@@ -141,15 +141,16 @@ struct LogEntryRunList {
     private mutating func mergeWithPrevious(at index: UInt64) {
         guard let position = self.position(of: index), position > 0 else { return }
         let run = self.runs[position]
-        let previous = self.runs[position - 1]
+        // Do not bind the previous run: a second reference makes each append copy its offsets.
+        let previous = position - 1
         // Offsets must ascend, but moved entries may be stored after entries with higher indexes.
-        guard previous.segment == run.segment, previous.term == run.term,
-            previous.end == run.first, let last = previous.offsets.last,
+        guard self.runs[previous].segment == run.segment, self.runs[previous].term == run.term,
+            self.runs[previous].end == run.first, let last = self.runs[previous].offsets.last,
             let next = run.offsets.first, last < next
         else { return }
-        self.runs[position - 1].offsets += run.offsets
-        self.runs[position - 1].count += run.count
-        self.runs[position - 1].weight += run.weight
+        self.runs[previous].offsets += run.offsets
+        self.runs[previous].count += run.count
+        self.runs[previous].weight += run.weight
         self.runs.remove(at: position)
     }
 

@@ -27,6 +27,8 @@ public final class NodeStorage {
     private var recentBytes = 0
     /// Sparse segments are compacted while `recentBytes` is below this limit.
     private var compactionBudget = 0
+    /// The bytes that maintenance has added to the pending block.
+    private var maintenanceBytes = 0
 
     /// Recovers the storage of `owner`, or starts empty if there is none.
     ///
@@ -85,18 +87,19 @@ public final class NodeStorage {
         self.unflushedBytes += bytes
         self.uncheckedBytes += bytes
         self.recentBytes += bytes
-        self.runMaintenance()
+        self.runMaintenance(newBytes: bytes - self.maintenanceBytes)
     }
 
     /// Polls for flushes, deletes obsolete segments and advances compaction.
     ///
     /// Errors are ignored: the turn is already durable, and they resurface when the data is needed.
-    private func runMaintenance() {
+    private func runMaintenance(newBytes: Int) {
         if self.uncheckedBytes >= self.journal.settings.flushCheckBytes {
             try? self.pollItemStoreFlush()
         }
         self.journal.collectGarbage(compactsSparse: self.recentBytes < self.compactionBudget)
-        self.journal.compactNextEntryBatch()
+        self.journal.compactNextEntryBatch(newBytes: newBytes)
+        self.maintenanceBytes = self.journal.pendingBytes
     }
 
     /// Commits replayed writes to the item store only, because the journal already has them.
@@ -138,7 +141,7 @@ public final class NodeStorage {
     /// Shrinks the journal toward the size of the data; the host calls this every ten seconds.
     ///
     /// Commits alone enforce limits that suit full load, which are tens of megabytes even for a few
-    /// items. This adds at most one flush per call, and compacts only under light load.
+    /// items. Under light load, this adds compaction and at most one flush per call.
     ///
     /// - Parameter itemBytes: the size of the items on disk.
     public func reclaimSpace(itemBytes: Int) {
@@ -147,14 +150,15 @@ public final class NodeStorage {
         let window = min(max(itemBytes, segment), settings.unflushedBytesMax)
         // Keep the files that the current load will reuse: syncing a new file is slower.
         self.journal.files.trimSpareFiles(to: (window + self.recentBytes) / segment + 1)
-        self.compactionBudget = self.recentBytes < 2 * segment ? segment : 0
+        let isLoadLight = self.recentBytes < 2 * segment
+        self.compactionBudget = isLoadLight ? segment : 0
         self.recentBytes = 0
         try? self.pollItemStoreFlush()
-        if self.unflushedBytes >= window { try? self.flush() }
+        if isLoadLight, self.unflushedBytes >= window { try? self.flush() }
         self.journal.index.segments.mayHaveObsolete = true
         // A moved entry must not follow a pending record that replaces it. The commit of that
         // record runs maintenance instead.
-        if self.journal.pendingBytes == 0 { self.runMaintenance() }
+        if self.journal.pendingBytes == 0 { self.runMaintenance(newBytes: 0) }
     }
 
     // MARK: Direct writes without a Raft entry

@@ -11,7 +11,7 @@ struct JournalSegment: Equatable {
     /// The number of entries written to the segment, including obsolete ones.
     var entries = 0
     var liveEntries = 0
-    /// The sum of the run weights over the written entries, and over the live ones.
+    /// The weight of the written entries and direct writes, and of the live entries.
     var weight = 0
     var liveWeight = 0
     /// Whether the segment index is written, after which nothing is appended.
@@ -30,9 +30,12 @@ struct JournalSegment: Equatable {
     var isSparse: Bool { 3 * self.liveWeight < 2 * self.weight }
 
     /// The approximate size of the live entries.
-    var liveBytes: Int {
+    var liveBytes: Int { self.estimateBytes(ofWeight: self.liveWeight) }
+
+    /// Returns the share of the segment's size that entries of this weight take.
+    func estimateBytes(ofWeight weight: Int) -> Int {
         guard self.weight > 0 else { return 0 }
-        return Int(Double(self.bytes) * Double(self.liveWeight) / Double(self.weight))
+        return Int(Double(self.bytes) * Double(weight) / Double(self.weight))
     }
 }
 
@@ -43,7 +46,6 @@ struct SegmentTable {
     var mayHaveObsolete = false
 
     var newest: JournalSegment? { self.all.last }
-    var bytes: Int { self.all.reduce(0) { $0 + $1.bytes } }
     var liveBytes: Int { self.all.reduce(0) { $0 + $1.liveBytes } }
 
     /// Returns the total size of the segments that contain a turn after `turn`.
@@ -79,6 +81,19 @@ struct SegmentTable {
         self.all[position].liveEntries += count
         self.all[position].weight += weight
         self.all[position].liveWeight += weight
+    }
+
+    /// Counts a direct write, which no log retains.
+    mutating func addObsoleteWeight(_ weight: Int, to number: UInt64) {
+        guard let position = self.position(of: number) else { return }
+        self.all[position].weight += weight
+    }
+
+    /// Returns the approximate size of a run's entries after `index`.
+    func estimateBytes(of run: LogEntryRun, after index: UInt64) -> Int {
+        guard run.end > index, let position = self.position(of: run.segment) else { return 0 }
+        let count = Int(min(UInt64(run.count), run.end - 1 - index))
+        return self.all[position].estimateBytes(ofWeight: run.weight * count / max(1, run.count))
     }
 
     /// Marks the entries of a run as obsolete, except for the `kept` parts of it.

@@ -8,6 +8,8 @@ public import PartitionStore
 /// system metadata updates, and deleting a file can block while the disk is busy.
 public final class JournalDirectory: SegmentFiles {
     private static let sparesMax = 16
+    /// The most by which a recycled file may exceed the size of its new segment.
+    private static let excessBytesMax = 1 << 20
     /// The limit on open files, which serve the newest segment and lagging readers.
     private static let openMax = 8
     private static let pageBytes = 4_096
@@ -103,11 +105,22 @@ public final class JournalDirectory: SegmentFiles {
         return numbers
     }
 
+    /// Returns a spare file, and deletes those that a large turn has left too large to reuse.
+    private func takeSpare(forBytes bytes: Int) -> String? {
+        while let spare = self.spares.popLast() {
+            var state = stat()
+            guard stat(spare, &state) == 0, Int(state.st_size) - bytes > Self.excessBytesMax
+            else { return spare }
+            self.deleter.unlink(spare)
+        }
+        return nil
+    }
+
     public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
         try self.space.requireFreeSpace(bytes: bytes)
         self.closeDescriptor(number)
         let name = self.filePath(number)
-        if let spare = self.spares.popLast(), rename(spare, name) != 0 {
+        if let spare = self.takeSpare(forBytes: bytes), rename(spare, name) != 0 {
             let code = errno
             // The retry reuses the file. Forgetting it would leave it on disk until a restart.
             if code != ENOENT { self.spares.append(spare) }

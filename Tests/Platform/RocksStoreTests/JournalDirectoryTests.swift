@@ -53,6 +53,16 @@ struct JournalDirectoryTests {
         #expect(entries?.count == 3_000 && entries?.last == Self.entry(3_000))
     }
 
+    @Test("the file of a large turn is not reused for an ordinary segment")
+    func oversizedSpare() throws {
+        let workspace = Workspace()
+        let files = try JournalDirectory(workspace.path, isSynced: false, freeBytesMin: 0)
+        try files.create(1, bytes: 4 << 20)
+        files.remove(1)
+        try files.create(2, bytes: 1 << 20)
+        #expect(try files.read(2, at: 0, count: .max).count == 1 << 20)
+    }
+
     @Test("a disk that runs short of space refuses turns, and takes them once it has some")
     func shortOfSpace() throws {
         guard let disk = SmallDisk(megabytes: 64) else { return }
