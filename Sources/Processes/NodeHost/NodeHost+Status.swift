@@ -31,6 +31,7 @@ extension NodeHost {
                 }
             }
             $0.logBytes = UInt64(self.disk.storage.journal.liveBytes)
+            $0.retainedBytes = self.retainedBytes
             $0.cpuMicroseconds = usage.cpuNanoseconds / 1_000
             $0.program = self.program
             $0.applyLogError = self.applyLog?.failure
@@ -55,6 +56,16 @@ extension NodeHost {
             $0.ring = report.ring.map { node, share in
                 .init { ($0.node, $0.share) = (self.nodeName(of: node), Double(share) / 1e6) }
             }
+        }
+    }
+
+    private var retainedBytes: NodeAPI.Status.RetainedBytes? {
+        guard self.disk.items != nil else { return nil }
+        let data = self.core.node.reporter.retainedData
+        return .init {
+            ($0.items, $0.replicationBacklog) = (data.items, data.replicationBacklog)
+            ($0.stream, $0.otherReaders) = (data.stream, data.otherReaders)
+            ($0.followers, $0.unflushed) = (data.followers, data.unflushed)
         }
     }
 

@@ -7,6 +7,7 @@ public struct StatusView {
     private let status: ClusterStatus
     private let style: TextStyle
     var hasPartitions = false
+    var disk: DiskUsage?
     /// The options that select the cluster in suggested commands.
     var clusterOption = ""
 
@@ -19,6 +20,7 @@ public struct StatusView {
         let dax = DaxStatusView(clusters: self.status.dax ?? [], style: self.style).nodes
         var text = self.headline + "\n" + self.nodeTable + "\n" + dax + self.tableTable
         text += MRSCTableReport.renderStatus(self.status.strong ?? [], style: self.style)
+        text += self.disk?.render(self.style) ?? ""
         let hosts = HostStatusView(
             self.status.hosts ?? [],
             cuts: self.status.cuts ?? [],

@@ -1,18 +1,24 @@
 import ClusterReports
 import CommandKit
 import ControlAPI
+import JSON
 
 extension SupervisorCommands {
     func showStatus() throws(ClusterError) -> Int32 {
         if self.command.hasOption("--ready") {
             return try self.callSupervisorAndPrint(SupervisorAPI.ready) { _, _ in "ready\n" }
         }
-        return try self.callSupervisorAndPrint(SupervisorAPI.status) { status, style in
-            var view = StatusView(status, style)
-            view.hasPartitions = self.command.hasOption("--partitions")
-            view.clusterOption = self.command.clusterOption
-            return view.text
-        }
+        let directory = ClusterDirectory(path: try self.client.cluster.directory)
+        let reply = try self.callSupervisor(SupervisorAPI.status)
+        // The command measures the files, so that no process of the cluster waits for a busy disk.
+        let disk = DiskUsage(measuring: directory, status: reply.value)
+        var view = StatusView(reply.value, self.console.style)
+        view.hasPartitions = self.command.hasOption("--partitions")
+        view.clusterOption = self.command.clusterOption
+        view.disk = disk
+        let json = reply.json.addingMembers(["disk": disk.json])
+        self.console.print(json, for: self.command, or: view.text)
+        return ExitCode.success
     }
 
     func showRouting() throws(ClusterError) -> Int32 {

@@ -6,7 +6,7 @@ public import PartitionStore
 import Placement
 public import Primitives
 import Raft
-import RaftGroups
+public import RaftGroups
 
 /// A read-only view of a node, for the control API and for simulations.
 ///
@@ -19,6 +19,10 @@ public struct NodeReporter {
     let rebalancer: RebalanceController
     let triggers: TriggerController
     let autoSplit: AutoSplitController
+
+    public var retainedData: RetainedData {
+        RetainedData(self.context.groups, self.context.turn.storage)
+    }
 
     /// The lag of the indexes of tables with partitions led here.
     public func indexLag(lastSeconds seconds: Int, now: Instant) -> [IndexLag] {

@@ -100,6 +100,15 @@ struct ChangeFeed {
             lowest = min(lowest ?? .max, transfer.cursor ?? transfer.start)
         }
         if let cursor = partition.unarchivedAfter { lowest = min(lowest ?? .max, cursor) }
+        guard let cursor = self.lowestRegionCursor(partition, regions) else { return lowest }
+        return min(lowest ?? .max, cursor)
+    }
+
+    /// Returns the lowest recorded cursor of any other region, or nil if there is none.
+    func lowestRegionCursor(_ partition: Partition, _ regions: [ChangeFeedSubscribers.Region])
+        -> UInt64?
+    {
+        var lowest: UInt64?
         // Include regions that the local catalog does not list yet.
         for outbound in partition.outbound where !outbound.isRemoved {
             lowest = min(lowest ?? .max, outbound.cursor.index)

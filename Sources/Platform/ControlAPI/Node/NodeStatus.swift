@@ -24,6 +24,8 @@ extension NodeAPI {
         /// Nil while the node has no store.
         public var storeBytes: StoreMemoryUsage?
         public var logBytes: UInt64 = 0
+        /// Absent while the node has no store.
+        @OmitIfNil public var retainedBytes: RetainedBytes?
         public var cpuMicroseconds: UInt64 = 0
         public var ready = false
         public var program = BinaryVersionInfo()
@@ -50,6 +52,18 @@ extension NodeAPI {
             public var memtables = 0
             public var blockCache = 0
             public var tableReaders = 0
+            public init() {}
+        }
+
+        /// The size of the node's items, and estimates of its journal by what retains it.
+        public struct RetainedBytes: ControlAPIMessage {
+            public var items: UInt64 = 0
+            public var replicationBacklog: UInt64 = 0
+            public var stream: UInt64 = 0
+            /// Global indexes, point-in-time recovery, splits and merges.
+            public var otherReaders: UInt64 = 0
+            public var followers: UInt64 = 0
+            public var unflushed: UInt64 = 0
             public init() {}
         }
 

@@ -1,0 +1,66 @@
+public import Journaling
+import PartitionStore
+import Primitives
+import Raft
+
+/// The bytes of a node's items, and of its journal by what retains them.
+///
+/// An entry counts once, for the first of the journal's parts that needs it.
+public struct RetainedData: Sendable {
+    /// The size of all items and index entries, as DynamoDB counts it.
+    public private(set) var items: UInt64 = 0
+    public private(set) var replicationBacklog: UInt64 = 0
+    public private(set) var stream: UInt64 = 0
+    /// The entries that a global index, the archive or a child partition has yet to read.
+    public private(set) var otherReaders: UInt64 = 0
+    /// The rest of the Raft logs, from which lagging followers catch up.
+    public private(set) var followers: UInt64 = 0
+    /// The records that only crash recovery needs, until the item store is flushed.
+    public private(set) var unflushed: UInt64 = 0
+
+    /// Computes the sizes from the journal's index in memory.
+    public init(_ groups: RaftReplicaRegistry, _ storage: NodeStorage) {
+        var total: UInt64 = 0
+        for case (let group?, let replica) in zip(groups.slots, groups.partitions) {
+            var (lowest, counted) = (UInt64.max, UInt64(0))
+            func claimBytes(after cursor: UInt64?) -> UInt64 {
+                guard let cursor, cursor < lowest else { return 0 }
+                let before = counted
+                lowest = cursor
+                counted = max(before, group.logBytes(after: cursor))
+                return counted - before
+            }
+            if let replica {
+                let (partition, regions) = (replica.partition, replica.destinationRegions)
+                self.items += partition.sizeBytes
+                self.replicationBacklog += claimBytes(
+                    after: replica.feed.lowestRegionCursor(partition, regions)
+                )
+                self.stream += claimBytes(after: partition.streamedFrom)
+                self.otherReaders += claimBytes(
+                    after: replica.feed.lowestReaderCursor(partition, regions, replica.lineage)
+                )
+            }
+            self.followers += claimBytes(after: group.logBounds.base.index.value)
+            total += counted
+        }
+        self.unflushed = max(total, UInt64(clamping: storage.journal.retainedBytes)) - total
+    }
+}
+
+extension RaftGroupReplica {
+    fileprivate func logBytes(after index: UInt64) -> UInt64 {
+        UInt64(clamping: self.stored.storage.journal.logBytes(of: self.id, after: index))
+    }
+}
+
+extension PartitionReplica {
+    /// The size of the entries that follow a disabled stream.
+    ///
+    /// A log is truncated only from its start, so the stream retains them too.
+    var logBytesAfterStream: UInt64 {
+        guard !self.isSealed, self.partition.stage == .open, let end = self.shards.last?.end
+        else { return 0 }
+        return self.logBytes(after: end)
+    }
+}
