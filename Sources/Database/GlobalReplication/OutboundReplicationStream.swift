@@ -69,6 +69,8 @@ public struct OutboundReplicationStream: Equatable, Sendable {
     }
 
     public var inFlightCount: Int { self.inFlight.count }
+    /// When the oldest batch in flight was sent.
+    public var oldestSentAt: Instant? { self.inFlight.first?.sentAt }
 
     /// The deadline for ``rewindIfTimedOut(now:)``, or nil if nothing is in flight.
     public var timeoutAt: Instant? {

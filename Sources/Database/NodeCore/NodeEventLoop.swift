@@ -1,5 +1,5 @@
 public import Primitives
-import RaftGroups
+public import RaftGroups
 
 /// Drives a node through the turns of its host's event loop.
 ///
@@ -97,6 +97,12 @@ public struct NodeEventLoop: ~Copyable {
     /// only moves earlier. A host may instead offer a tick every ``FailoverTiming/tick``.
     public mutating func nextTickDeadline(now: Instant) -> Instant {
         self.node.scheduleNextTick(now: now, hasEffects: !self.effects.isEmpty)
+    }
+
+    /// Measures the replicas for the host's backpressure; `mutating` avoids a copy of the node.
+    public mutating func measureWriteLoad(now: Instant) -> WriteLoad {
+        let liveness = self.node.context.turn.peers.liveness
+        return WriteLoad(self.node.context.groups, liveness: liveness, now: now)
     }
 
     /// Returns the local progress of an archive, or nil if its table is unknown.

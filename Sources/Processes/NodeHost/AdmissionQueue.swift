@@ -22,8 +22,17 @@ public final class AdmissionQueue {
         /// How long a request may be queued; with the core's eight seconds, this is below SDK
         /// timeouts.
         public var timeout: UInt64 = 15_000_000_000
+        /// How often a closed lane checks whether it has opened; zero means in every turn.
+        var pollInterval: UInt64 = 0
 
         public init() {}
+
+        /// The limits of a lane that can stay closed for long, and whose owner calls `wake()`.
+        var withSlowPolling: Limits {
+            var limits = self
+            limits.pollInterval = 20_000_000
+            return limits
+        }
     }
 
     private let loop: EventLoop
@@ -35,6 +44,7 @@ public final class AdmissionQueue {
     @exclusivity(unchecked) private var turn: UInt64 = 0
     @exclusivity(unchecked) private var spent: UInt64 = 0
     @exclusivity(unchecked) private var begunAt: UInt64 = 0
+    @exclusivity(unchecked) private var pollTimer: LoopTimer?
 
     /// Creates a lane that gets a slice of each turn of `loop`.
     ///
@@ -62,6 +72,20 @@ public final class AdmissionQueue {
     public func enqueue(_ job: @escaping Job) {
         if self.queue.isEmpty { self.scheduleQueuedJobs() }
         self.queue.append((self.loop.now, job))
+    }
+
+    /// Queues a request that has already waited elsewhere, in the order of arrival.
+    func enqueue(since: UInt64, _ job: @escaping Job) {
+        if self.queue.isEmpty { self.scheduleQueuedJobs() }
+        let previous = self.queue.lastIndex { ($0?.since ?? 0) <= since } ?? -1
+        self.queue.insert((since, job), at: previous + 1)
+    }
+
+    /// Retries the queued requests in the next turn, because the lane may have opened.
+    func wake() {
+        guard let timer = self.pollTimer.take() else { return }
+        timer.cancel()
+        self.scheduleQueuedJobs()
     }
 
     /// The loop time plus the estimated cost of encoding all items read so far.
@@ -96,6 +120,11 @@ public final class AdmissionQueue {
             self.queue.removeFirst(self.head)
             self.head = 0
         }
-        if !self.queue.isEmpty { self.scheduleQueuedJobs() }
+        guard !self.queue.isEmpty else { return }
+        guard self.limits.pollInterval > 0, !self.isOpen() else { return self.scheduleQueuedJobs() }
+        self.pollTimer = self.loop.startTimer(afterNanoseconds: self.limits.pollInterval) {
+            self.pollTimer = nil
+            self.runQueuedJobs()
+        }
     }
 }

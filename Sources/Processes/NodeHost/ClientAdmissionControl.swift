@@ -27,7 +27,7 @@ final class ClientAdmissionControl {
         self.statementsInFlight = statements
         self.largeInFlight = large
         self.scansInFlight = scans
-        self.large = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) {
+        self.large = AdmissionQueue(loop, limits.lanes.withSlowPolling, bytesRead: bytesRead) {
             large.hasCapacity()
         }
         self.scans = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) {
@@ -63,6 +63,7 @@ final class ClientAdmissionControl {
         self.statementsInFlight.remove(id)
         self.largeInFlight.remove(id)
         self.scansInFlight.remove(id)
+        self.large.wake()
     }
 }
 

@@ -25,6 +25,7 @@ public final class NodeHTTPServer {
     private let loop: EventLoop
     private let limits: NodeServerLimits
     private let lanes: ClientAdmissionControl
+    private let writes: WriteAdmissionControl
     private var listener: TCPListener?
     @exclusivity(unchecked) private var writer: ResponseWriter
     /// The client of each request in flight, by the request's number.
@@ -55,12 +56,14 @@ public final class NodeHTTPServer {
         limits: NodeServerLimits = NodeServerLimits(),
         bytesRead: @escaping () -> UInt64,
         reachability: @escaping () -> NodeReachability,
+        pressure: @escaping () -> WritePressure = WritePressure.init,
         onOperation: @escaping (Operation, RequestID) -> Void,
         onControl: @escaping (ControlRequest) -> Void
     ) {
         self.loop = loop
         self.limits = limits
         self.lanes = ClientAdmissionControl(loop, limits, bytesRead: bytesRead)
+        self.writes = .init(loop, limits: limits.lanes, bytesRead: bytesRead, measure: pressure)
         self.writer = ResponseWriter(seed: seed)
         self.endpoint = endpoint
         self.reachability = reachability
@@ -209,7 +212,7 @@ public final class NodeHTTPServer {
         client: ClientConnection
     ) {
         guard
-            let (operation, _) = self.decodeRequest(
+            let (operation, bytes) = self.decodeRequest(
                 request,
                 isLambda: isLambda,
                 id: id,
@@ -218,6 +221,7 @@ public final class NodeHTTPServer {
         else {
             return
         }
+        if self.scheduleIfLimitedWrite(operation, bytes: bytes, id: id, client: client) { return }
         let lane = self.lanes.queue(for: operation)
         if lane.tryAdmit() {
             self.submitOperation(operation, id: id, lane: lane)
@@ -291,11 +295,32 @@ public final class NodeHTTPServer {
                 )
             else { return }
             self.lanes.largeInFlight.add(id, weight: bytes)
+            if self.scheduleIfLimitedWrite(operation, bytes: bytes, id: id, client: client) {
+                return
+            }
             self.submitOperation(operation, id: id, lane: self.lanes.queue(for: operation))
         }
         guard self.lanes.large.tryAdmit() else { return self.lanes.large.enqueue(job) }
         job(false)
         self.lanes.large.chargeElapsedTimeToBudget()
+    }
+
+    /// Schedules a write that is subject to backpressure; returns false for any other request.
+    private func scheduleIfLimitedWrite(
+        _ operation: Operation,
+        bytes: Int,
+        id: RequestID,
+        client: ClientConnection
+    ) -> Bool {
+        let arrivedAt = client.request.arrivedAt
+        guard let cost = self.writes.cost(of: operation, bodyBytes: bytes, arrivedAt: arrivedAt)
+        else { return false }
+        self.writes.schedule(id, bytes: cost, arrivedAt: arrivedAt) { [unowned self] isLate in
+            guard self.admitOrThrottleRequest(id, isLate: isLate) else { return false }
+            self.onOperation(operation, id)
+            return true
+        }
+        return true
     }
 
     /// Returns whether a queued request should still execute.
@@ -355,35 +380,6 @@ public final class NodeHTTPServer {
             self.respond(to: id, with: .failure(error))
             return nil
         }
-    }
-
-    /// Returns a buffer with the request's target followed by its decompressed body.
-    ///
-    /// An unknown coding, a damaged body and an oversized one are internal errors, as in DynamoDB
-    /// (see ScyllaDB's test_compressed_request.py). The message adds the cause.
-    private static func decompressRequest(
-        _ request: HTTPRequest,
-        bytes: [UInt8]
-    ) throws(ServiceError) -> (bytes: [UInt8], target: Range<Int>, body: Range<Int>) {
-        var joined = Array(bytes[request.operation])
-        let (start, limit) = (joined.count, Inflater.requestBytesMax)
-        do throws(CompressionError) {
-            joined += try Inflater.decodeRequestBody(
-                bytes[request.body],
-                coding: bytes[request.contentEncoding]
-            )
-        } catch {
-            let cause =
-                switch error {
-                case .malformed: "is damaged, or does not match its Content-Encoding"
-                case .unknownCoding: "has a Content-Encoding other than gzip, deflate or identity"
-                case .tooLarge:
-                    "exceeds \(limit) bytes after decompression, or \(Inflater.membersMax) gzip "
-                        + "members; send smaller requests"
-                }
-            throw ServiceError(.internalServer, "The request body \(cause)")
-        }
-        return (joined, 0..<start, start..<joined.count)
     }
 
     private func serveHealthOrControl(_ request: HTTPRequest, bytes: [UInt8], id: RequestID) {
@@ -523,6 +519,7 @@ public final class NodeHTTPServer {
 
     private func finishRequest(_ id: RequestID, status: Int, body: [UInt8]) {
         self.lanes.markCompleted(id)
+        self.writes.markCompleted(id)
         if !self.staleReads.isEmpty { self.staleReads[id] = nil }
         self.spans?.endClientRequest(id, status: status, body: body)
     }

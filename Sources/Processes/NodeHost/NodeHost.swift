@@ -198,6 +198,7 @@ public final class NodeHost {
             ),
             bytesRead: { [unowned self] in self.disk.bytesRead },
             reachability: { [unowned self] in self.core.node.reporter.reachability(now: self.now) },
+            pressure: self.makePressureSampler(),
             onOperation: { [unowned self] operation, id in
                 self.notifyCoreOfOutdatedNode(before: operation)
                 guard let rejection = self.unsupportedFormatError(for: operation) else {

@@ -21,6 +21,7 @@ private final class World {
         var operations: [(id: RequestID, isScan: Bool, turn: UInt64)] = []
         /// Each operation reads so many bytes of items.
         var bytesEach: UInt64 = 0
+        var pressure = WritePressure()
     }
 
     init(_ limits: NodeServerLimits = NodeServerLimits()) throws {
@@ -35,6 +36,7 @@ private final class World {
             limits: limits,
             bytesRead: { taken.bytesEach * UInt64(taken.operations.count) },
             reachability: { .byAll },
+            pressure: { taken.pressure },
             onOperation: { [unowned loop] operation, id in
                 let isScan = if case .scan = operation { true } else { false }
                 taken.operations.append((id, isScan, loop.turn))
@@ -221,6 +223,23 @@ private final class World {
         #expect(world.wait { crowd.flatMap(\.responses).count == 2 })
         #expect(crowd.flatMap(\.responses).allSatisfy { $0.body.contains("ThrottlingException") })
         #expect(world.operations == 1)
+    }
+
+    @Test("in debt, large updates are throttled and not executed, while other requests pass")
+    func debt() throws {
+        var limits = NodeServerLimits()
+        limits.lanes.timeout = 1_000_000
+        let world = try World(limits)
+        world.taken.pressure.debt = 2
+        // The first update uses up the rate of an hour.
+        world.taken.pressure.largeItemBytes = ["music": 1 << 30]
+        let crowd = world.crowd(3, World.operation("UpdateItem", #","Key":{"pk":{"S":"a"}}"#))
+        #expect(world.wait { crowd.flatMap(\.responses).count == 2 })
+        #expect(crowd.flatMap(\.responses).allSatisfy { $0.body.contains("ThrottlingException") })
+        #expect(world.operations == 1)
+        _ = world.crowd(1, World.getItem)
+        _ = world.crowd(1, World.operation("PutItem", #","Item":{"pk":{"S":"a"}}"#))
+        #expect(world.wait { world.operations == 3 })
     }
 
     @Test("a queued request is not executed if its client has disconnected")
