@@ -124,8 +124,11 @@ struct JournalRecordBuffer {
         _ payload: [UInt8] = []
     ) {
         let start = self.bytes.count
-        self.bytes.append(contentsOf: Self.blankHeader)
-        if !payload.isEmpty { self.bytes.append(contentsOf: payload) }
+        // Appending the arrays themselves would retain and release each.
+        Self.blankHeader.withUnsafeBufferPointer { self.bytes.append(contentsOf: $0) }
+        if !payload.isEmpty {
+            payload.withUnsafeBufferPointer { self.bytes.append(contentsOf: $0) }
+        }
         let checksum = self.bytes.withUnsafeMutableBytes { raw in
             func storeInteger<Value: FixedWidthInteger>(_ value: Value, _ offset: Int) {
                 raw.storeBytes(of: value.littleEndian, toByteOffset: start + offset, as: Value.self)
