@@ -27,6 +27,8 @@ import Telemetry
     private static let eventsPerReadMax = 5
     /// Limits reading to about a twentieth of the time, because it loads the nodes too.
     private static let share: UInt64 = 20
+    /// The number of unread entries that ends the pause, because the next query must read them all.
+    private static let backlogMax: UInt64 = 4_096
 
     init(_ telemetry: Telemetry, _ timeline: ClusterTimeline, on loop: EventLoop) {
         self.collector = telemetry.conflicts
@@ -48,7 +50,9 @@ import Telemetry
     func fetchConflictsIfChanged(_ summary: ClusterReplicationSummary) {
         self.collector.recordLogLengths(summary)
         let (begun, counted) = (self.loop.now, summary.conflictsCounted)
-        guard counted != self.counted, !self.isReading, begun >= self.nextReadAt else { return }
+        let backlog = counted - min(counted, self.counted ?? 0)
+        let isDue = begun >= self.nextReadAt || backlog >= Self.backlogMax
+        guard counted != self.counted, !self.isReading, isDue else { return }
         self.isReading = true
         MainLoop.startTask {
             let list = await self.collector.latestConflicts(max: Self.eventsPerReadMax)

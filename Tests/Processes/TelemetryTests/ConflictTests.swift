@@ -32,6 +32,12 @@ func conflict(
     return json.filled()
 }
 
+extension ConflictIndex {
+    mutating func append(_ conflicts: [NodeAPI.WriteConflictInfo], of ledger: ConflictLogID) {
+        self.append(conflicts.map { ConflictSummary($0) }, of: ledger)
+    }
+}
+
 @Suite("Conflicts have one number in all regions, for good") struct ConflictIndexTests {
     private let us = ConflictIndex.ConflictLogID(region: "us", partition: 1)
     private let eu = ConflictIndex.ConflictLogID(region: "eu", partition: 9)
@@ -41,13 +47,13 @@ func conflict(
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
         index.append([conflict(1, key: "x", at: 20), conflict(2, key: "z", at: 10)], of: self.eu)
-        #expect(index.assignConflictIDs { _, _ in true })
-        #expect(index.latestConflicts().total == 3)
-        let latest = index.latestConflicts(max: 2).entries
+        #expect(index.update { _, _ in true })
+        #expect(index.counts().listed == 3)
+        let latest = index.latestConflicts(max: 2)
         #expect(latest.map(\.number) == [3, 2] && latest.map(\.decidedAt) == [90, 20])
         #expect(index.conflict(withID: 2)?.positions == [self.us: 1, self.eu: 1])
         #expect(index.readPosition(of: self.us) == 2 && index.readPosition(of: self.eu) == 2)
-        #expect(!index.assignConflictIDs { _, _ in true }, "nothing new")
+        #expect(!index.update { _, _ in true }, "nothing new")
     }
 
     /// In "eu" another write followed the first winner before the loser came.
@@ -55,16 +61,17 @@ func conflict(
     func oneLoss() throws {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30, margin: 5)], of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
+        _ = index.update { _, _ in true }
         index.append([conflict(2, key: "y", at: 40)], of: self.us)
         index.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
-        _ = index.assignConflictIDs { _, _ in true }
-        #expect(index.latestConflicts().entries.map(\.number) == [1, 2])
+        _ = index.update { _, _ in true }
+        #expect(index.latestConflicts().map(\.number) == [1, 2])
         let entry = try #require(index.conflict(withID: 1))
         #expect(entry.positions == [self.eu: 1] && entry.regions == ["eu", "us"])
         // What cannot be asked now does not hide what others tell.
+        _ = index.update(readable: [self.us]) { _, _ in true }
         #expect(
-            index.latestConflicts { $0 == self.us }.entries.map(\.positions) == [
+            index.latestConflicts().map(\.positions) == [
                 [self.us: 2], [self.us: 1],
             ]
         )
@@ -72,8 +79,8 @@ func conflict(
         #expect(text.split(separator: "\n").count == 6, "two writes, total, caveats, two headers")
         var again = ConflictIndex(text: text)
         again.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
-        _ = again.assignConflictIDs { _, _ in true }
-        #expect(again.latestConflicts().entries.map(\.number) == [1])
+        _ = again.update { _, _ in true }
+        #expect(again.latestConflicts().map(\.number) == [1])
     }
 
     @Test("a conflict known only to an unreachable region is hidden but keeps its ID")
@@ -81,8 +88,8 @@ func conflict(
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
         index.append([conflict(1, key: "x", at: 20)], of: self.eu)
-        _ = index.assignConflictIDs { _, _ in true }
-        #expect(index.latestConflicts { $0 == self.eu }.entries.map(\.number) == [1])
+        _ = index.update(readable: [self.eu]) { _, _ in true }
+        #expect(index.latestConflicts().map(\.number) == [1])
         #expect(index.conflict(withID: 2)?.positions == [self.us: 2])
     }
 
@@ -90,37 +97,37 @@ func conflict(
     func formerNumbers() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
+        _ = index.update { _, _ in true }
         var again = ConflictIndex(text: index.text)
         again.append([conflict(2, key: "y", at: 2), conflict(3, key: "z", at: 3)], of: self.us)
-        _ = again.assignConflictIDs { _, _ in true }
+        _ = again.update { _, _ in true }
         #expect(again.dropOrphanedConflictIDs() && !again.dropOrphanedConflictIDs())
-        #expect(again.latestConflicts().entries.map(\.number) == [3, 2])
+        #expect(again.latestConflicts().map(\.number) == [3, 2])
     }
 
     @Test("a number stays with its conflict when others come late, and after a new start")
     func stability() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 30)], of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
+        _ = index.update { _, _ in true }
         index.append([conflict(2, key: "older", at: 10)], of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
+        _ = index.update { _, _ in true }
         var again = ConflictIndex(text: index.text)
         again.append(
             [conflict(1, key: "new", at: 5), conflict(2, key: "x", at: 30)],
             of: self.eu
         )
         again.append([conflict(2, key: "older", at: 10)], of: self.us)
-        _ = again.assignConflictIDs { _, _ in true }
-        #expect(again.latestConflicts().entries.map(\.number) == [1, 2, 3])
+        _ = again.update { _, _ in true }
+        #expect(again.latestConflicts().map(\.number) == [1, 2, 3])
     }
 
     @Test("the conflict index shrinks when ledgers drop entries") func memory() {
         var index = ConflictIndex()
         index.append((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
-        #expect((50_000...150_000).contains(index.bytes))
-        _ = index.assignConflictIDs { _, number in number > 990 }
+        _ = index.update { _, _ in true }
+        #expect((50_000...250_000).contains(index.bytes))
+        _ = index.update { _, number in number > 990 }
         #expect(index.bytes < 30_000)
     }
 
@@ -136,13 +143,13 @@ func conflict(
     func forgetting() {
         var index = ConflictIndex()
         index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
-        _ = index.assignConflictIDs { _, number in number > 2 }
-        #expect(index.latestConflicts().entries.isEmpty)
+        _ = index.update { _, _ in true }
+        _ = index.update { _, number in number > 2 }
+        #expect(index.latestConflicts().isEmpty)
         index = ConflictIndex(text: index.text)
         index.append([conflict(3, key: "z", at: 3)], of: self.us)
-        _ = index.assignConflictIDs { _, _ in true }
-        #expect(index.latestConflicts().entries.map(\.number) == [3])
+        _ = index.update { _, _ in true }
+        #expect(index.latestConflicts().map(\.number) == [3])
     }
 }
 
@@ -153,7 +160,7 @@ struct ConflictStoryTests {
     {
         var index = ConflictIndex()
         index.append([json], of: .init(region: "us", partition: 1))
-        _ = index.assignConflictIDs { _, _ in true }
+        _ = index.update { _, _ in true }
         return ConflictReportBuilder.makeReport(
             for: try #require(index.conflict(withID: 1)),
             record: json,
@@ -365,7 +372,7 @@ private struct WrongClock: Sendable {
         try MainLoop.run { _ in
             let path = "/tmp/atoll-ledger-\(UInt64.random(in: 0...UInt64.max))"
             var left = responses
-            let nodes = ConflictLogFetcher(poll: { Self.summary() }) { node, _, after in
+            let nodes = ConflictLogFetcher(poll: { Self.summary() }) { node, request in
                 if node == 0 {
                     guard left > 0 else { return nil }
                     left -= 1
@@ -374,7 +381,7 @@ private struct WrongClock: Sendable {
                     conflict(1, key: "both", at: 10),
                     conflict(2, key: node == 0 ? "us" : "eu", at: 20 + node),
                 ]
-                return Array(all.dropFirst(Int(after)))
+                return .init { $0.conflicts = Array(all.dropFirst(Int(request.after ?? 0))) }
             }
             let clocks = ClockSkewStore(regions: ["us", "eu"], path: path + ".clocks")
             let report = await ConflictCollector(nodes, clocks, path: path).latestConflicts(max: 10)

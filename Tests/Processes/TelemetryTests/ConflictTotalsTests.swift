@@ -15,6 +15,8 @@ import Testing
     private var tableID = 1
     private var version = 1
     var silentRegion: Int?
+    private(set) var entriesSent = 0
+    private(set) var summariesSent = 0
 
     var keptLosers: Set<Int> {
         Set(self.logs.flatMap(\.values).flatMap { $0.suffix(Self.keptMax) })
@@ -59,11 +61,20 @@ import Testing
     }
 
     func startCollector() -> ConflictCollector {
-        let nodes = ConflictLogFetcher(poll: { self.poll() }) { node, partition, after in
-            let losers = self.logs[node][Int(partition)] ?? []
-            return losers.indices.dropFirst(Int(after)).suffix(Self.keptMax).map {
+        let nodes = ConflictLogFetcher(poll: { self.poll() }) { node, request in
+            let losers = self.logs[node][Int(request.partition)] ?? []
+            let next = losers.indices.dropFirst(Int(request.after ?? 0)).suffix(Self.keptMax)
+            let selected = request.numbers?.split(separator: ".").compactMap { Int($0) }
+            let entries = next.filter { selected?.contains($0 + 1) ?? true }.map {
                 conflict($0 + 1, key: "k\(losers[$0])", at: losers[$0])
             }
+            guard request.summarize == true else {
+                self.entriesSent += entries.count
+                return .init { $0.conflicts = entries }
+            }
+            self.summariesSent += entries.count
+            let packed = ConflictSummary.pack(entries.map { ConflictSummary($0) })
+            return .init { $0.summaries = packed }
         }
         let clocks = ClockSkewStore(regions: ["us", "eu"], path: self.path + ".clocks")
         return ConflictCollector(nodes, clocks, path: self.path)
@@ -126,6 +137,22 @@ import Testing
         }
         #expect(list["total"]?.int == count)
         #expect(list["isTotalEstimated"] == true && list["forgotten"] == true)
+    }
+
+    @Test(arguments: [3, 30]) func queriesFetchOnlyTheItemsThatTheyList(partitions: Int) throws {
+        let sent = try MainLoop.run { _ -> [Int] in
+            let logs = ConflictLogs()
+            defer { unlink(logs.path) }
+            for partition in 1...partitions {
+                // The latest conflict is not the last entry of its log.
+                for offset in 0..<4 { logs.add(4 * partition - offset, in: 0) }
+                logs.repartition(0, droppingParents: false)
+            }
+            let collector = logs.startCollector()
+            for _ in 1...2 { _ = await collector.latestConflicts(max: 1) }
+            return [logs.entriesSent, logs.summariesSent]
+        }
+        #expect(sent == [2, 4 * partitions])
     }
 
     @Test func conflictsThatAnEarlierReleaseNumberedAreCounted() throws {

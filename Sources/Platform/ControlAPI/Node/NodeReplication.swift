@@ -159,11 +159,17 @@ extension NodeAPI {
     public struct ConflictsRequest: ControlAPIMessage {
         public var partition: UInt64 = 0
         @OmitIfNil public var after: UInt64?
+        /// Selects entries by ascending numbers, joined by dots; earlier releases use ``after``.
+        @OmitIfNil public var numbers: String?
+        /// Requests packed summaries instead of entries; earlier releases ignore it.
+        @OmitIfNil public var summarize: Bool?
         public init() {}
     }
 
     public struct WriteConflictList: ControlAPIMessage {
         public var conflicts: [WriteConflictInfo] = []
+        /// The entries as packed by ``ConflictSummary``, if the request was for summaries.
+        @OmitIfNil public var summaries: String?
         public init() {}
     }
 

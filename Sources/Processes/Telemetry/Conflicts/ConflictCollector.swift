@@ -1,6 +1,6 @@
 public import CommandKit
 public import ControlAPI
-public import JSON
+import JSON
 
 /// Merges the conflict ledgers of all regions.
 ///
@@ -46,21 +46,18 @@ public import JSON
         return (time, number)
     }
 
-    /// Returns the latest conflicts of all tables, one table or one item in reachable regions.
+    /// Returns the latest conflicts of all tables or one table in reachable regions.
     public func latestConflicts(
         max limit: Int,
         table: String? = nil,
-        key: JSONValue? = nil,
         before cursor: (at: UInt64, number: Int)? = nil
     ) async -> SupervisorAPI.WriteConflictList {
-        var reading = await self.refreshIndex()
-        let (entries, available) = reading.index.latestConflicts(
-            max: limit,
-            key: key,
-            before: cursor
-        ) {
-            reading.ledgers[$0] != nil && (table == nil || reading.index.tables[$0] == table)
+        let (result, leaders) = await self.refreshIndex { index in
+            let entries = index.latestConflicts(max: limit, table: table, before: cursor)
+            return (entries, index.counts(of: table), index.totals)
         }
+        let (entries, (available, uncertain), totals) = result
+        var reading = leaders
         var budget = ResponseBudget(bytes: Self.listBytesMax)
         var reports: [SupervisorAPI.WriteConflictInfo] = []
         for start in stride(from: 0, to: entries.count, by: Self.batchSize) where !budget.isExceeded
@@ -68,12 +65,10 @@ public import JSON
             let batch = Array(entries[start...].prefix(Self.batchSize))
             reports += budget.take(await self.fetchReports(of: batch, snapshot: &reading))
         }
-        // Single items have no totals.
-        let (total, isEstimated) = key == nil ? reading.index.totals.total(of: table) : (0, false)
+        let (total, isEstimated) = totals.total(of: table)
         // A region that cannot be read may still have the details.
         let hasDropped = isEstimated || (total > available && reading.silent.isEmpty)
-        var caveats = reading.index.totals.caveats(of: table)
-        let uncertain = reading.index.uncertainLosers.values.count { table == nil || $0 == table }
+        var caveats = totals.caveats(of: table)
         if uncertain > 0 {
             caveats.append(
                 "the total includes " + DisplayFormat.pluralize(uncertain, "uncertain conflict")
@@ -90,13 +85,22 @@ public import JSON
         }
     }
 
+    /// Returns the latest conflicts on one item in reachable regions.
+    func latestConflicts(max limit: Int, table: String, key: JSONValue) async -> [SupervisorAPI
+        .WriteConflictInfo]
+    {
+        var (entries, reading) = await self.refreshIndex {
+            $0.latestConflicts(max: limit, table: table, key: key)
+        }
+        return await self.fetchReports(of: entries, snapshot: &reading)
+    }
+
     /// Returns the conflict with an ID such as `c12`.
     public func conflict(withID id: String) async throws(APIError)
         -> SupervisorAPI.WriteConflictInfo
     {
         let number = id.hasPrefix("c") ? Int(id.dropFirst()) : nil
-        var reading = await self.refreshIndex()
-        let entry = reading.index.conflict(withID: number ?? 0) { reading.ledgers[$0] != nil }
+        var (entry, reading) = await self.refreshIndex { $0.conflict(withID: number ?? 0) }
         guard let entry else {
             throw APIError(404, "no conflict \(id) is known", hint: "atoll conflicts lists them.")
         }
@@ -123,9 +127,8 @@ public import JSON
 
     // MARK: Reading
 
-    /// The index after a refresh, and the leaders that can supply details.
-    private struct ConflictIndexSnapshot {
-        var index: ConflictIndex
+    /// The leaders that can supply details after a refresh.
+    private struct LeaderSnapshot {
         var ledgers: [ConflictIndex.ConflictLogID: NodeReplicationReport.Leader] = [:]
         /// The regions with a ledger that could not be read to its end.
         var silent: Set<String> = []
@@ -139,21 +142,28 @@ public import JSON
     /// The most attempts to read the ledgers, because leaders may change during a read.
     private static let attemptsMax = 3
 
-    private func refreshIndex() async -> ConflictIndexSnapshot {
+    /// Reads the new entries of all ledgers, and runs `query` on the updated index.
+    private func refreshIndex<Value>(query: (ConflictIndex) -> Value) async -> (
+        Value, LeaderSnapshot
+    ) {
         await self.refreshLock.lock()
         defer { self.refreshLock.unlock() }
         // Move the index out, or every refresh would copy it.
         var index = self.index.take() ?? ConflictIndex(text: self.saved)
         var unread: Set<ConflictIndex.ConflictLogID> = []
         var summary = await self.nodes.poll()
+        var isNew = false
         for attempt in 1...Self.attemptsMax {
             index.totals.update(from: summary)
             unread = await self.readConflictLogs(summary.ledgers, into: &index)
+            let readable = Set(summary.ledgers.keys)
+            if index.update(readable: readable, retention: self.retention, keeping: summary.isKept)
+            {
+                isNew = true
+            }
             if unread.isEmpty || attempt == Self.attemptsMax { break }
             summary = await self.nodes.poll()
         }
-        var isNew = index.assignConflictIDs(keeping: summary.isKept)
-        index.findUncertainConflicts(retention: self.retention)
         let silent = Set(summary.regionsWithUnreadableLedgers + unread.map(\.region))
         if silent.isEmpty { isNew = index.dropOrphanedConflictIDs() || isNew }
         if isNew || index.totals != self.savedTotals {
@@ -162,11 +172,7 @@ public import JSON
         (self.index, self.savedTotals) = (index, index.totals)
         self.bytes = index.bytes
         self.highestNumber = index.highestNumber
-        return ConflictIndexSnapshot(
-            index: index,
-            ledgers: summary.ledgers,
-            silent: silent
-        )
+        return (query(index), LeaderSnapshot(ledgers: summary.ledgers, silent: silent))
     }
 
     /// Reads every ledger to its end, and returns those for which that failed.
@@ -178,8 +184,12 @@ public import JSON
         for (ledger, lead) in ledgers {
             var after = max(index.readPosition(of: ledger), lead.conflictsDiscarded)
             while after < lead.conflicts {
-                guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, after)
-                else {
+                let page = await self.nodes.fetchSummaries(
+                    node: lead.node,
+                    partition: ledger.partition,
+                    after: after
+                )
+                guard !page.isEmpty else {
                     unread.insert(ledger)
                     break
                 }
@@ -200,7 +210,7 @@ public import JSON
     /// them.
     private func fetchReports(
         of entries: [ConflictIndex.IndexedConflict],
-        snapshot reading: inout ConflictIndexSnapshot
+        snapshot reading: inout LeaderSnapshot
     ) async -> [SupervisorAPI.WriteConflictInfo] {
         var reports: [Int: SupervisorAPI.WriteConflictInfo] = [:]
         var fetched: Set<Int> = []
@@ -233,12 +243,14 @@ public import JSON
         leader lead: NodeReplicationReport.Leader
     ) async -> ([Int: SupervisorAPI.WriteConflictInfo], isWhole: Bool) {
         var reports: [Int: SupervisorAPI.WriteConflictInfo] = [:]
-        var numbers = Set(entries.keys)
-        while let first = numbers.min() {
-            guard let page = await self.nodes.fetchPage(lead.node, ledger.partition, first - 1)
-            else {
-                return (reports, isWhole: false)
-            }
+        var numbers = entries.keys.sorted()[...]
+        while let first = numbers.first {
+            let page = await self.nodes.fetchEntries(
+                node: lead.node,
+                partition: ledger.partition,
+                numbers: numbers
+            )
+            guard let last = page.last?.number else { return (reports, isWhole: false) }
             for record in page {
                 guard let entry = entries[record.number] else { continue }
                 reports[entry.number] = ConflictReportBuilder.makeReport(
@@ -247,8 +259,7 @@ public import JSON
                     clocks: self.clocks.log
                 )
             }
-            let last = max(first, page.last?.number ?? first)
-            numbers = numbers.filter { $0 > last }
+            numbers = numbers.drop { $0 <= max(first, last) }
         }
         return (reports, isWhole: true)
     }

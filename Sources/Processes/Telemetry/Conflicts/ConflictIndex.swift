@@ -6,7 +6,7 @@ import Primitives
 ///
 /// Each region resolves conflicts independently, so one write may lose to different winners. The
 /// index has one entry per loser, with the newest winner. The details are read from a ledger on
-/// demand.
+/// demand. An update evaluates only the losers that changed, and a query only those it returns.
 public struct ConflictIndex: Sendable {
     /// The ledger of one partition in one region.
     public struct ConflictLogID: Hashable, Sendable {
@@ -41,60 +41,66 @@ public struct ConflictIndex: Sendable {
         var time: UInt64
         var region: String
 
-        init(_ side: NodeAPI.WriteConflictInfo.Write) {
-            (self.time, self.region) = (UInt64(side.time) ?? 0, side.region)
-        }
-
         static func < (_ lhs: Self, _ rhs: Self) -> Bool {
-            (lhs.time, lhs.region) < (rhs.time, rhs.region)
+            lhs.time != rhs.time ? lhs.time < rhs.time : lhs.region < rhs.region
         }
     }
 
-    /// The compact form of one ledger entry.
-    ///
-    /// There is one for every entry of every ledger, so it owns no collection. An
-    /// ``IndexedConflict`` is built on demand.
-    private struct ResolvedConflict {
-        /// The hash that identifies the losing write.
-        var loser: UInt64
-        /// The hash of the item's key.
-        var key: UInt64
+    /// One ledger's entry for a losing write.
+    private struct Decision {
+        /// The index in `ledgers`.
+        var ledger: Int
         var position: UInt64
         var at: UInt64
         var winner: WriteTimestamp
-        /// The hash that identifies the loser's transaction, or zero for none.
-        var transaction: UInt64
-        var winnerLead: Int?
-        var loserLead: Int?
+        var winnerLead: Int64?
+        var loserLead: Int64?
         var isDelete: Bool
         var isConcurrent: Bool
-        var loserTime: UInt64
-
-        init(_ conflict: NodeAPI.WriteConflictInfo) {
-            let loser = conflict.loser
-            // The hash is stored on disk, so its input must not change.
-            let identity: JSONValue = [
-                .string(conflict.table), conflict.key, .string(loser.time), .string(loser.region),
-            ]
-            self.loser = XXHash64.hash(identity.serialized())
-            self.key = XXHash64.hash(conflict.key.serialized())
-            (self.position, self.at) = (conflict.number, conflict.decidedAtNs)
-            self.winner = WriteTimestamp(conflict.winner)
-            self.transaction = loser.transaction.map { XXHash64.hash(Array($0.id.utf8)) } ?? 0
-            self.winnerLead = conflict.winner.leadNs.map { Int($0) }
-            self.loserLead = loser.leadNs.map { Int($0) }
-            self.isDelete = loser.kind == "delete"
-            self.isConcurrent = conflict.relation == "concurrent"
-            self.loserTime = UInt64(loser.time) ?? 0
-        }
     }
 
-    private var decisions: [ConflictLogID: [ResolvedConflict]] = [:]
-    /// The table of each ledger that has entries.
-    private(set) var tables: [ConflictLogID: String] = [:]
-    /// The conflict number of each losing write.
-    private var numbers: [UInt64: Int] = [:]
-    private var readPositions: [ConflictLogID: UInt64] = [:]
+    private struct Loser {
+        var key: UInt64
+        var time: UInt64
+        /// The index in `tables`.
+        var table: Int
+        /// The hash of the write's transaction, or zero for none.
+        var transaction: UInt64 = 0
+        var decisions: [Decision] = []
+        /// The conflict number, or zero until one is assigned.
+        var number = 0
+        /// The time of its entry in `order`, if it has one.
+        var listedAt: UInt64?
+        var isUncertain = false
+    }
+
+    private struct Ledger {
+        var id: ConflictLogID
+        /// The index in `tables`.
+        var table: Int
+        var readPosition: UInt64 = 0
+        var entries: [(position: UInt64, loser: UInt64)] = []
+        var isReadable = true
+        var hasThirdRegion = false
+    }
+
+    private struct Table {
+        var name: String
+        var listed = 0
+        var uncertain = 0
+    }
+
+    private var ledgers: [Ledger] = []
+    private var ledgerIndexes: [ConflictLogID: Int] = [:]
+    private var tables: [Table] = []
+    /// The losing writes that some ledger keeps, by their hashes.
+    private var losers: [UInt64: Loser] = [:]
+    /// The losers that the next update must evaluate.
+    private var changed: Set<UInt64> = []
+    private var order = ConflictOrder()
+    /// The number of losers of each transaction.
+    private var transactionLosses: [UInt64: Int] = [:]
+    private var retention = TombstoneRetention()
     /// The numbers that an earlier run assigned to conflicts that have not been read again yet.
     private var savedNumbers: [UInt64: Int] = [:]
     /// The saved numbers from a release that kept no totals; their conflicts count when read again.
@@ -103,8 +109,10 @@ public struct ConflictIndex: Sendable {
     private var droppedNumbers: [UInt64: Int] = [:]
     private var nextNumber = 1
     var totals = ConflictTotals()
-    /// The table of each losing write whose conflict may be false.
-    private(set) var uncertainLosers: [UInt64: String] = [:]
+    /// The highest number among the conflicts that were read.
+    public private(set) var highestNumber = 0
+    /// The number of times that updates have evaluated a loser, as a measure of their work.
+    public private(set) var evaluations = 0
 
     public static let droppedNumbersMax = 65_536
 
@@ -112,99 +120,198 @@ public struct ConflictIndex: Sendable {
 
     /// The index's memory use, which the ledgers' size limits bound.
     public var bytes: Int {
-        self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<ResolvedConflict>.stride
-            + (self.numbers.capacity + self.droppedNumbers.capacity)
-            * MemoryLayout<(UInt64, Int)>.stride
+        let entries = self.ledgers.reduce(0) { $0 + $1.entries.count }
+        var bytes = entries * MemoryLayout<(Decision, UInt64, UInt64)>.stride
+        bytes += self.losers.capacity * MemoryLayout<(UInt64, Loser)>.stride
+        bytes += self.order.entries.count * MemoryLayout<ConflictOrder.Entry>.stride
+        return bytes + self.droppedNumbers.capacity * MemoryLayout<(UInt64, Int)>.stride
     }
 
-    /// The highest number among the conflicts that the ledgers hold; 0 if they hold none.
-    public var highestNumber: Int { self.numbers.values.max() ?? 0 }
-
     /// How far a ledger has been read.
-    public func readPosition(of ledger: ConflictLogID) -> UInt64 { self.readPositions[ledger] ?? 0 }
+    public func readPosition(of ledger: ConflictLogID) -> UInt64 {
+        self.ledgerIndexes[ledger].map { self.ledgers[$0].readPosition } ?? 0
+    }
 
-    /// Adds a ledger's next entries, which ``assignConflictIDs(keeping:)`` then numbers.
-    public mutating func append(_ conflicts: [NodeAPI.WriteConflictInfo], of ledger: ConflictLogID)
-    {
-        for conflict in conflicts where conflict.number > self.readPosition(of: ledger) {
-            (self.readPositions[ledger], self.tables[ledger]) = (conflict.number, conflict.table)
-            self.decisions[ledger, default: []].append(ResolvedConflict(conflict))
-            self.totals.markRead(conflict.number, of: ledger, in: conflict.table)
+    // MARK: Updates
+
+    /// Adds a ledger's next entries, which ``update(readable:retention:keeping:)`` then numbers.
+    public mutating func append(_ conflicts: [ConflictSummary], of id: ConflictLogID) {
+        guard let name = conflicts.first?.table else { return }
+        let ledger = self.findOrAddLedger(id, table: name)
+        var positions: [UInt64] = []
+        for conflict in conflicts where conflict.number > self.ledgers[ledger].readPosition {
+            positions.append(conflict.number)
+            self.ledgers[ledger].readPosition = conflict.number
+            self.ledgers[ledger].entries.append((conflict.number, conflict.loser))
+            let decision = Decision(
+                ledger: ledger,
+                position: conflict.number,
+                at: conflict.decidedAt,
+                winner: WriteTimestamp(time: conflict.winnerTime, region: conflict.winnerRegion),
+                winnerLead: conflict.winnerLead,
+                loserLead: conflict.loserLead,
+                isDelete: conflict.isDelete,
+                isConcurrent: conflict.isConcurrent
+            )
+            let table = self.ledgers[ledger].table
+            let new = Loser(key: conflict.key, time: conflict.loserTime, table: table)
+            self.losers[conflict.loser, default: new].decisions.append(decision)
+            if conflict.transaction != 0, self.losers[conflict.loser]?.transaction == 0 {
+                self.losers[conflict.loser]?.transaction = conflict.transaction
+                self.transactionLosses[conflict.transaction, default: 0] += 1
+            }
+            self.changed.insert(conflict.loser)
         }
+        self.totals.markRead(positions, of: id, in: name)
+    }
+
+    private mutating func findOrAddLedger(_ id: ConflictLogID, table name: String) -> Int {
+        let table = self.tables.firstIndex { $0.name == name } ?? self.tables.count
+        if table == self.tables.count { self.tables.append(Table(name: name)) }
+        if let ledger = self.ledgerIndexes[id] {
+            self.ledgers[ledger].table = table
+            return ledger
+        }
+        self.ledgerIndexes[id] = self.ledgers.count
+        self.ledgers.append(Ledger(id: id, table: table))
+        return self.ledgers.count - 1
     }
 
     /// Numbers new conflicts in decision order, and drops those that no ledger keeps.
     ///
-    /// Returns whether any conflict was numbered.
-    public mutating func assignConflictIDs(keeping isKept: (ConflictLogID, UInt64) -> Bool) -> Bool
-    {
-        self.prune(keeping: isKept)
-        var new: [UInt64: (at: UInt64, table: String)] = [:]
-        for (ledger, table) in self.tables {
-            for decision in self.decisions[ledger] ?? [] where self.numbers[decision.loser] == nil {
-                new[decision.loser] = (min(new[decision.loser]?.at ?? .max, decision.at), table)
+    /// Queries then list the conflicts of the `readable` ledgers, by default all of them. Returns
+    /// whether any conflict was numbered.
+    public mutating func update(
+        readable: Set<ConflictLogID>? = nil,
+        retention: TombstoneRetention = TombstoneRetention(),
+        keeping isKept: (ConflictLogID, UInt64) -> Bool
+    ) -> Bool {
+        let hasNew = self.numberNewLosers()
+        for index in self.ledgers.indices where !self.ledgers[index].entries.isEmpty {
+            self.prune(ledger: index, keeping: isKept)
+            let ledger = self.ledgers[index]
+            let isReadable = readable?.contains(ledger.id) ?? true
+            let hasThirdRegion = self.totals.mayHaveHadThirdRegion(self.tables[ledger.table].name)
+            if isReadable != ledger.isReadable || hasThirdRegion != ledger.hasThirdRegion
+                || retention != self.retention
+            {
+                self.ledgers[index].isReadable = isReadable
+                self.ledgers[index].hasThirdRegion = hasThirdRegion
+                for entry in ledger.entries { self.changed.insert(entry.loser) }
             }
         }
-        for (loser, first) in new.sorted(by: { ($0.value.at, $0.key) < ($1.value.at, $1.key) }) {
+        self.retention = retention
+        self.evaluateChangedLosers()
+        return hasNew
+    }
+
+    private mutating func numberNewLosers() -> Bool {
+        var new: [(at: UInt64, hash: UInt64, table: Int)] = []
+        for hash in self.changed {
+            guard let loser = self.losers[hash], loser.number == 0 else { continue }
+            new.append((loser.decisions.reduce(UInt64.max) { min($0, $1.at) }, hash, loser.table))
+        }
+        new.sort { $0.at != $1.at ? $0.at < $1.at : $0.hash < $1.hash }
+        for (_, hash, table) in new {
             let counted =
-                self.savedNumbers.removeValue(forKey: loser)
-                ?? self.droppedNumbers.removeValue(forKey: loser)
-            if counted == nil { self.totals.countLoser(in: first.table) }
-            if let number = counted ?? self.uncountedNumbers.removeValue(forKey: loser) {
-                self.numbers[loser] = number
-            } else {
-                self.numbers[loser] = self.nextNumber
-                self.nextNumber += 1
-            }
+                self.savedNumbers.removeValue(forKey: hash)
+                ?? self.droppedNumbers.removeValue(forKey: hash)
+            if counted == nil { self.totals.countLoser(in: self.tables[table].name) }
+            let known = counted ?? self.uncountedNumbers.removeValue(forKey: hash)
+            let number = known ?? self.nextNumber
+            if known == nil { self.nextNumber += 1 }
+            self.losers[hash]?.number = number
+            self.highestNumber = max(self.highestNumber, number)
         }
         return !new.isEmpty
     }
 
-    /// Finds the conflicts that may be false; call it after ``assignConflictIDs(keeping:)``.
+    /// Drops the entries that a ledger has discarded, which are always its oldest or all of them.
+    private mutating func prune(ledger: Int, keeping isKept: (ConflictLogID, UInt64) -> Bool) {
+        let (id, entries) = (self.ledgers[ledger].id, self.ledgers[ledger].entries)
+        let gone = entries.prefix { !isKept(id, $0.position) }
+        guard !gone.isEmpty else { return }
+        for (position, hash) in gone {
+            self.losers[hash]?.decisions.removeAll {
+                $0.ledger == ledger && $0.position == position
+            }
+            self.changed.insert(hash)
+        }
+        self.ledgers[ledger].entries = Array(entries.dropFirst(gone.count))
+    }
+
+    /// Updates the order and the counts, and drops the losers that have no decision left.
+    private mutating func evaluateChangedLosers() {
+        var removed: [ConflictOrder.Entry] = []
+        var added: [ConflictOrder.Entry] = []
+        var dropped: [UInt64: Int] = [:]
+        for hash in exchange(&self.changed, with: []) {
+            guard let old = self.losers[hash] else { continue }
+            self.evaluations += 1
+            var loser = old
+            loser.listedAt = self.findWinner(over: old, onlyReadable: true)?.at
+            loser.isUncertain = self.isUncertain(old)
+            if loser.listedAt != old.listedAt {
+                func makeEntry(at: UInt64) -> ConflictOrder.Entry {
+                    .init(at: at, number: old.number, loser: hash, key: old.key, table: old.table)
+                }
+                if let at = old.listedAt { removed.append(makeEntry(at: at)) }
+                if let at = loser.listedAt { added.append(makeEntry(at: at)) }
+            }
+            if old.isUncertain { self.tables[old.table].uncertain -= 1 }
+            if loser.isUncertain { self.tables[old.table].uncertain += 1 }
+            self.losers[hash] = loser.decisions.isEmpty ? nil : loser
+            guard loser.decisions.isEmpty else { continue }
+            dropped[hash] = old.number
+            if old.isUncertain { self.totals.markUncertainDropped(in: self.tables[old.table].name) }
+            if let count = self.transactionLosses[old.transaction] {
+                self.transactionLosses[old.transaction] = count > 1 ? count - 1 : nil
+            }
+        }
+        for entry in removed { self.tables[entry.table].listed -= 1 }
+        for entry in added { self.tables[entry.table].listed += 1 }
+        self.order.update(removing: removed, adding: added)
+        self.addDroppedNumbers(dropped)
+        // A dictionary never releases its capacity.
+        if self.losers.count < self.losers.capacity / 8 {
+            self.losers = Dictionary(uniqueKeysWithValues: self.losers.map { ($0.key, $0.value) })
+        }
+    }
+
+    /// Returns a loser's newest winner, and the time of the first decision for that winner.
+    private func findWinner(over loser: Loser, onlyReadable: Bool) -> (
+        timestamp: WriteTimestamp, at: UInt64
+    )? {
+        var newest: WriteTimestamp?
+        for decision in loser.decisions
+        where !onlyReadable || self.ledgers[decision.ledger].isReadable {
+            newest = max(newest ?? decision.winner, decision.winner)
+        }
+        guard let newest else { return nil }
+        var at = UInt64.max
+        for decision in loser.decisions where decision.winner == newest {
+            at = min(at, decision.at)
+        }
+        return (newest, at)
+    }
+
+    /// Returns whether a conflict may be false.
     ///
     /// Collecting a tombstone restarts the item's version vector, so later versions look
     /// concurrent with earlier ones. With two regions, the false loser is the delete, and the
     /// winner's region never records it. With more, the winner can build on a third region's write.
-    mutating func findUncertainConflicts(retention: TombstoneRetention) {
-        var uncertain: [UInt64: String] = [:]
-        var certain: [UInt64] = []
-        for (ledger, table) in self.tables {
-            let hasThirdRegion = self.totals.mayHaveHadThirdRegion(table)
-            for decision in self.decisions[ledger] ?? [] {
-                let time = min(decision.winner.time, decision.at)
-                if decision.isConcurrent,
-                    retention.allowsCollection(of: decision.loserTime, by: time),
-                    hasThirdRegion || decision.isDelete && decision.winner.region != ledger.region
-                {
-                    uncertain[decision.loser] = table
-                } else {
-                    certain.append(decision.loser)
-                }
-            }
+    private func isUncertain(_ loser: Loser) -> Bool {
+        for decision in loser.decisions {
+            let time = min(decision.winner.time, decision.at)
+            guard decision.isConcurrent, self.retention.allowsCollection(of: loser.time, by: time)
+            else { return false }
+            let ledger = self.ledgers[decision.ledger]
+            guard
+                ledger.hasThirdRegion
+                    || decision.isDelete && decision.winner.region != ledger.id.region
+            else { return false }
         }
-        for loser in certain where !uncertain.isEmpty { uncertain[loser] = nil }
-        for (loser, table) in self.uncertainLosers where self.numbers[loser] == nil {
-            self.totals.markUncertainDropped(in: table)
-        }
-        self.uncertainLosers = uncertain
-    }
-
-    /// Drops the entries that ledgers have discarded, which are always their oldest or all of them.
-    private mutating func prune(keeping isKept: (ConflictLogID, UInt64) -> Bool) {
-        var hasForgotten = false
-        for ledger in Array(self.decisions.keys) {
-            let gone = self.decisions[ledger]?.prefix { !isKept(ledger, $0.position) }.count ?? 0
-            guard gone > 0 else { continue }
-            hasForgotten = true
-            self.decisions[ledger]?.removeFirst(gone)
-            if self.decisions[ledger]?.isEmpty == true {
-                (self.decisions[ledger], self.tables[ledger]) = (nil, nil)
-            }
-        }
-        guard hasForgotten else { return }
-        let losers = Set(self.decisions.values.joined().lazy.map(\.loser))
-        self.addDroppedNumbers(self.numbers.filter { !losers.contains($0.key) })
-        self.numbers = self.numbers.filter { losers.contains($0.key) }
+        return !loser.decisions.isEmpty
     }
 
     private mutating func addDroppedNumbers(_ numbers: [UInt64: Int]) {
@@ -215,99 +322,62 @@ public struct ConflictIndex: Sendable {
         self.droppedNumbers = self.droppedNumbers.filter { $0.value >= oldest }
     }
 
-    // MARK: Entries
+    // MARK: Queries
 
-    /// Returns the latest conflicts in the readable ledgers, newest first, and their total number.
+    /// Counts the conflicts of one table or of all: those that can be listed, and uncertain ones.
+    public func counts(of name: String? = nil) -> (listed: Int, uncertain: Int) {
+        let tables = self.tables.filter { name == nil || $0.name == name }
+        return (tables.reduce(0) { $0 + $1.listed }, tables.reduce(0) { $0 + $1.uncertain })
+    }
+
+    /// Returns the latest conflicts in the readable ledgers, newest first.
     ///
     /// `key` selects one item, and must be in the canonical form that nodes report. `cursor`
     /// skips the conflict with that time and number, and all newer ones.
     public func latestConflicts(
         max limit: Int = .max,
+        table name: String? = nil,
         key: JSONValue? = nil,
-        before cursor: (at: UInt64, number: Int)? = nil,
-        in isReadable: (ConflictLogID) -> Bool = { _ in true }
-    ) -> (entries: [IndexedConflict], total: Int) {
-        let winners = self.findWinningWrites(
-            key: key.map { XXHash64.hash($0.serialized()) },
-            in: isReadable
-        )
-        let end = cursor ?? (at: .max, number: .max)
-        let latest = winners.map { (at: $1.at, number: self.numbers[$0] ?? 0, loser: $0) }
-            .filter { ($0.at, $0.number) < (end.at, end.number) }
-            .sorted { $0 > $1 }.prefix(limit).map(\.loser)
-        return (self.makeIndexedConflicts(for: latest, winners: winners), winners.count)
+        before cursor: (at: UInt64, number: Int)? = nil
+    ) -> [IndexedConflict] {
+        let table = self.tables.firstIndex { $0.name == name }
+        guard name == nil || table != nil else { return [] }
+        let key = key.map { XXHash64.hash($0.serialized()) }
+        let end = self.order.countBefore(at: cursor?.at ?? .max, number: cursor?.number ?? .max)
+        var latest: [IndexedConflict] = []
+        for entry in self.order.entries[..<end].reversed() {
+            guard latest.count < limit else { break }
+            guard (table ?? entry.table) == entry.table, (key ?? entry.key) == entry.key,
+                let conflict = self.losers[entry.loser].flatMap(self.makeIndexedConflict)
+            else { continue }
+            latest.append(conflict)
+        }
+        return latest
     }
 
     /// Returns one conflict, using unreadable ledgers only if no readable one has it.
-    public func conflict(withID number: Int, in isReadable: (ConflictLogID) -> Bool = { _ in true })
-        -> IndexedConflict?
-    {
-        guard let loser = self.numbers.first(where: { $0.value == number })?.key else { return nil }
-        return self.makeIndexedConflicts(
-            for: [loser],
-            winners: self.findWinningWrites(in: isReadable)
-        ).first
-            ?? self.makeIndexedConflicts(
-                for: [loser],
-                winners: self.findWinningWrites { _ in true }
-            ).first
+    public func conflict(withID number: Int) -> IndexedConflict? {
+        let listed = self.order.entries.last { $0.number == number }.flatMap {
+            self.losers[$0.loser]
+        }
+        let loser = listed ?? self.losers.values.first { $0.number == number }
+        return loser.flatMap(self.makeIndexedConflict)
     }
 
-    /// For each losing write, its newest winner and the time of the first decision for that winner.
-    private typealias WinnersByLoser = [UInt64: (timestamp: WriteTimestamp, at: UInt64)]
-
-    private func findWinningWrites(key: UInt64? = nil, in isReadable: (ConflictLogID) -> Bool)
-        -> WinnersByLoser
-    {
-        var winners = WinnersByLoser(minimumCapacity: self.numbers.count)
-        for (ledger, decisions) in self.decisions where isReadable(ledger) {
-            for decision in decisions
-            where (key ?? decision.key) == decision.key
-                && (winners[decision.loser].map { $0.timestamp < decision.winner } ?? true)
-            {
-                winners[decision.loser] = (decision.winner, decision.at)
-            }
+    private func makeIndexedConflict(for loser: Loser) -> IndexedConflict? {
+        guard let winner = self.findWinner(over: loser, onlyReadable: loser.listedAt != nil) else {
+            return nil
         }
-        for decision in self.decisions.values.joined() {
-            guard let winner = winners[decision.loser], winner.timestamp == decision.winner else {
-                continue
-            }
-            winners[decision.loser]?.at = min(winner.at, decision.at)
+        var entry = IndexedConflict(number: loser.number, decidedAt: winner.at, positions: [:])
+        entry.isUncertain = loser.isUncertain
+        entry.lostTogether = self.transactionLosses[loser.transaction] ?? 0
+        entry.regions = Set(loser.decisions.map { self.ledgers[$0.ledger].id.region }).sorted()
+        for decision in loser.decisions where decision.winner == winner.timestamp {
+            entry.positions[self.ledgers[decision.ledger].id] = decision.position
+            if let lead = decision.winnerLead { entry.winnerLead = Int(lead) }
+            if let lead = decision.loserLead { entry.loserLead = Int(lead) }
         }
-        return winners
-    }
-
-    private func makeIndexedConflicts(for losers: [UInt64], winners: WinnersByLoser)
-        -> [IndexedConflict]
-    {
-        var entries: [UInt64: IndexedConflict] = [:]
-        for loser in losers {
-            guard let number = self.numbers[loser], let at = winners[loser]?.at else { continue }
-            entries[loser] = IndexedConflict(number: number, decidedAt: at, positions: [:])
-            entries[loser]?.isUncertain = self.uncertainLosers[loser] != nil
-        }
-        // The writes of each transaction that have lost.
-        var together: [UInt64: Set<UInt64>] = [:]
-        for (ledger, decisions) in self.decisions {
-            for decision in decisions {
-                guard var entry = entries[decision.loser] else { continue }
-                if decision.transaction != 0 { together[decision.transaction] = [] }
-                entry.regions = Set(entry.regions + [ledger.region]).sorted()
-                if decision.winner == winners[decision.loser]?.timestamp {
-                    entry.positions[ledger] = decision.position
-                    entry.winnerLead = decision.winnerLead ?? entry.winnerLead
-                    entry.loserLead = decision.loserLead ?? entry.loserLead
-                }
-                entries[decision.loser] = entry
-            }
-        }
-        for decision in self.decisions.values.joined() {
-            together[decision.transaction]?.insert(decision.loser)
-        }
-        for losers in together.values {
-            for loser in losers { entries[loser]?.lostTogether = losers.count }
-        }
-        return losers.compactMap { entries[$0] }
+        return entry
     }
 
     /// Marks the saved conflicts that no ledger has as dropped, and returns whether there were any.
@@ -326,13 +396,42 @@ public struct ConflictIndex: Sendable {
     ///
     /// The totals include only the conflicts after the line `counted`.
     public var text: String {
-        var text = "\(self.nextNumber)\n"
-        for (loser, number) in self.uncountedNumbers { text += "\(number) \(loser)\n" }
-        text += "counted\n"
-        for (loser, number) in [self.savedNumbers, self.droppedNumbers, self.numbers].joined() {
-            text += "\(number) \(loser)\n"
+        var bytes = Array("\(self.nextNumber)\n".utf8)
+        for (loser, number) in self.uncountedNumbers {
+            Self.appendLine(number: number, loser: loser, to: &bytes)
         }
-        return text + self.totals.text
+        bytes += "counted\n".utf8
+        for numbers in [self.savedNumbers, self.droppedNumbers] {
+            for (loser, number) in numbers {
+                Self.appendLine(number: number, loser: loser, to: &bytes)
+            }
+        }
+        for (hash, loser) in self.losers {
+            Self.appendLine(number: loser.number, loser: hash, to: &bytes)
+        }
+        bytes += self.totals.text.utf8
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    /// Formats a line without allocating strings, because every save writes all lines.
+    private static func appendLine(number: Int, loser: UInt64, to bytes: inout [UInt8]) {
+        // Two numbers have at most 20 digits each, and a separator follows each.
+        withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 42) { line in
+            var start = line.count
+            func prepend(_ value: UInt64, separator: UInt8) {
+                start -= 1
+                line[start] = separator
+                var rest = value
+                repeat {
+                    start -= 1
+                    line[start] = UInt8(ascii: "0") + UInt8(rest % 10)
+                    rest /= 10
+                } while rest > 0
+            }
+            prepend(loser, separator: UInt8(ascii: "\n"))
+            prepend(UInt64(number), separator: UInt8(ascii: " "))
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: line[start...]))
+        }
     }
 
     /// Parses ``text``, skipping malformed lines.
@@ -341,7 +440,8 @@ public struct ConflictIndex: Sendable {
         var (isCounted, greatest) = (false, 0)
         for line in lines.dropFirst() {
             let fields = line.split(separator: " ")
-            guard fields.count == 2, let number = Int(fields[0]), let identity = UInt64(fields[1])
+            guard fields.count == 2, let number = Self.parseNumber(fields[0]),
+                let identity = UInt64(fields[1])
             else {
                 if line == "counted" { isCounted = true }
                 self.totals.load(fields)
@@ -354,6 +454,12 @@ public struct ConflictIndex: Sendable {
             }
             greatest = max(greatest, number)
         }
-        self.nextNumber = max(lines.first.flatMap { Int($0) } ?? 1, greatest + 1)
+        self.nextNumber = max(lines.first.flatMap(Self.parseNumber) ?? 1, greatest + 1)
+    }
+
+    /// Parses a conflict number that is positive, and leaves room for later ones.
+    private static func parseNumber(_ text: Substring) -> Int? {
+        guard let number = Int(text), number > 0, number < Int.max / 2 else { return nil }
+        return number
     }
 }

@@ -7,14 +7,14 @@ import HTTPClient
 public struct ConflictLogFetcher {
     /// Polls the nodes for the current partition leaders.
     public var poll: @MainLoop () async -> ClusterReplicationSummary
-    /// Fetches a partition's ledger entries after a number, or nil if the node returns none.
+    /// Fetches entries of a partition's ledger, or nil if the request fails.
     public var fetchPage:
-        @MainLoop (_ node: Int, _ partition: UInt64, _ after: UInt64) async -> [NodeAPI
-            .WriteConflictInfo]?
+        @MainLoop (_ node: Int, NodeAPI.ConflictsRequest) async -> NodeAPI.WriteConflictList?
 
     public init(
         poll: @escaping @MainLoop () async -> ClusterReplicationSummary,
-        fetchPage: @escaping @MainLoop (Int, UInt64, UInt64) async -> [NodeAPI.WriteConflictInfo]?
+        fetchPage:
+            @escaping @MainLoop (Int, NodeAPI.ConflictsRequest) async -> NodeAPI.WriteConflictList?
     ) {
         self.poll = poll
         self.fetchPage = fetchPage
@@ -28,10 +28,31 @@ extension ConflictLogFetcher {
             await changes.poll()
             return changes.summary
         }
-        self.fetchPage = { node, partition, after in
-            let request = NodeAPI.ConflictsRequest { ($0.partition, $0.after) = (partition, after) }
-            let page = await http.call(NodeAPI.conflicts, request, port: changes.nodes[node].port)
-            return page.flatMap { $0.conflicts.isEmpty ? nil : $0.conflicts }
+        self.fetchPage = { node, request in
+            await http.call(NodeAPI.conflicts, request, port: changes.nodes[node].port)
         }
+    }
+
+    /// Fetches the summaries of the next entries after a number; empty if the request fails.
+    @MainLoop func fetchSummaries(node: Int, partition: UInt64, after: UInt64) async
+        -> [ConflictSummary]
+    {
+        var request = NodeAPI.ConflictsRequest()
+        (request.partition, request.after, request.summarize) = (partition, after, true)
+        return await self.fetchPage(node, request).flatMap(ConflictSummary.unpack) ?? []
+    }
+
+    /// The most entries with items per request, because a node serves no client meanwhile.
+    private static let entriesMax = 32
+
+    /// Fetches the first few of the ascending `numbers`, and perhaps others; empty if that fails.
+    @MainLoop func fetchEntries(node: Int, partition: UInt64, numbers: ArraySlice<UInt64>) async
+        -> [NodeAPI.WriteConflictInfo]
+    {
+        var request = NodeAPI.ConflictsRequest()
+        request.partition = partition
+        request.after = numbers.first.map { $0 - 1 }
+        request.numbers = numbers.prefix(Self.entriesMax).map { String($0) }.joined(separator: ".")
+        return await self.fetchPage(node, request)?.conflicts ?? []
     }
 }

@@ -83,13 +83,18 @@ struct ConflictTotals: Equatable, Sendable {
 
     mutating func countLoser(in table: String) { self.tables[table, default: Table()].losers += 1 }
 
-    mutating func markRead(_ number: UInt64, of log: ConflictIndex.ConflictLogID, in table: String)
-    {
-        guard let read = self.tables[table]?.replicas[log.region]?.logs[log.partition]?.read,
-            number > read
+    mutating func markRead(
+        _ numbers: [UInt64],
+        of log: ConflictIndex.ConflictLogID,
+        in table: String
+    ) {
+        guard var read = self.tables[table]?.replicas[log.region]?.logs[log.partition]?.read
         else { return }
-        if number - read > 1 { self.tables[table]?.hasMissedEntries = true }
-        self.tables[table]?.replicas[log.region]?.logs[log.partition]?.read = number
+        for number in numbers where number > read {
+            if number - read > 1 { self.tables[table]?.hasMissedEntries = true }
+            read = number
+        }
+        self.tables[table]?.replicas[log.region]?.logs[log.partition]?.read = read
     }
 
     /// Records the lengths of the logs, and removes the totals of deleted tables.

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// Bounds how soon a region can have collected a tombstone, under every time scale so far.
-public struct TombstoneRetention: Sendable {
+public struct TombstoneRetention: Equatable, Sendable {
     public var scale = TimeScale.real
     /// The largest of the earlier time scales.
     public var formerScale = TimeScale.real

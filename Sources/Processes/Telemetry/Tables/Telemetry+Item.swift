@@ -48,7 +48,6 @@ extension Telemetry {
             table: request.table,
             key: key
         )
-        .conflicts
         return report
     }
 }
