@@ -27,6 +27,9 @@ extension JSONValue {
     public func decoded<Value: Decodable>(
         as type: Value.Type = Value.self
     ) throws(JSONDecodingError) -> Value {
+        if type == [[UInt64]].self, let rows = self.integerRows, let value = rows as? Value {
+            return value
+        }
         if let scalar = type as? any JSONScalar.Type {
             guard let value = scalar.init(json: self) as? Value else {
                 throw JSONDecodingError("must be \(scalar.shape.expectation)")
@@ -40,6 +43,19 @@ extension JSONValue {
         } catch {
             throw JSONDecodingError("must be \(JSONTypeSchema(of: type).expectation)")
         }
+    }
+
+    /// Decodes a histogram without a dynamic cast per number; nil if the value is something else.
+    private var integerRows: [[UInt64]]? {
+        guard let elements = self.array else { return nil }
+        var rows: [[UInt64]] = []
+        for element in elements {
+            guard let cells = element.array else { return nil }
+            let row = cells.compactMap(UInt64.init(json:))
+            guard row.count == cells.count else { return nil }
+            rows.append(row)
+        }
+        return rows
     }
 }
 

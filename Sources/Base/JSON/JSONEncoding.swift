@@ -3,7 +3,12 @@ extension JSONValue {
     ///
     /// Members keep their declared order, and a dictionary's keys are sorted. A nil property
     /// becomes `null`, unless it is marked ``OmitIfNil``.
-    public init(encoding value: some Encodable) {
+    public init<Value: Encodable>(encoding value: Value) {
+        if Value.self == [[UInt64]].self, let rows = value as? [[UInt64]] {
+            // Nodes report histograms every second. A dynamic cast per number would stall them.
+            self = .array(rows.map { .array($0.map(\.json)) })
+            return
+        }
         if let scalar = value as? any JSONScalar {
             self = scalar.json
             return

@@ -13,11 +13,14 @@ extension NodeHost {
     /// Windows of lag that are reported, in seconds.
     static let lagWindows = NodeAPI.ReplicationLagReport.windows
 
-    func reportReplicationLag(_: NoParameters) -> NodeAPI.ReplicationLagReport {
+    func reportReplicationLag(_ request: NodeAPI.ReplicationLagRequest)
+        -> NodeAPI.ReplicationLagReport
+    {
         let (now, own) = (self.now, self.region.name)
         var report = NodeAPI.ReplicationLagReport()
         report.gapAgeNs = self.core.node.latestLagGap.map { now.since($0) }
         report.indexes.gapAgeNs = self.core.node.latestIndexLagGap.map { now.since($0) }
+        if request.gapsOnly == true { return report }
         for seconds in Self.lagWindows {
             for lag in self.core.node.reporter.inboundLag(lastSeconds: seconds, now: now) {
                 var entry = self.encodeInboundLag(

@@ -2,7 +2,7 @@ import HTTP
 public import JSON
 
 extension NodeAPI {
-    public static let lag = Route<NoParameters, ReplicationLagReport>(
+    public static let lag = Route<ReplicationLagRequest, ReplicationLagReport>(
         .get,
         "/_atoll/lag",
         "Reports replication lag and backlogs."
@@ -17,6 +17,12 @@ extension NodeAPI {
         "/_atoll/conflicts",
         "Lists a partition's conflicts."
     )
+
+    public struct ReplicationLagRequest: ControlAPIMessage {
+        /// Whether to leave out the histograms and backlogs, which take milliseconds to encode.
+        @OmitIfNil public var gapsOnly: Bool?
+        public init() {}
+    }
 
     public struct ReplicationLagReport: ControlAPIMessage {
         /// The lengths of the reported windows, in seconds.

@@ -41,8 +41,11 @@ import HTTPClient
     private func poll(_ nodes: [NodeProcess]) async {
         let cluster = self.telemetry.cluster
         self.polledAt = cluster.loop.now
+        let request = NodeAPI.ReplicationLagRequest { $0.gapsOnly = true }
         let results = await cluster.http.sendAll(
-            nodes.map { NodeAPI.lag.makeRequest(port: $0.port, timeoutMilliseconds: 1_000) }
+            nodes.map {
+                NodeAPI.lag.makeRequest(request, port: $0.port, timeoutMilliseconds: 1_000)
+            }
         )
         self.reported = []
         for (node, result) in zip(nodes, results) {
