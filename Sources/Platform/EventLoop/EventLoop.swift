@@ -97,7 +97,9 @@ final class EventLoopSharedState {
         try LoopIterationHook.install(on: self, type: UV_CHECK)
     }
 
-    func scheduleFlush(_ connection: TCPConnection) { self.unflushed.append(connection) }
+    func scheduleFlush(_ connection: TCPConnection) {
+        self.unflushed.insert(connection, at: connection.flushesFirst ? 0 : self.unflushed.count)
+    }
 
     func finishIteration() {
         if self.hasRun {

@@ -34,6 +34,8 @@ public final class TCPConnection: LibuvHandle {
     /// An output buffer larger than this is given back once empty: thousands of clients may be
     /// idle.
     @exclusivity(unchecked) public var retainedBytesMax = 16 << 10
+    /// Whether a turn sends this output before the rest, so that the peer can work meanwhile.
+    @exclusivity(unchecked) public var flushesFirst = false
 
     @exclusivity(unchecked) private var outbound: [UInt8] = []
     @exclusivity(unchecked) private var isQueued = false

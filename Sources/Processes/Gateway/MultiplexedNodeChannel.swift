@@ -72,6 +72,7 @@ final class MultiplexedNodeChannel {
     private func startHandshake(on tcp: TCPConnection) {
         self.tcp = tcp
         tcp.retainedBytesMax = TCPConnection.busyRetainedBytes
+        tcp.flushesFirst = true
         tcp.onClose = { _ in self.handleClose() }
         tcp.readResponses { response in
             guard response.status == 200 else { return tcp.abort() }
