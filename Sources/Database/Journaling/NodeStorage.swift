@@ -25,6 +25,8 @@ public final class NodeStorage {
     private var isFlushing = false
     /// Bytes written since the last ``reclaimSpace(itemBytes:)``.
     private var recentBytes = 0
+    /// Whether little was written between the last two calls of ``reclaimSpace(itemBytes:)``.
+    public private(set) var isLoadLight = true
     /// Sparse segments are compacted while `recentBytes` is below this limit.
     private var compactionBudget = 0
     /// The bytes that maintenance has added to the pending block.
@@ -147,14 +149,14 @@ public final class NodeStorage {
     public func reclaimSpace(itemBytes: Int) {
         let settings = self.journal.settings
         let segment = settings.segmentBytes
-        let window = min(max(itemBytes, segment), settings.unflushedBytesMax)
+        let window = min(max(itemBytes, segment), 4 * segment, settings.unflushedBytesMax)
         // Keep the files that the current load will reuse: syncing a new file is slower.
         self.journal.files.trimSpareFiles(to: (window + self.recentBytes) / segment + 1)
-        let isLoadLight = self.recentBytes < 2 * segment
-        self.compactionBudget = isLoadLight ? segment : 0
+        self.isLoadLight = self.recentBytes < 2 * segment
+        self.compactionBudget = self.isLoadLight ? segment : 0
         self.recentBytes = 0
         try? self.pollItemStoreFlush()
-        if isLoadLight, self.unflushedBytes >= window { try? self.flush() }
+        if self.isLoadLight, self.unflushedBytes >= window { try? self.flush() }
         self.journal.index.segments.mayHaveObsolete = true
         // A moved entry must not follow a pending record that replaces it. The commit of that
         // record runs maintenance instead.

@@ -8,8 +8,11 @@ import Primitives
 public struct RocksSettings: Sendable {
     /// The size of the cache for SST data, index and filter blocks.
     public var blockCacheBytes = 32 << 20
-    /// The size of one memtable; others may be flushing at the same time.
-    public var memtableBytes = 16 << 20
+    /// The size limit of one memtable; others may be flushing at the same time.
+    ///
+    /// A memtable takes memory only as it fills, and the journal flushes it early under light load.
+    /// Under heavy load, a large one writes each overwritten item to disk less often.
+    public var memtableBytes = 64 << 20
     public var openFilesMax = 256
     /// The free space below which commits are rejected, capped at half the file system; zero
     /// disables the check.
@@ -20,11 +23,16 @@ public struct RocksSettings: Sendable {
     /// The keys that encrypt all files, or nil for no encryption.
     public var keys: Keychain?
 
-    /// The size at which newly written keys go to the memtable: 64 KB by default.
+    /// The size at which newly written keys go to the memtable: 256 KB by default.
     ///
-    /// Inserting them takes well under a millisecond. Like the memtable's size, it differs between
-    /// nodes, so that replicas do not all insert at the same moment.
+    /// Each batch also rewrites the partitions' metadata rows, so smaller batches cost more. The
+    /// size differs between nodes, so that replicas do not all insert at the same moment.
     var batchBytes: Int { self.memtableBytes / 256 }
+
+    /// The journal data after which the store should be flushed.
+    ///
+    /// It is below the memtable's size, so that the journal and RocksDB do not both start a flush.
+    public var unflushedBytesMax: Int { self.memtableBytes / 4 * 3 }
 
     public init(keys: Keychain? = nil) { self.keys = keys }
 
@@ -105,23 +113,23 @@ final class RocksOptions {
     /// Returns options tuned for point reads, often of keys that do not exist.
     ///
     /// Write stall thresholds are high, because a stall would block the event loop and every
-    /// partition.
+    /// partition. The node holds back client writes long before.
     private static func columnFamilyOptions(_ settings: RocksSettings) -> [String] {
         let memtableBytes = settings.memtableBytes
         return [
             "compression=kNoCompression",
             "write_buffer_size=\(memtableBytes)",
-            "max_write_buffer_number=6",
-            "level0_file_num_compaction_trigger=4",
-            "level0_slowdown_writes_trigger=40",
-            "level0_stop_writes_trigger=80",
-            "target_file_size_base=\(2 * memtableBytes)",
-            "max_bytes_for_level_base=\(8 * memtableBytes)",
+            "max_write_buffer_number=8",
+            "level0_file_num_compaction_trigger=3",
+            "level0_slowdown_writes_trigger=100",
+            "level0_stop_writes_trigger=200",
+            "target_file_size_base=\(memtableBytes / 2)",
+            "max_bytes_for_level_base=\(2 * memtableBytes)",
             "level_compaction_dynamic_level_bytes=true",
             // Do not set memtable_insert_with_hint_prefix_extractor: RocksDB 7.8 applies a point
             // key's hint to the separate range deletion table and aborts.
             "memtable_whole_key_filtering=true",
-            "memtable_prefix_bloom_size_ratio=0.03",
+            "memtable_prefix_bloom_size_ratio=0.008",
         ]
     }
 
@@ -147,6 +155,7 @@ final class RocksOptions {
         let tables = rocksdb_block_based_options_create()
         rocksdb_block_based_options_set_block_cache(tables, cache)
         rocksdb_block_based_options_set_block_size(tables, 8 * 1024)
+        // RocksDB 7.8 cannot read version 6, the default of RocksDB 9.
         rocksdb_block_based_options_set_format_version(tables, 5)
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(tables, 1)
         rocksdb_block_based_options_set_cache_index_and_filter_blocks_with_high_priority(tables, 1)

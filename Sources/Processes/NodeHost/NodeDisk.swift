@@ -5,7 +5,7 @@ import Primitives
 import RocksStore
 
 /// A node's data directory: its journal in files, and its items in RocksDB.
-struct NodeDisk {
+final class NodeDisk {
     let storage: NodeStorage
     /// The item store, or nil while the node has no incarnation and therefore no disk.
     let items: RocksStore?
@@ -31,18 +31,16 @@ struct NodeDisk {
         keys: Keychain?,
         start: (node: NodeID, options: NodeOptions)? = nil
     ) throws(StoreError) {
-        let items = try RocksStore(
-            path: path,
-            identity: identity,
-            create: create,
-            settings: .withJitteredMemtable(for: identity.node, keys: keys)
-        )
+        let rocks = RocksSettings.withJitteredMemtable(for: identity.node, keys: keys)
+        let items = try RocksStore(path: path, identity: identity, create: create, settings: rocks)
         let files = try JournalDirectory(path, isSynced: isSynced)
         self.items = items
         self.files = files
         var segments: any SegmentFiles = files
         if let keys { segments = EncryptedSegments(files, keys, isSynced: isSynced) }
-        self.storage = try NodeStorage(segments, items, owner: identity.description)
+        var settings = JournalSettings()
+        settings.unflushedBytesMax = rocks.unflushedBytesMax
+        self.storage = try NodeStorage(segments, items, owner: identity.description, settings)
         self.isBlank = try items.lastFlushedCommit() == 0
         self.path = path
         try self.raiseFormatVersion(to: self.formats.written)
@@ -76,13 +74,13 @@ struct NodeDisk {
     }
 
     /// Records that the directory may now hold data of `format`.
-    mutating func raiseFormatVersion(to format: UInt16) throws(StoreError) {
+    func raiseFormatVersion(to format: UInt16) throws(StoreError) {
         guard let path = self.path else { return self.formats.written = format }
         self.formats.written = try StoreIdentity.raiseFormatVersion(of: path, to: format)
     }
 
     /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
-    mutating func commit(sync: Bool) throws(StoreError) {
+    func commit(sync: Bool) throws(StoreError) {
         try self.storage.commit(sync: sync)
         self.turns?.record(self.storage.journal.turn, isWritingNext: false)
         self.watermark?.advance(to: self.storage.journal.turn)
@@ -108,8 +106,10 @@ struct NodeDisk {
         self.storage.reclaimSpace(itemBytes: items.diskBytes)
     }
 
-    /// Gives memory that was freed back to the system.
-    func trimMemory() { self.items?.trimMemory() }
+    /// Gives memory that was freed back to the system, unless a heavy load is about to reuse it.
+    func trimMemory() {
+        if self.storage.isLoadLight { self.items?.trimMemory() }
+    }
 
     /// See ``JournalWatermark/sealIfIdle(_:)``; after a failure, the journal counts as unsynced.
     func syncIfIdle() {
@@ -119,7 +119,7 @@ struct NodeDisk {
     /// Keeps the cluster from starting at an earlier instant after a power cut.
     func syncTurnTable() throws(StoreError) { try self.turns?.sync() }
 
-    mutating func close() {
+    func close() {
         let isSynced = (try? self.files?.syncAll()) != nil && (try? self.syncTurnTable()) != nil
         self.items?.close()
         self.files?.close()

@@ -560,7 +560,7 @@ public final class NodeHost {
     /// assigned.
     private func restartWithNewIncarnation(_ incarnation: UInt32) {
         do throws(StoreError) {
-            var disk = try NodeDisk(
+            let disk = try NodeDisk(
                 self.options.data,
                 Self.makeStoreIdentity(
                     options: self.options,

@@ -22,7 +22,7 @@ public enum OfflineNodeData {
     {
         do throws(StoreError) {
             guard let identity = try StoreIdentity.read(from: directory) else { return nil }
-            var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: nil)
+            let disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: nil)
             defer { disk.close() }
             guard let items = disk.items else { return nil }
             let before = items.diskBytes
@@ -50,7 +50,7 @@ public enum OfflineNodeData {
                 let membership = ClusterMembership(text: identity.membership),
                 let id = membership.id(ofNode: identity.node)
             else { throw .corrupt("\(directory) has no membership in its identity file") }
-            var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: keys)
+            let disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: keys)
             defer { disk.close() }
             let settings = NodeSettings(
                 id: NodeID(UInt16(id)),
