@@ -9,6 +9,22 @@ enum BodyFraming: Equatable, Sendable {
     case untilClose
 }
 
+/// A header line without its CR LF; an empty one ends the head.
+struct HeaderLine {
+    let range: Range<Int>
+    /// The offset of the colon, if the line is already known to be valid.
+    let colon: Int?
+
+    @inline(__always)
+    func split(_ bytes: [UInt8]) throws(HTTPError) -> (name: Range<Int>, value: Range<Int>) {
+        guard let colon = self.colon else {
+            return try HTTPSyntax.parseHeaderLine(bytes, in: self.range)
+        }
+        let value = HTTPSyntax.trimWhitespace(bytes, in: colon + 1..<self.range.upperBound)
+        return (self.range.lowerBound..<colon, value)
+    }
+}
+
 /// The framing and connection headers of a request or response.
 struct MessageFraming: Sendable {
     private var headers = 0
@@ -18,14 +34,15 @@ struct MessageFraming: Sendable {
     private var requestsKeepAlive = false
 
     /// Splits a header line into name and value, and records it if it affects framing.
+    @inline(__always)
     mutating func readHeader(
         _ bytes: [UInt8],
-        _ line: Range<Int>,
+        _ line: HeaderLine,
         limits: HTTPLimits
     ) throws(HTTPError) -> (name: Range<Int>, value: Range<Int>) {
         self.headers += 1
         guard self.headers <= limits.headersMax else { throw .headTooLarge }
-        let (name, value) = try HTTPSyntax.parseHeaderLine(bytes, in: line)
+        let (name, value) = try line.split(bytes)
         // The length of the name picks the few headers that it can be.
         switch name.count {
         case 10 where HTTPSyntax.equalsIgnoringCase(bytes, name, "connection"):
@@ -144,7 +161,7 @@ struct HTTPMessageBuffer: Sendable {
         Int
     >? {
         let index = self.bytes.withUnsafeBytes {
-            Self.endOfLine($0, from: max(self.scanned, self.cursor))
+            atoll_find($0.baseAddress, max(self.scanned, self.cursor), $0.count, 0x0A)
         }
         guard index - self.cursor < bytesMax else { throw excess }
         guard index < self.bytes.count else {
@@ -165,12 +182,34 @@ struct HTTPMessageBuffer: Sendable {
         return try self.readLine(bytesMax: self.limits.headBytesMax - used, orThrow: .headTooLarge)
     }
 
-    /// The first line feed from `start` on, or the end.
-    private static func endOfLine(_ bytes: UnsafeRawBufferPointer, from start: Int) -> Int {
-        guard start < bytes.count, let base = bytes.baseAddress,
-            let found = atoll_find(base + start, 0x0A, bytes.count - start)
-        else { return bytes.count }
-        return UnsafeRawPointer(found) - base
+    /// Returns the next header line, or nil until it is complete.
+    @inline(__always)
+    mutating func readHeaderLine() throws(HTTPError) -> HeaderLine? {
+        // A line that arrives in pieces takes the general path, which scans no byte again.
+        if self.scanned <= self.cursor,
+            let line = self.bytes.withUnsafeBytes({ Self.scanCommonHeader($0, from: self.cursor) }),
+            line.range.upperBound + 2 - self.start <= self.limits.headBytesMax
+        {
+            self.cursor = line.range.upperBound + 2
+            self.scanned = self.cursor
+            return line
+        }
+        return try self.readStartOrHeaderLine().map { HeaderLine(range: $0, colon: nil) }
+    }
+
+    /// Finds and validates a complete header line in one pass.
+    ///
+    /// Returns nil unless the name has only letters and hyphens and the value has no tab.
+    @inline(__always)
+    private static func scanCommonHeader(_ bytes: UnsafeRawBufferPointer, from start: Int)
+        -> HeaderLine?
+    {
+        let colon = atoll_find_word_end(bytes.baseAddress, start, bytes.count)
+        let end = atoll_find_control(bytes.baseAddress, colon, bytes.count)
+        guard colon > start, end + 1 < bytes.count, bytes[colon] == UInt8(ascii: ":"),
+            bytes[end] == 0x0D, bytes[end + 1] == 0x0A
+        else { return nil }
+        return HeaderLine(range: start..<end, colon: colon)
     }
 
     /// Whether the body is complete; call again when more bytes arrived.

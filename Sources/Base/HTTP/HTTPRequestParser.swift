@@ -1,3 +1,5 @@
+import CText
+
 /// Reads the requests of one connection from bytes that arrive in any pieces.
 ///
 /// A pure state machine: `append` what arrived, then call ``next()`` until it returns nil. After an
@@ -59,8 +61,8 @@ public struct RequestParser: Sendable {
                 self.head.request.headers = self.buffer.cursor..<self.buffer.cursor
                 self.phase = .headers
             case .headers:
-                guard let line = try self.buffer.readStartOrHeaderLine() else { return nil }
-                guard line.isEmpty else {
+                guard let line = try self.buffer.readHeaderLine() else { return nil }
+                guard line.range.isEmpty else {
                     try self.head.readHeader(self.buffer.bytes, line, limits: self.buffer.limits)
                     continue
                 }
@@ -133,11 +135,11 @@ struct RequestHeadParser: Sendable {
 
     mutating func readHeader(
         _ bytes: [UInt8],
-        _ line: Range<Int>,
+        _ line: HeaderLine,
         limits: HTTPLimits
     ) throws(HTTPError) {
         let (name, value) = try self.framing.readHeader(bytes, line, limits: limits)
-        self.request.headers = self.request.headers.lowerBound..<line.upperBound + 2
+        self.request.headers = self.request.headers.lowerBound..<line.range.upperBound + 2
         switch name.count {
         case 4 where HTTPSyntax.equalsIgnoringCase(bytes, name, "host"):
             self.hosts += 1
@@ -181,19 +183,21 @@ struct RequestHeadParser: Sendable {
 
     /// Finds `Credential=KEY/date/region/service/aws4_request`; a key may hold slashes itself.
     private mutating func readCredential(_ bytes: [UInt8], _ value: Range<Int>) {
-        var label = value.lowerBound
-        while label < value.upperBound, bytes[label] != UInt8(ascii: "=") { label += 1 }
-        guard label < value.upperBound, label - value.lowerBound >= 10,
+        let end = value.upperBound
+        let label = bytes.withUnsafeBytes {
+            atoll_find($0.baseAddress, value.lowerBound, end, UInt8(ascii: "="))
+        }
+        guard label < end, label - value.lowerBound >= 10,
             HTTPSyntax.equalsIgnoringCase(bytes, label - 10..<label, "credential")
         else { return }
         let start = label + 1
         var index = start
         // The last four slashes so far; what is before the first of them may hold slashes too.
         var slashes: (Int, Int, Int, Int) = (-1, -1, -1, -1)
-        while index < value.upperBound, bytes[index] != UInt8(ascii: ","), bytes[index] != 0x20 {
-            if bytes[index] == UInt8(ascii: "/") {
-                slashes = (slashes.1, slashes.2, slashes.3, index)
-            }
+        while true {
+            index = bytes.withUnsafeBytes { atoll_find_scope_separator($0.baseAddress, index, end) }
+            guard index < end, bytes[index] == UInt8(ascii: "/") else { break }
+            slashes = (slashes.1, slashes.2, slashes.3, index)
             index += 1
         }
         guard slashes.0 >= 0 else { return }

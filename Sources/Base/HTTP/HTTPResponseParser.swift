@@ -101,8 +101,8 @@ public struct ResponseParser: Sendable {
                 self.head.response.headers = self.buffer.cursor..<self.buffer.cursor
                 self.phase = .headers
             case .headers:
-                guard let line = try self.buffer.readStartOrHeaderLine() else { return nil }
-                guard line.isEmpty else {
+                guard let line = try self.buffer.readHeaderLine() else { return nil }
+                guard line.range.isEmpty else {
                     try self.head.readHeader(self.buffer.bytes, line, limits: self.buffer.limits)
                     continue
                 }
@@ -153,11 +153,11 @@ private struct ResponseHeadParser: Sendable {
 
     mutating func readHeader(
         _ bytes: [UInt8],
-        _ line: Range<Int>,
+        _ line: HeaderLine,
         limits: HTTPLimits
     ) throws(HTTPError) {
         let (name, value) = try self.framing.readHeader(bytes, line, limits: limits)
-        self.response.headers = self.response.headers.lowerBound..<line.upperBound + 2
+        self.response.headers = self.response.headers.lowerBound..<line.range.upperBound + 2
         switch name.count {
         case 12 where HTTPSyntax.equalsIgnoringCase(bytes, name, "content-type"):
             self.response.contentType = value

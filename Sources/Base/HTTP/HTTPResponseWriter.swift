@@ -71,29 +71,36 @@ public struct ResponseWriter: Sendable {
         fields: [UInt8] = [],
         to out: inout [UInt8]
     ) {
-        Self.appendLiteral("HTTP/1.1 ", to: &out)
-        DecimalTextWriter.append(head.status, to: &out)
-        out.append(0x20)
-        Self.appendLiteral(Self.reasonPhrase(for: head.status), to: &out)
-        Self.appendLiteral("\r\nServer: Atoll\r\nConnection: ", to: &out)
-        Self.appendLiteral(head.keepsAlive ? "keep-alive" : "close", to: &out)
-        Self.appendLiteral("\r\nx-amzn-RequestId: ", to: &out)
-        self.appendRequestID(to: &out)
-        Self.appendLiteral("\r\nx-amz-crc32: ", to: &out)
-        DecimalTextWriter.append(UInt(CRC32.checksum(body)), to: &out)
-        out.append(contentsOf: fields)
-        if head.contentType != .none {
-            Self.appendLiteral("\r\nContent-Type: ", to: &out)
-            Self.appendLiteral(head.contentType.value, to: &out)
+        withUnsafeTemporaryAllocation(byteCount: ResponseHeadBuffer.capacity, alignment: 1) {
+            var text = ResponseHeadBuffer($0)
+            text.append("HTTP/1.1 ")
+            text.append(decimal: head.status.magnitude)
+            text.append(" ")
+            text.append(Self.reasonPhrase(for: head.status))
+            text.append("\r\nServer: Atoll\r\nConnection: ")
+            text.append(head.keepsAlive ? "keep-alive" : "close")
+            text.append("\r\nx-amzn-RequestId: ")
+            self.appendRequestID(to: &text)
+            text.append("\r\nx-amz-crc32: ")
+            text.append(decimal: UInt(CRC32.checksum(body)))
+            if !fields.isEmpty {
+                text.flush(to: &out)
+                out.append(contentsOf: fields)
+            }
+            if head.contentType != .none {
+                text.append("\r\nContent-Type: ")
+                text.append(head.contentType.value)
+            }
+            if !self.date.isEmpty {
+                text.append("\r\nDate: ")
+                self.date.withUnsafeBytes { text.append(bytes: $0) }
+            }
+            text.append("\r\nContent-Length: ")
+            text.append(decimal: UInt(body.count))
+            text.append("\r\n\r\n")
+            text.flush(to: &out)
         }
-        if !self.date.isEmpty {
-            Self.appendLiteral("\r\nDate: ", to: &out)
-            out.append(contentsOf: self.date)
-        }
-        Self.appendLiteral("\r\nContent-Length: ", to: &out)
-        DecimalTextWriter.append(body.count, to: &out)
-        Self.appendLiteral("\r\n\r\n", to: &out)
-        if !head.isHead { out.append(contentsOf: body) }
+        if !head.isHead { body.withUnsafeBytes { out.append(contentsOf: $0) } }
     }
 
     /// Appends the head of a response whose body ends when the connection closes.
@@ -123,17 +130,18 @@ public struct ResponseWriter: Sendable {
     }
 
     /// Appends a 52-character request ID: 26 random base-32 digits and DynamoDB's fixed suffix.
-    private mutating func appendRequestID(to out: inout [UInt8]) {
-        var id = InlineArray<26, UInt8>(repeating: 0)
-        var bits: UInt64 = 0
-        for index in id.indices {
-            if index % 12 == 0 { bits = self.random.next() }
-            let digit = UInt8(truncatingIfNeeded: bits & 31)
-            id[index] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "A") + digit - 10
-            bits >>= 5
+    @inline(__always)
+    private mutating func appendRequestID(to text: inout ResponseHeadBuffer) {
+        let alphabet: StaticString = "0123456789ABCDEFGHIJKLMNOPQRSTUV"
+        let id = text.extend(by: 26)
+        for first in stride(from: 0, to: 26, by: 12) {
+            var bits = self.random.next()
+            for index in first..<min(first + 12, 26) {
+                id[index] = alphabet.utf8Start[Int(bits & 31)]
+                bits >>= 5
+            }
         }
-        withUnsafeBytes(of: &id) { out.append(contentsOf: $0) }
-        Self.appendLiteral("VV4KQNSO5AEMVJF66Q9ASUAAJG", to: &out)
+        text.append("VV4KQNSO5AEMVJF66Q9ASUAAJG")
     }
 
     private static func appendLiteral(_ text: StaticString, to out: inout [UInt8]) {

@@ -1,5 +1,4 @@
 import CText
-import Primitives
 
 /// The bytes that RFC 9110 §5 allows where, and comparisons without regard to case.
 public enum HTTPSyntax {
@@ -25,6 +24,7 @@ public enum HTTPSyntax {
     ///
     /// Only for literals of letters and hyphens, or other bytes that have bit 5 set, and for texts
     /// without control bytes: with that bit a capital is a small letter.
+    @inline(__always)
     public static func equalsIgnoringCase(
         _ bytes: [UInt8],
         _ range: Range<Int>,
@@ -32,22 +32,19 @@ public enum HTTPSyntax {
     )
         -> Bool
     {
-        guard range.count == literal.utf8CodeUnitCount else { return false }
-        let small = UnsafeRawBufferPointer(start: literal.utf8Start, count: range.count)
+        let count = literal.utf8CodeUnitCount
+        guard range.count == count else { return false }
+        let small = UnsafeRawBufferPointer(start: literal.utf8Start, count: count)
         return bytes.withUnsafeBytes { bytes in
             let text = UnsafeRawBufferPointer(rebasing: bytes[range])
             var index = 0
-            while index + 8 <= text.count {
-                guard
-                    ParallelByteMatcher(text, at: index).equalsIgnoringCase(
-                        ParallelByteMatcher(small, at: index)
-                    )
-                else {
-                    return false
-                }
+            while index + 8 <= count {
+                let word = text.loadUnaligned(fromByteOffset: index, as: UInt64.self)
+                let expected = small.loadUnaligned(fromByteOffset: index, as: UInt64.self)
+                guard word | 0x2020_2020_2020_2020 == expected else { return false }
                 index += 8
             }
-            while index < text.count {
+            while index < count {
                 guard text[index] | 0x20 == small[index] else { return false }
                 index += 1
             }
@@ -56,6 +53,7 @@ public enum HTTPSyntax {
     }
 
     /// The range without blanks at its ends.
+    @inline(__always)
     public static func trimWhitespace(_ bytes: [UInt8], in range: Range<Int>) -> Range<Int> {
         var low = range.lowerBound
         var high = range.upperBound
@@ -105,25 +103,12 @@ public enum HTTPSyntax {
     }
 
     /// Whether all bytes may stand in a header's value.
-    ///
-    /// Many bytes a step, see ``ParallelByteMatcher``: values are most of a request's head.
     private static func isFieldContent(_ text: UnsafeRawBufferPointer) -> Bool {
-        var index = SIMDTextScanner.skipMatchingBlocks(text, from: 0) { atoll_is_field_content($0) }
-        while index + 8 <= text.count {
-            let word = ParallelByteMatcher(text, at: index)
-            if word.matchBytes(below: 0x20) | word.matchBytes(equalTo: 0x7F) != 0 {
-                // Unless it is a tab, which is rare.
-                for index in index..<index + 8 where !self.isFieldContent(text[index]) {
-                    return false
-                }
-            }
-            index += 8
-        }
-        while index < text.count {
-            guard self.isFieldContent(text[index]) else { return false }
-            index += 1
-        }
-        return true
+        var index = -1
+        repeat {
+            index = atoll_find_control(text.baseAddress, index + 1, text.count)
+        } while index < text.count && text[index] == 0x09
+        return index == text.count
     }
 
     /// Visits the elements of a comma-separated list, trimmed, empty ones left out.

@@ -117,21 +117,24 @@ public struct JSONReader {
         return try self.readString()
     }
 
-    /// The letter of `{"S":` when exactly that is next, without white space or a longer name, and
-    /// no null follows; the common way in which attributes are written.
+    /// Consumes `{"S":` or its like and returns the letter, unless a null follows.
+    ///
+    /// Most attributes begin this way. Python's SDKs put a space after each colon.
     @inline(__always)
     public mutating func beginTypeTaggedValue() throws(JSONError) -> UInt8? {
         let quote = UInt8(ascii: "\"")
+        self.skipSpace()
         let start = self.offset
-        guard start + 6 <= self.input.count, self.input[start] == UInt8(ascii: "{"),
+        guard start + 7 <= self.input.count, self.input[start] == UInt8(ascii: "{"),
             self.input[start + 1] == quote, self.input[start + 3] == quote,
             self.input[start + 4] == UInt8(ascii: ":"),
-            Self.isUnescapedASCII(self.input[start + 2]),
-            self.input[start + 5] > 0x20, self.input[start + 5] != UInt8(ascii: "n")
+            Self.isUnescapedASCII(self.input[start + 2])
         else { return nil }
+        let value = self.input[start + 5] == 0x20 ? start + 6 : start + 5
+        guard self.input[value] > 0x20, self.input[value] != UInt8(ascii: "n") else { return nil }
         try self.beginContainer(UInt8(ascii: "{"))
         self.isFirst = false
-        self.offset = start + 5
+        self.offset = value
         return self.input[start + 2]
     }
 
@@ -271,25 +274,9 @@ public struct JSONReader {
 
     /// The first byte from `start` on that is a quote, an escape, a control or not ASCII; the end
     /// of the input when there is none.
-    ///
-    /// Many bytes a step, see ``ParallelByteMatcher``.
     @inline(__always)
     private func endOfUnescapedASCII(from start: Int) -> Int {
-        let raw = UnsafeRawBufferPointer(self.input)
-        var index = SIMDTextScanner.skipMatchingBlocks(raw, from: start) {
-            atoll_is_plain_ascii($0)
-        }
-        while index + 8 <= raw.count {
-            let word = ParallelByteMatcher(raw, at: index)
-            let special =
-                word.notASCII | word.matchBytes(below: 0x20)
-                | word.matchBytes(equalTo: UInt8(ascii: "\""))
-                | word.matchBytes(equalTo: UInt8(ascii: "\\"))
-            if special != 0 { return index + ParallelByteMatcher.firstMatchIndex(special) }
-            index += 8
-        }
-        while index < raw.count, Self.isUnescapedASCII(raw[index]) { index += 1 }
-        return index
+        atoll_find_escape_or_multibyte(self.input.baseAddress, start, self.input.count)
     }
 
     public mutating func readString() throws(JSONError) -> JSONStringSpan {
@@ -427,7 +414,7 @@ public struct JSONReader {
 
     @inline(__always)
     private mutating func skipSpace() {
-        while self.offset < self.input.count {
+        while self.offset < self.input.count, self.input[self.offset] <= 0x20 {
             switch self.input[self.offset] {
             case 0x20, 0x0A, 0x0D, 0x09: self.offset += 1
             default: return
@@ -455,6 +442,7 @@ public struct JSONReader {
         self.offset += 1
     }
 
+    @inline(__always)
     private mutating func beginContainer(_ byte: UInt8) throws(JSONError) {
         try self.expect(byte)
         self.depth += 1
@@ -462,6 +450,7 @@ public struct JSONReader {
         self.isFirst = true
     }
 
+    @inline(__always)
     private mutating func hasNextElement(closingByte close: UInt8) throws(JSONError) -> Bool {
         let byte = try self.peek()
         if byte == close {

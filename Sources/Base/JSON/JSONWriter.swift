@@ -8,9 +8,9 @@ import Primitives
 /// each append to an array costs a check of its uniqueness; only ``append(_:)`` and
 /// ``reserve(_:)`` touch its bounds.
 public struct JSONWriter: ~Copyable {
-    private var base: UnsafeMutablePointer<UInt8>
-    private var count = 0
-    private var capacity: Int
+    @usableFromInline var base: UnsafeMutablePointer<UInt8>
+    @usableFromInline var count = 0
+    @usableFromInline var capacity: Int
     private var needsComma = false
     /// The digits of one number.
     private var digits: [UInt8] = []
@@ -27,13 +27,13 @@ public struct JSONWriter: ~Copyable {
 
     // MARK: Bytes
 
-    @inline(__always)
-    private mutating func reserve(_ more: Int) {
+    @inlinable @inline(__always)
+    mutating func reserve(_ more: Int) {
         if self.capacity - self.count < more { self.growBuffer(by: more) }
     }
 
-    @inline(never)
-    private mutating func growBuffer(by more: Int) {
+    @usableFromInline @inline(never)
+    mutating func growBuffer(by more: Int) {
         self.capacity = max(2 * self.capacity, self.count + more)
         let larger = UnsafeMutablePointer<UInt8>.allocate(capacity: self.capacity)
         larger.update(from: self.base, count: self.count)
@@ -48,8 +48,8 @@ public struct JSONWriter: ~Copyable {
         self.count += 1
     }
 
-    @inline(__always)
-    private mutating func append(_ bytes: UnsafeRawBufferPointer) {
+    @inlinable @inline(__always)
+    mutating func append(_ bytes: UnsafeRawBufferPointer) {
         guard let start = bytes.baseAddress, !bytes.isEmpty else { return }
         self.reserve(bytes.count)
         UnsafeMutableRawPointer(self.base + self.count).copyMemory(
@@ -60,7 +60,7 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// Text that needs no escapes, without quotes.
-    @inline(__always)
+    @inlinable @inline(__always)
     public mutating func writeLiteral(_ text: StaticString) {
         self.append(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
@@ -157,34 +157,13 @@ public struct JSONWriter: ~Copyable {
         var runStart = 0
         var index = 0
         while true {
-            index = Self.nextByteToEscape(in: text, from: index)
+            index = atoll_find_escape(text.baseAddress, index, text.count)
             self.append(UnsafeRawBufferPointer(rebasing: text[runStart..<index]))
             guard index < text.count else { return }
             self.writeEscapeSequence(text[index])
             index += 1
             runStart = index
         }
-    }
-
-    /// The first quote, backslash or control from `start` on, or the end; many bytes a step, as
-    /// the reader does.
-    @inline(__always)
-    private static func nextByteToEscape(in text: UnsafeRawBufferPointer, from start: Int) -> Int {
-        var index = SIMDTextScanner.skipMatchingBlocks(text, from: start) { atoll_is_plain($0) }
-        while index + 8 <= text.count {
-            let word = ParallelByteMatcher(text, at: index)
-            let special =
-                word.matchBytes(below: 0x20) | word.matchBytes(equalTo: UInt8(ascii: "\""))
-                | word.matchBytes(equalTo: UInt8(ascii: "\\"))
-            if special != 0 { return index + ParallelByteMatcher.firstMatchIndex(special) }
-            index += 8
-        }
-        while index < text.count, text[index] >= 0x20, text[index] != UInt8(ascii: "\""),
-            text[index] != UInt8(ascii: "\\")
-        {
-            index += 1
-        }
-        return index
     }
 
     public mutating func writeString(_ text: [UInt8]) {
