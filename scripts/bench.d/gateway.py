@@ -32,9 +32,9 @@ class Case:
 
 
 CASES = [
-    Case("GetItem", "one-region", "GetItem", {"nginx": 0.65, "ministack": 24}),
-    Case("PutItem, three replicas", "one-region", "PutItem", {"nginx": 0.4, "ministack": 11}),
-    Case("PutItem, three regions", "three-regions", "PutItem", {"nginx": 0.25, "ministack": 6}),
+    Case("GetItem", "one-region", "GetItem", {"nginx": 0.7, "ministack": 24}),
+    Case("PutItem, three replicas", "one-region", "PutItem", {"nginx": 0.5, "ministack": 11}),
+    Case("PutItem, three regions", "three-regions", "PutItem", {"nginx": 0.3, "ministack": 6}),
 ]
 
 

@@ -343,53 +343,77 @@ public struct PackedValueWriter: Sendable {
     private struct MemberByteRanges {
         let range: Range<Int>
         let key: Range<Int>
+
+        func precedes(_ other: Self, in buffer: UnsafeRawBufferPointer) -> Bool {
+            ByteComparison.compare(
+                UnsafeRawBufferPointer(rebasing: buffer[self.key]),
+                UnsafeRawBufferPointer(rebasing: buffer[other.key])
+            ) == .less
+        }
     }
 
     private mutating func sortMembers(_ frame: OpenContainer) -> ValueError? {
-        let (sorted, duplicate) = self.bytes.withUnsafeBytes { buffer -> ([UInt8], Range<Int>?) in
-            var members = Self.collectMembers(of: frame, in: buffer)
-            members.sort { lhs, rhs in
-                ByteComparison.compare(
-                    UnsafeRawBufferPointer(rebasing: buffer[lhs.key]),
-                    UnsafeRawBufferPointer(rebasing: buffer[rhs.key])
-                ) == .less
+        let duplicate = self.bytes.withUnsafeMutableBytes { buffer in
+            withUnsafeTemporaryAllocation(of: MemberByteRanges.self, capacity: frame.count) {
+                let members = $0.extracting(..<frame.count)
+                Self.collectSortedMembers(
+                    of: frame,
+                    in: UnsafeRawBufferPointer(buffer),
+                    into: members
+                )
+                return Self.rearrange(buffer, from: frame.contentStart, as: members)
             }
-            var sorted: [UInt8] = []
-            sorted.reserveCapacity(buffer.count - frame.contentStart)
-            var last: Range<Int>?
-            for member in members {
-                let key = UnsafeRawBufferPointer(rebasing: buffer[member.key])
-                if let last,
-                    ByteComparison.areEqual(UnsafeRawBufferPointer(rebasing: buffer[last]), key)
-                {
-                    return ([], member.key)
-                }
-                last = member.key
-                sorted.append(contentsOf: buffer[member.range])
-            }
-            return (sorted, nil)
         }
-        if let duplicate {
-            let key = Array(self.bytes[duplicate])
-            if case .set = frame.content { return .duplicateMember(key) }
-            return .duplicateName(key)
-        }
-        self.bytes.replaceSubrange(frame.contentStart..., with: sorted)
-        return nil
+        guard let duplicate else { return nil }
+        let key = Array(self.bytes[duplicate])
+        if case .set = frame.content { return .duplicateMember(key) }
+        return .duplicateName(key)
     }
 
-    private static func collectMembers(of frame: OpenContainer, in buffer: UnsafeRawBufferPointer)
-        -> [MemberByteRanges]
-    {
-        var members: [MemberByteRanges] = []
-        members.reserveCapacity(frame.count)
+    private static func collectSortedMembers(
+        of frame: OpenContainer,
+        in buffer: UnsafeRawBufferPointer,
+        into members: UnsafeMutableBufferPointer<MemberByteRanges>
+    ) {
+        var members = members
         let hasValues = frame.content == .map || frame.content == .item
+        // Insertion sorts a few members faster than the library's sort starts.
+        let isShort = members.count <= 16
         var cursor = PackedValueCursor(buffer, at: frame.contentStart)
-        for _ in 0..<frame.count {
+        for var index in members.indices {
             let (start, key) = (cursor.offset, cursor.readSizedRange())
             if hasValues { _ = cursor.readValueRange() }
-            members.append(MemberByteRanges(range: start..<cursor.offset, key: key))
+            let member = MemberByteRanges(range: start..<cursor.offset, key: key)
+            members.initializeElement(at: index, to: member)
+            while isShort, index > 0, member.precedes(members[index - 1], in: buffer) {
+                members.swapAt(index, index - 1)
+                index -= 1
+            }
         }
-        return members
+        if !isShort { members.sort { $0.precedes($1, in: buffer) } }
+    }
+
+    /// Puts the bytes from `start` on in the sorted members' order, or returns a duplicate key.
+    private static func rearrange(
+        _ buffer: UnsafeMutableRawBufferPointer,
+        from start: Int,
+        as members: UnsafeMutableBufferPointer<MemberByteRanges>
+    ) -> Range<Int>? {
+        for index in 1..<members.count
+        where !members[index - 1].precedes(members[index], in: UnsafeRawBufferPointer(buffer)) {
+            return members[index].key
+        }
+        withUnsafeTemporaryAllocation(byteCount: buffer.count - start, alignment: 1) { sorted in
+            var count = 0
+            for member in members {
+                precondition(member.range.count <= buffer.count - start - count)
+                UnsafeMutableRawBufferPointer(rebasing: sorted[count...])
+                    .copyMemory(from: UnsafeRawBufferPointer(rebasing: buffer[member.range]))
+                count += member.range.count
+            }
+            UnsafeMutableRawBufferPointer(rebasing: buffer[start...])
+                .copyMemory(from: UnsafeRawBufferPointer(rebasing: sorted[..<count]))
+        }
+        return nil
     }
 }

@@ -20,7 +20,10 @@ final class ClientConnection: NodeRequestSender {
         case closed
     }
 
-    unowned let gateway: Gateway
+    /// A strong reference, because each use of an unowned one costs two atomic operations.
+    ///
+    /// The cycle ends when the gateway removes the closed connection.
+    let gateway: Gateway
     let tcp: TCPConnection
     @exclusivity(unchecked) private(set) var stream: SecureStream
     /// The TLS context on offer until the first byte shows whether the client uses TLS.
@@ -177,7 +180,7 @@ final class ClientConnection: NodeRequestSender {
                 out.insert(contentsOf: added, at: out.count - response.body.count - 4)
             }
         }
-        self.finishRequest()
+        self.finishRequest(now: self.gateway.loop.now)
     }
 
     /// Passes a successful response on as it is; returns false if the gateway must read or edit it.
@@ -186,9 +189,10 @@ final class ClientConnection: NodeRequestSender {
             self.appliedEffect == nil, self.fault == nil, self.gateway.cors == nil,
             self.gateway.emulation == nil, self.caller == nil
         else { return false }
-        self.countAndLogRequest(status: 200, body: [], isError: false)
+        let now = self.gateway.loop.now
+        self.countAndLogRequest(status: 200, body: [], isError: false, now: now)
         self.stream.write { $0.append(contentsOf: response) }
-        self.finishRequest()
+        self.finishRequest(now: now)
         return true
     }
 
@@ -257,7 +261,7 @@ final class ClientConnection: NodeRequestSender {
             if onEnd != nil { id = Self.parseRequestID(of: Array(out[start...])) }
         }
         onEnd?(AuthenticatedRequestResponse(status: status, body: body[...], requestID: id))
-        self.finishRequest()
+        self.finishRequest(now: self.gateway.loop.now)
     }
 
     private static func parseRequestID(of response: [UInt8]) -> ArraySlice<UInt8> {
@@ -267,7 +271,12 @@ final class ClientConnection: NodeRequestSender {
     }
 
     /// Counts and logs the current request; `status` is nil if the client gets no response.
-    private func countAndLogRequest(status: Int?, body: ArraySlice<UInt8>, isError: Bool) {
+    private func countAndLogRequest(
+        status: Int?,
+        body: ArraySlice<UInt8>,
+        isError: Bool,
+        now: UInt64? = nil
+    ) {
         guard let region = self.region, let request = self.request else { return }
         // The health checks of load balancers would crowd out the operations.
         guard !request.operation.isEmpty else { return }
@@ -282,7 +291,7 @@ final class ClientConnection: NodeRequestSender {
         let outcome = RequestLog.Outcome(
             status: status,
             startedAt: self.receivedAt,
-            endedAt: gateway.loop.now
+            endedAt: now ?? gateway.loop.now
         )
         region.series.recordRequest(outcome, as: result)
         gateway.requestLog.appendRequest(
@@ -301,13 +310,13 @@ final class ClientConnection: NodeRequestSender {
         (self.state == .busy || self.state == .blackholed) && self.receivedAt + span < now
     }
 
-    private func finishRequest() {
-        self.chunked = nil
+    private func finishRequest(now: UInt64) {
+        if self.chunked != nil { self.chunked = nil }
         if self.gateway.emulation != nil { self.repairs = [] }
         self.region = nil
         self.appliedEffect = nil
         self.fault = nil
-        self.activity.recordActivity(now: self.gateway.loop.now)
+        self.activity.recordActivity(now: now)
         guard self.keepsAlive else {
             self.state = .closed
             // The client may still be sending, and must receive the response anyway.
@@ -335,6 +344,7 @@ final class ClientConnection: NodeRequestSender {
 
     /// Responds to the requests that have arrived, and then closes.
     private func handleEndOfInput() {
+        self.activity.recordActivity(now: self.gateway.loop.now)
         self.processRequests()
         guard self.state == .busy || self.state == .blackholed, self.tcp.keepHalfOpen() == .unknown
         else { return }
@@ -357,6 +367,8 @@ final class ClientConnection: NodeRequestSender {
     }
 
     /// Starts buffered requests until one has to wait for its response or none is complete.
+    ///
+    /// The caller has just recorded activity, so `activity.seenAt` is the current time.
     private func processRequests() {
         guard !self.isAdvancing else { return }
         self.isAdvancing = true
@@ -369,7 +381,7 @@ final class ClientConnection: NodeRequestSender {
                     isIncomplete = true
                     self.activity.recordPartialRequest(
                         bytes: self.unfinishedBytes,
-                        now: self.gateway.loop.now
+                        now: self.activity.seenAt
                     )
                     if self.parser.takePending100Continue() {
                         self.stream.write { ResponseWriter.append100Continue(to: &$0) }
@@ -388,7 +400,7 @@ final class ClientConnection: NodeRequestSender {
             }
             self.state = .busy
             (self.isSent, self.wasResent) = (false, false)
-            self.receivedAt = self.gateway.loop.now
+            self.receivedAt = self.activity.seenAt
             let dashboardRegion = mayBeFromDashboard ? self.dashboardRequestRegion() : nil
             self.isFromDashboard = dashboardRegion != nil
             if let dashboardRegion {

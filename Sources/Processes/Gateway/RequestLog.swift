@@ -16,7 +16,7 @@ final class RequestLogFaultTag {
 /// A ring of the latest client requests.
 ///
 /// It is always on, so adding a successful request neither parses nor allocates: it copies the
-/// target and the two ends of the body into a fixed slot. The supervisor parses them on demand.
+/// target and the two ends of the body into a slot. The supervisor parses them on demand.
 final class RequestLog {
     /// How a request ended.
     struct Outcome {
@@ -30,6 +30,8 @@ final class RequestLog {
         /// The gateway keeps every region that it has ever served.
         unowned(unsafe) let region: Region
         let outcome: Outcome
+        /// The target, followed by the body or its two ends.
+        let slot: UnsafeMutablePointer<UInt8>
         let targetCount: Int
         /// The length of the whole body, of which the slot may hold only the ends.
         let bodyCount: Int
@@ -42,11 +44,14 @@ final class RequestLog {
     private static var tailBytes: Int { 320 }
     private static var bodyBytes: Int { self.headBytes + self.tailBytes }
     private static var slotBytes: Int { self.targetBytes + self.bodyBytes }
+    /// Room for the longest slots of all entries, and for the unused end of the ring.
+    private static var ringBytes: Int { (self.capacity + 1) * self.slotBytes }
 
-    /// Request number `n` is at position `n % capacity` of the entries, slots and notes.
+    /// Request number `n` is at position `n % capacity` of the entries and notes.
     private let entries = UnsafeMutablePointer<Entry>.allocate(capacity: RequestLog.capacity)
-    private let slots = UnsafeMutablePointer<UInt8>
-        .allocate(capacity: RequestLog.capacity * RequestLog.slotBytes)
+    /// Slots follow each other without gaps, so that short requests cause few cache misses.
+    private let slots = UnsafeMutablePointer<UInt8>.allocate(capacity: RequestLog.ringBytes)
+    private var nextSlotOffset = 0
     private var notes: [Int: (error: String?, fault: RequestLogFaultTag?)] = [:]
     /// The sequence number of the latest request.
     private var latest: UInt64 = 0
@@ -72,11 +77,13 @@ final class RequestLog {
         precondition(max(target.upperBound, body.upperBound) <= bytes.count)
         self.latest += 1
         let position = Self.ringIndex(of: self.latest)
-        let slot = self.slots + position * Self.slotBytes
+        if self.nextSlotOffset + Self.slotBytes > Self.ringBytes { self.nextSlotOffset = 0 }
+        let slot = self.slots + self.nextSlotOffset
         let targetCount = min(target.count, Self.targetBytes)
+        self.nextSlotOffset += targetCount + min(body.count, Self.bodyBytes)
         bytes.withUnsafeBufferPointer { buffer in
             guard let source = buffer.baseAddress else { return }
-            let head = slot + Self.targetBytes
+            let head = slot + targetCount
             memcpy(slot, source + target.lowerBound, targetCount)
             if body.count <= Self.bodyBytes {
                 memcpy(head, source + body.lowerBound, body.count)
@@ -90,6 +97,7 @@ final class RequestLog {
             to: Entry(
                 region: region,
                 outcome: outcome,
+                slot: slot,
                 targetCount: targetCount,
                 bodyCount: body.count
             )
@@ -140,7 +148,7 @@ final class RequestLog {
 
     private func storedBody(at position: Int) -> UnsafeBufferPointer<UInt8> {
         UnsafeBufferPointer(
-            start: self.slots + position * Self.slotBytes + Self.targetBytes,
+            start: self.entries[position].slot + self.entries[position].targetCount,
             count: min(self.entries[position].bodyCount, Self.bodyBytes)
         )
     }
@@ -174,8 +182,7 @@ final class RequestLog {
         let position = Self.ringIndex(of: number)
         let entry = self.entries[position]
         let note = entry.hasNote ? self.notes[position] : nil
-        let slot = self.slots + position * Self.slotBytes
-        let target = ArraySlice(UnsafeBufferPointer(start: slot, count: entry.targetCount))
+        let target = ArraySlice(UnsafeBufferPointer(start: entry.slot, count: entry.targetCount))
         return LoggedRequest {
             let outcome = entry.outcome
             ($0.seq, $0.atMs) = (number, (wall &- (now - outcome.startedAt)) / 1_000_000)

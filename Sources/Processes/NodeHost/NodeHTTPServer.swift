@@ -27,6 +27,8 @@ public final class NodeHTTPServer {
     private let lanes: ClientAdmissionControl
     private let writes: WriteAdmissionControl
     private var listener: TCPListener?
+    /// The loop turn in which the `Date` header was last updated.
+    private var dateTurn: UInt64?
     @exclusivity(unchecked) private var writer: ResponseWriter
     /// The client of each request in flight, by the request's number.
     @exclusivity(unchecked) private var pending = SlotMap<ClientConnection>()
@@ -433,13 +435,19 @@ public final class NodeHTTPServer {
         connection.onEnd = nil
         connection.onDrain = nil
         connection.onRead = { [unowned self, unowned connection] bytes in
-            let now = self.loop.now
-            let isValid = channel.readRequests(from: bytes) { request, client in
-                client.request = PendingRequest(arrivedAt: now)
-                let id = RequestID(self.pending.insert(client))
-                self.decodeAndSchedule(request, isLambda: false, id: id, client: client)
-            }
-            if !isValid { connection.abort() }
+            if !self.readRequests(from: bytes, on: channel) { connection.abort() }
+        }
+    }
+
+    /// Starts the requests that `bytes` complete; returns false if the channel must close.
+    private func readRequests(from bytes: UnsafeRawBufferPointer, on channel: GatewayChannel)
+        -> Bool
+    {
+        let now = self.loop.now
+        return channel.readRequests(from: bytes) { request, client in
+            client.request = PendingRequest(arrivedAt: now)
+            let id = RequestID(self.pending.insert(client))
+            self.decodeAndSchedule(request, isLambda: false, id: id, client: client)
         }
     }
 
@@ -451,8 +459,10 @@ public final class NodeHTTPServer {
 
     // MARK: Responses
 
-    /// Sets the time for the next response's `Date` header.
+    /// Sets the time for the next response's `Date` header, once per turn.
     private func updateDateHeader() {
+        guard self.dateTurn != self.loop.turn else { return }
+        self.dateTurn = self.loop.turn
         self.writer.updateDateHeader(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
     }
 
@@ -471,8 +481,16 @@ public final class NodeHTTPServer {
 
     public func respond(to id: RequestID, with response: OperationOutcome) {
         let client = self.pending.remove(id.number)
-        let shown = client.map { response.restoringTableARNs($0.arns) } ?? response
-        let encoded = NodeResponseEncoder.encode(shown, bytesMax: self.limits.responseBytesMax)
+        let bytesMax = self.limits.responseBytesMax
+        let encoded =
+            if let client, !client.arns.isEmpty {
+                NodeResponseEncoder.encode(
+                    response.restoringTableARNs(client.arns),
+                    bytesMax: bytesMax
+                )
+            } else {
+                NodeResponseEncoder.encode(response, bytesMax: bytesMax)
+            }
         let status = Int(encoded.status)
         self.finishRequest(id, status: status, body: encoded.body)
         guard let client else { return }
@@ -568,7 +586,6 @@ public final class NodeHTTPServer {
 extension OperationOutcome {
     /// Returns the response with tables named as the client's request named them.
     fileprivate func restoringTableARNs(_ arns: RequestTableARNs) -> OperationOutcome {
-        guard !arns.isEmpty else { return self }
         switch self {
         case .success(let response, let note):
             return .success(arns.restoringARNs(in: response), note)

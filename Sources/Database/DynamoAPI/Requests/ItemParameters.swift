@@ -75,7 +75,9 @@ struct ItemParameters {
     let style: ValidationErrorFormat
     /// The members that the request contains.
     private(set) var present = ItemParameterSet(rawValue: 0)
-    var table: String?
+    /// Empty if absent, because copying an optional string is a call into the runtime.
+    private var tableText = ""
+    var table: String? { self.present.contains(.tableName) ? self.tableText : nil }
     var index: String?
     var item: Item?
     var itemProblem: AttributeViolation?
@@ -145,18 +147,18 @@ struct ItemParameters {
         case .tableName:
             let text = try reader.readString()
             guard TableNameParser.isARN(text) else {
-                self.table = text
+                self.tableText = text
                 return
             }
             reader.arns.recordIfARN(text)
             // A transaction validates the ARN later, with its other members.
             guard self.style != .uncounted else {
                 if TableARNError(text, in: reader.region) == .otherAccount { throw .otherAccount }
-                self.table = text
+                self.tableText = text
                 return
             }
             try TableNameParser.checkItemARN(text, in: reader.region)
-            self.table = TableNameParser.tableName(from: text)
+            self.tableText = TableNameParser.tableName(from: text)
         case .indexName: self.index = try reader.readString()
         case .item: (self.item, self.itemProblem) = try Self.readAttributes(&reader)
         case .key: (self.key, self.keyProblem) = try Self.readAttributes(&reader, areKey: true)
@@ -200,9 +202,10 @@ struct ItemParameters {
         expected.insert(.tableName)
         expected.insert(subject)
         if self.present.contains(.consistentRead) { expected.insert(.consistentRead) }
-        guard self.present == expected, let table = self.table, TableNameParser.isValidName(table)
-        else { return nil }
-        return table
+        guard self.present == expected, TableNameParser.isValidName(self.tableText) else {
+            return nil
+        }
+        return self.tableText
     }
 
     /// Checks that expressions, their bindings and legacy parameters are compatible.
