@@ -24,12 +24,20 @@ public struct ByteWriter: Sendable {
     }
 
     /// Writes bytes without a length prefix.
-    public mutating func writeRawBytes(_ value: [UInt8]) { self.bytes.append(contentsOf: value) }
+    public mutating func writeRawBytes(_ value: [UInt8]) {
+        // Appending the array itself would retain and release it.
+        value.withUnsafeBufferPointer { self.bytes.append(contentsOf: $0) }
+    }
 
     /// Writes a varint length followed by the bytes.
     public mutating func writeSizedBytes(_ value: [UInt8]) {
         self.writeVarint(UInt64(value.count))
-        if !value.isEmpty { self.bytes.append(contentsOf: value) }
+        if !value.isEmpty { self.writeRawBytes(value) }
+    }
+
+    public mutating func writeSizedSlice(_ value: ArraySlice<UInt8>) {
+        self.writeVarint(UInt64(value.count))
+        value.withUnsafeBufferPointer { self.bytes.append(contentsOf: $0) }
     }
 
     public mutating func writeString(_ value: String) {
@@ -127,6 +135,13 @@ public struct ByteReader: Sendable {
 
     public mutating func readSizedBytes() throws(DecodingError) -> [UInt8] {
         try self.readRawBytes(try self.readCount())
+    }
+
+    /// Reads length-prefixed bytes without copying; the slice keeps the whole buffer alive.
+    public mutating func readSizedSlice() throws(DecodingError) -> ArraySlice<UInt8> {
+        let count = try self.readCount()
+        self.offset += count
+        return self.bytes[self.offset - count..<self.offset]
     }
 
     public mutating func readString() throws(DecodingError) -> String {

@@ -21,8 +21,8 @@ public struct RemoteChange: Equatable, Sendable {
     public var key: [UInt8]
     /// The version's timestamp and causal past.
     public var version: VersionVector
-    /// The packed item; nil for a deletion.
-    public var image: [UInt8]?
+    /// The packed item within the record or batch that it came from; nil for a deletion.
+    private var imageSlice: ArraySlice<UInt8>?
     /// When it was committed at the source; zero in a backfill.
     public var committedAt: Instant
     /// The transaction that made the change, if any.
@@ -40,21 +40,49 @@ public struct RemoteChange: Equatable, Sendable {
         committedAt: Instant,
         transaction: OriginTransactionInfo? = nil
     ) {
+        self.init(
+            ordinal: ordinal,
+            key: key,
+            version: version,
+            sharingImage: image?[...],
+            committedAt: committedAt,
+            transaction: transaction
+        )
+    }
+
+    /// Creates a change whose item stays in a larger buffer.
+    public init(
+        ordinal: UInt64,
+        key: [UInt8],
+        version: VersionVector,
+        sharingImage image: ArraySlice<UInt8>?,
+        committedAt: Instant,
+        transaction: OriginTransactionInfo?,
+        coalescedTransactions: [OriginTransactionInfo] = []
+    ) {
         self.ordinal = ordinal
         self.key = key
         self.version = version
-        self.image = image
+        self.imageSlice = image
         self.committedAt = committedAt
         self.transaction = transaction
+        self.coalescedTransactions = coalescedTransactions
+    }
+
+    /// A copy of the packed item; nil for a deletion.
+    public var image: [UInt8]? {
+        get { self.imageSlice.map { Array($0) } }
+        set { self.imageSlice = newValue?[...] }
     }
 
     /// The approximate encoded size.
-    public var size: Int { 32 + self.key.count + (self.image?.count ?? 0) }
+    public var size: Int { 32 + self.key.count + (self.imageSlice?.count ?? 0) }
 
     public func encode(into writer: inout ByteWriter) {
         let hasOthers = !self.version.others.isEmpty
         writer.writeU8(
-            (self.image == nil ? 1 : 0) | (hasOthers ? 2 : 0) | (self.transaction != nil ? 4 : 0)
+            (self.imageSlice == nil ? 1 : 0) | (hasOthers ? 2 : 0)
+                | (self.transaction != nil ? 4 : 0)
                 | (self.coalescedTransactions.isEmpty ? 0 : 8)
         )
         writer.writeVarint(self.ordinal)
@@ -62,30 +90,37 @@ public struct RemoteChange: Equatable, Sendable {
         self.version.timestamp.encode(into: &writer)
         if hasOthers { self.version.encodeOtherRegions(into: &writer) }
         writer.writeSizedBytes(self.key)
-        if let image = self.image { writer.writeSizedBytes(image) }
+        if let image = self.imageSlice { writer.writeSizedSlice(image) }
         self.transaction?.encode(into: &writer)
         guard !self.coalescedTransactions.isEmpty else { return }
         writer.writeVarint(UInt64(self.coalescedTransactions.count))
         for tag in self.coalescedTransactions { tag.encode(into: &writer) }
     }
 
-    public init(from reader: inout ByteReader) throws(DecodingError) {
+    /// Decodes a change; a throwing initializer would copy its result, retaining every array.
+    static func decode(from reader: inout ByteReader) throws(DecodingError) -> RemoteChange {
         let flags = try reader.readU8()
         guard flags <= 15 else { throw DecodingError(offset: reader.offset - 1) }
-        self.ordinal = try reader.readVarint()
-        self.committedAt = Instant(nanoseconds: try reader.readU64())
+        let ordinal = try reader.readVarint()
+        let committedAt = Instant(nanoseconds: try reader.readU64())
         let timestamp = try HybridTimestamp(from: &reader)
-        self.version =
+        let version =
             flags & 2 != 0
             ? try VersionVector(timestamp: timestamp, othersFrom: &reader)
             : VersionVector(timestamp)
-        self.key = try reader.readSizedBytes()
-        self.image = flags & 1 == 0 ? try reader.readSizedBytes() : nil
-        self.transaction = flags & 4 != 0 ? try OriginTransactionInfo(from: &reader) : nil
-        guard flags & 8 != 0 else { return }
-        for _ in 0..<(try reader.readCount()) {
-            self.coalescedTransactions.append(try OriginTransactionInfo(from: &reader))
-        }
+        let key = try reader.readSizedBytes()
+        let image = flags & 1 == 0 ? try reader.readSizedSlice() : nil
+        let transaction = flags & 4 != 0 ? try OriginTransactionInfo(from: &reader) : nil
+        let coalesced = flags & 8 != 0 ? try reader.readList(OriginTransactionInfo.init(from:)) : []
+        return RemoteChange(
+            ordinal: ordinal,
+            key: key,
+            version: version,
+            sharingImage: image,
+            committedAt: committedAt,
+            transaction: transaction,
+            coalescedTransactions: coalesced
+        )
     }
 }
 
@@ -158,9 +193,11 @@ public struct ChangeBatch: Equatable, Sendable {
         writer.writeU64(self.sentAt.nanoseconds)
         writer.writeVarint(UInt64(self.changes.count))
         for change in self.changes { change.encode(into: &writer) }
-        if self.changes.contains(where: { !$0.coalescedWrites.isEmpty }) {
-            self.encodeCoalescedWrites(into: &writer)
-        }
+        if self.hasCoalescedWrites { self.encodeCoalescedWrites(into: &writer) }
+    }
+
+    public var hasCoalescedWrites: Bool {
+        self.changes.indices.contains { !self.changes[$0].coalescedWrites.isEmpty }
     }
 
     /// Writes each change's coalesced writes as their distances from that change.
@@ -216,7 +253,7 @@ public struct ChangeBatch: Equatable, Sendable {
         // A change takes over 16 bytes, which bounds the memory that a corrupt count can claim.
         self.changes.reserveCapacity(min(count, reader.remaining / 16))
         for _ in 0..<count {
-            self.changes.append(try RemoteChange(from: &reader))
+            self.changes.append(try RemoteChange.decode(from: &reader))
         }
         if !reader.isAtEnd { try self.decodeCoalescedWrites(from: &reader) }
     }

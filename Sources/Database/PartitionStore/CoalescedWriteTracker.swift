@@ -46,6 +46,12 @@ struct CoalescedWriteTracker: Sendable {
             guard change.key.count >= ItemKey.bytesMin, range.contains(change.key),
                 isNew(change.ordinal)
             else { continue }
+            if self.count == 0, cutAt == nil {
+                for write in change.coalescedWrites where isNew(write.ordinal) {
+                    times.append(write.committedAt)
+                }
+                continue
+            }
             let item = SourceItem(change, in: batch)
             let kept = self.waiting.removeValue(forKey: item) ?? []
             self.count -= kept.count

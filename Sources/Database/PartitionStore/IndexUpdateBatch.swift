@@ -124,7 +124,7 @@ extension IndexCommand {
             let deltas = try PartitionStatsDelta(from: &reader)
             let record =
                 try reader.readBool()
-                ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
+                ? try reader.readItemRecord(size: try reader.readCount()) : nil
             self.entries.append(Entry(key: key, deltas: deltas, record: record))
         }
     }

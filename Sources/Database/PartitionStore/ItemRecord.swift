@@ -209,6 +209,9 @@ public struct ItemRecord: Equatable, Sendable {
     /// The packed item, or nil for a tombstone.
     public var image: [UInt8]? { self.isTombstone ? nil : Array(self.bytes[self.imageStart...]) }
 
+    /// The bytes of ``image`` in the record's own buffer.
+    var imageSlice: ArraySlice<UInt8>? { self.isTombstone ? nil : self.bytes[self.imageStart...] }
+
     /// The length of ``image``, computed without copying it.
     var imageSize: Int { self.isTombstone ? 0 : self.bytes.count - self.imageStart }
 

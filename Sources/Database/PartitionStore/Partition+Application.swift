@@ -40,23 +40,45 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) -> ApplyResult {
         precondition(index > self.appliedIndex, "entries apply once and in order")
-        var applied = ApplyResult()
-        let command = try PartitionCommand(payload)
-        let recorded = self.recorder == nil ? nil : command
-        switch consume command {
-        case .write(let write):
+        let applied: ApplyResult
+        // The two frequent commands bypass `PartitionCommand`, which is expensive to move.
+        switch PartitionCommand.kind(of: payload) {
+        case .write, .indexedWrite, .streamedWrite:
+            let write = try PartitionCommand.decodePayload(payload, WriteCommand.decode)
             try self.applyWrite(write, at: index, store)
-            applied.change = (write.totals, write.committedAt)
-        case .remoteBatch(let batch):
+            applied = ApplyResult(change: (write.totals, write.committedAt))
+        case .remoteBatch, .indexedRemoteBatch, .streamedRemoteBatch:
+            let batch = try PartitionCommand.decodePayload(payload, RemoteBatchCommand.decode)
             try self.applyRemoteBatch(batch, to: store)
-            applied.inbound = .init(
+            let inbound = ApplyResult.RemoteBatchInfo(
                 source: batch.source,
                 ordinal: batch.ordinal,
                 committedAt: batch.committedAt,
                 sentAt: batch.sentAt,
                 transactions: batch.transactions
             )
-            applied.conflicts = batch.conflicts.count
+            applied = ApplyResult(inbound: inbound, conflicts: batch.conflicts.count)
+        default: applied = try self.applyOtherCommand(payload, at: index, store)
+        }
+        if let restoreTime = PartitionCommand.restoreTime(of: payload) {
+            self.archiving.advanceLatestRestoreTime(restoreTime)
+            self.dirty.insert(.archiving)
+        }
+        self.appliedIndex = index
+        self.dirty.insert(.core)
+        self.appliedThisTurn.append((index, payload))
+        if self.recorder != nil { try self.recordAppliedCommand(payload, at: index, store) }
+        return applied
+    }
+
+    private mutating func applyOtherCommand(
+        _ payload: [UInt8],
+        at index: UInt64,
+        _ store: any Store
+    ) throws(StoreError) -> ApplyResult {
+        var applied = ApplyResult()
+        switch try PartitionCommand(payload) {
+        case .write, .remoteBatch: preconditionFailure("the caller applies writes and batches")
         case .cursorMoved(let cursor):
             self.setOutboundCursor(cursor)
         case .tombstonesCollected(let keys): try self.dropTombstones(keys, at: index, store)
@@ -91,22 +113,15 @@ extension Partition {
             self.dirty.insert(.archiving)
         case .sharedLog(let command): self.applySharedLogCommand(command, to: store)
         }
-        if let restoreTime = PartitionCommand.restoreTime(of: payload) {
-            self.archiving.advanceLatestRestoreTime(restoreTime)
-            self.dirty.insert(.archiving)
-        }
-        self.appliedIndex = index
-        self.dirty.insert(.core)
-        self.appliedThisTurn.append((index, payload))
-        if let recorded { self.recordAppliedCommand(recorded, at: index, store) }
         return applied
     }
 
     private mutating func recordAppliedCommand(
-        _ command: PartitionCommand,
+        _ payload: [UInt8],
         at index: UInt64,
         _ store: any Store
-    ) {
+    ) throws(StoreError) {
+        let command = try PartitionCommand(payload)
         // Move the recorder out, so that it can read `self` while it mutates.
         guard var recorder = self.recorder.take() else { return }
         recorder.recordCommand(command, in: self, at: index, store: store)

@@ -99,12 +99,14 @@ extension Partition {
         builder.reserveCapacity(batch.changes.count)
         guard try self.resolveBatch(batch, into: &builder, clocks: &clocks, store, defers: defers)
         else { return .malformed }
-        builder.command.committedAt += self.pending.coalesced.takeCommitTimes(
-            of: batch,
-            in: self.range,
-            after: self.pending.inbound[batch.source, batch.epoch],
-            cutAt: builder.counts.cutAt
-        )
+        if self.hasDeferredLagSamples || batch.hasCoalescedWrites {
+            builder.command.committedAt += self.pending.coalesced.takeCommitTimes(
+                of: batch,
+                in: self.range,
+                after: self.pending.inbound[batch.source, batch.epoch],
+                cutAt: builder.counts.cutAt
+            )
+        }
         try self.dropRepeatedConflicts(from: &builder, store: store)
         precondition(builder.command.ordinal <= ordinal, "the cursor stays within the batch")
         precondition(builder.counts.won == builder.changes.count, "every winner is proposed")
@@ -255,7 +257,8 @@ extension Partition {
             return true
         }
         var size = 0
-        if let image = change.image {
+        let image = change.image
+        if let image {
             guard let item = try? Item(validating: image),
                 (try? ItemKey(self.descriptor.schema, from: item)) == key
             else { return false }
@@ -271,7 +274,7 @@ extension Partition {
         let record = ItemRecord(
             key: key,
             version: change.version,
-            image: change.image,
+            image: image,
             size: size,
             transaction: change.transaction
         )

@@ -13,12 +13,12 @@ public struct CommittedChange: Equatable, Sendable {
     /// - Throws: `corrupt` if the payload cannot be decoded.
     public static func decodeAll(in payload: [UInt8]) throws(StoreError) -> [CommittedChange] {
         switch PartitionCommand.kind(of: payload) {
-        case .write, .indexedWrite, .streamedWrite, .transaction: break
-        default: return []
-        }
-        switch try PartitionCommand(payload) {
-        case .write(let write): return [CommittedChange(write)]
-        case .transaction(let command): return command.writes.map { CommittedChange($0) }
+        case .write, .indexedWrite, .streamedWrite:
+            let write = try PartitionCommand.decodePayload(payload, WriteCommand.decode)
+            return [CommittedChange(write)]
+        case .transaction:
+            guard case .transaction(let command) = try PartitionCommand(payload) else { return [] }
+            return command.writes.map { CommittedChange($0) }
         default: return []
         }
     }
@@ -41,7 +41,7 @@ extension RemoteChange {
             ordinal: ordinal,
             key: key.bytes,
             version: record.version,
-            image: record.image,
+            sharingImage: record.imageSlice,
             committedAt: committedAt,
             transaction: record.transaction
         )
@@ -64,7 +64,9 @@ public struct OutboundChangeCollector: Sendable {
     private(set) public var oldest: (ordinal: UInt64, committedAt: Instant)?
     private let pace: DelayPolicy?
     private let previous: UInt64
-    private var changes: [RemoteChange?] = []
+    private var changes: [RemoteChange] = []
+    /// The positions of the changes that a later one replaced.
+    private var replaced: [Int] = []
     private var positions = KeyToPositionMap()
 
     public enum SendDecision: Sendable {
@@ -122,7 +124,7 @@ public struct OutboundChangeCollector: Sendable {
     ) throws(StoreError) {
         precondition(index == self.cursor.index + 1, "entries are read in order")
         precondition(!self.isBlocked, "a batch ends at the first held change")
-        let changes = try CommittedChange.decodeAll(in: payload ?? [])
+        var changes = try CommittedChange.decodeAll(in: payload ?? [])
         guard !changes.isEmpty else { return self.cursor.index = index }
         if let verdict, changes.contains(where: { verdict($0.change) == .hold }) {
             self.isBlocked = true
@@ -132,7 +134,9 @@ public struct OutboundChangeCollector: Sendable {
             self.heldUntil = release
             return
         }
-        for committed in changes {
+        // Popping moves each change out, where iterating would copy it.
+        changes.reverse()
+        while let committed = changes.popLast() {
             guard committed.totals.changes == self.cursor.totals.changes + 1 else {
                 throw .corrupt(
                     "change \(committed.totals.changes) after \(self.cursor.totals.changes)"
@@ -147,15 +151,18 @@ public struct OutboundChangeCollector: Sendable {
     private mutating func append(_ change: consuming RemoteChange) {
         if self.oldest == nil { self.oldest = (change.ordinal, change.committedAt) }
         let key = ItemKey(trusted: change.key)
-        if let position = self.positions[key], var former = self.changes[position] {
+        if let position = self.positions[key] {
+            // Move the list, because copying it for each write to a hot key takes quadratic time.
+            change.coalescedWrites = exchange(&self.changes[position].coalescedWrites, with: [])
+            let former = self.changes[position]
             precondition(former.ordinal < change.ordinal, "a change replaces only an earlier one")
             precondition(self.bytes >= former.size, "a replaced change was counted")
             self.bytes -= former.size
-            self.changes[position] = nil
+            self.changes[position].image = nil
+            self.changes[position].coalescedTransactions = []
+            self.replaced.append(position)
             change.coalescedTransactions =
                 former.coalescedTransactions + (former.transaction.map { [$0] } ?? [])
-            // Move the list, because copying it for each write to a hot key takes quadratic time.
-            change.coalescedWrites = exchange(&former.coalescedWrites, with: [])
             change.coalescedWrites.append(
                 CoalescedWrite(ordinal: former.ordinal, committedAt: former.committedAt)
             )
@@ -170,16 +177,21 @@ public struct OutboundChangeCollector: Sendable {
         -> ChangeBatch?
     {
         guard !self.isEmpty else { return nil }
-        var changes: [RemoteChange] = []
-        changes.reserveCapacity(self.changes.count)
-        for case let change? in self.changes { changes.append(change) }
         return ChangeBatch(
             source: source,
             epoch: epoch.number,
             range: range,
             extent: .following(previous: self.previous, upTo: self.cursor.totals.changes),
-            changes: changes
+            changes: self.latestChanges
         )
+    }
+
+    /// The changes that no later one replaced, in log order.
+    private var latestChanges: [RemoteChange] {
+        guard !self.replaced.isEmpty else { return self.changes }
+        var isLatest = [Bool](repeating: true, count: self.changes.count)
+        for position in self.replaced { isLatest[position] = false }
+        return self.changes.indices.filter { isLatest[$0] }.map { self.changes[$0] }
     }
 }
 

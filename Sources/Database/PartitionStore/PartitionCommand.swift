@@ -161,49 +161,67 @@ enum PartitionCommand: Equatable {
         return writer.bytes
     }
 
-    init(_ payload: [UInt8]) throws(StoreError) {
+    /// Decodes a whole payload with `body`, which reads what follows the kind.
+    @inline(__always)
+    static func decodePayload<Command>(
+        _ payload: [UInt8],
+        _ body: (inout ByteReader, Kind) throws(DecodingError) -> Command
+    ) throws(StoreError) -> Command {
         do throws(DecodingError) {
             let start = Self.restoreTime(of: payload) == nil ? 0 : Self.dateBytes
             var reader = ByteReader(payload, in: start..<payload.count)
             guard let kind = Kind(rawValue: try reader.readU8()) else {
                 throw DecodingError(offset: 0)
             }
-            switch kind {
-            case .write, .indexedWrite, .streamedWrite:
-                self = .write(try WriteCommand(from: &reader, kind))
-            case .remoteBatch, .indexedRemoteBatch, .streamedRemoteBatch:
-                self = .remoteBatch(try RemoteBatchCommand(from: &reader, kind))
-            case .cursorMoved: self = .cursorMoved(try OutboundCursor(from: &reader))
-            case .tombstonesCollected:
-                var keys: [ItemKey] = []
-                for _ in 0..<(try reader.readCount()) { keys.append(try reader.readItemKey()) }
-                self = .tombstonesCollected(keys)
-            case .tombstonesKept: self = .tombstonesKept
-            case .localLoss: self = .localLoss(try ConflictRecord(from: &reader))
-            case .indexStarted:
-                let id = TableID(try reader.readVarint())
-                let definition = try IndexDefinition(from: &reader)
-                self = .indexStarted(id, definition, isAdded: try reader.readBool())
-            case .indexMoved:
-                self = .indexMoved(TableID(try reader.readVarint()), upTo: try reader.readVarint())
-            case .indexDropped: self = .indexDropped(TableID(try reader.readVarint()))
-            case .indexBatch: self = .indexBatch(try IndexCommand(from: &reader))
-            case .transaction: self = .transaction(try TransactionCommand(from: &reader))
-            case .streamChanged: self = .streamChanged(try StreamCommand(from: &reader))
-            case .readerMoved: self = .readerMoved(try StreamReaderCheckpoint(from: &reader))
-            case .readerGone: self = .readerGone(try reader.readVarint())
-            case .transfer: self = .transfer(try PartitionTransferCommand(from: &reader))
-            case .inherited: self = .inherited(try CopyFromParentCommand(from: &reader))
-            case .archive: self = .archive(try ArchiveCommand(from: &reader))
-            case .sharedLog: self = .sharedLog(try SharedLogCommand(from: &reader))
-            case .dated: throw DecodingError(offset: start)
-            }
+            let command = try body(&reader, kind)
             guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
+            return command
         } catch {
-            if let kind = payload.first, Kind(rawValue: kind) == nil {
-                throw .newerFormat("a log entry of kind \(kind)")
-            }
-            throw .corrupt("command at byte \(error.offset)")
+            throw Self.storeError(for: error, in: payload)
+        }
+    }
+
+    private static func storeError(for error: DecodingError, in payload: [UInt8]) -> StoreError {
+        if let kind = payload.first, Kind(rawValue: kind) == nil {
+            return .newerFormat("a log entry of kind \(kind)")
+        }
+        return .corrupt("command at byte \(error.offset)")
+    }
+
+    init(_ payload: [UInt8]) throws(StoreError) {
+        self = try Self.decodePayload(payload, Self.init(from:_:))
+    }
+
+    private init(from reader: inout ByteReader, _ kind: Kind) throws(DecodingError) {
+        switch kind {
+        case .write, .indexedWrite, .streamedWrite:
+            self = .write(try WriteCommand.decode(from: &reader, kind))
+        case .remoteBatch, .indexedRemoteBatch, .streamedRemoteBatch:
+            self = .remoteBatch(try RemoteBatchCommand.decode(from: &reader, kind))
+        case .cursorMoved: self = .cursorMoved(try OutboundCursor(from: &reader))
+        case .tombstonesCollected:
+            var keys: [ItemKey] = []
+            for _ in 0..<(try reader.readCount()) { keys.append(try reader.readItemKey()) }
+            self = .tombstonesCollected(keys)
+        case .tombstonesKept: self = .tombstonesKept
+        case .localLoss: self = .localLoss(try ConflictRecord(from: &reader))
+        case .indexStarted:
+            let id = TableID(try reader.readVarint())
+            let definition = try IndexDefinition(from: &reader)
+            self = .indexStarted(id, definition, isAdded: try reader.readBool())
+        case .indexMoved:
+            self = .indexMoved(TableID(try reader.readVarint()), upTo: try reader.readVarint())
+        case .indexDropped: self = .indexDropped(TableID(try reader.readVarint()))
+        case .indexBatch: self = .indexBatch(try IndexCommand(from: &reader))
+        case .transaction: self = .transaction(try TransactionCommand(from: &reader))
+        case .streamChanged: self = .streamChanged(try StreamCommand(from: &reader))
+        case .readerMoved: self = .readerMoved(try StreamReaderCheckpoint(from: &reader))
+        case .readerGone: self = .readerGone(try reader.readVarint())
+        case .transfer: self = .transfer(try PartitionTransferCommand(from: &reader))
+        case .inherited: self = .inherited(try CopyFromParentCommand(from: &reader))
+        case .archive: self = .archive(try ArchiveCommand(from: &reader))
+        case .sharedLog: self = .sharedLog(try SharedLogCommand(from: &reader))
+        case .dated: throw DecodingError(offset: reader.offset - 1)
         }
     }
 }
@@ -294,17 +312,30 @@ struct WriteCommand: Equatable, Sendable {
 }
 
 extension WriteCommand {
-    init(from reader: inout ByteReader, _ kind: PartitionCommand.Kind) throws(DecodingError) {
-        self.isRemoval = try reader.readBool()
-        self.totals = try LocalWriteTotals(from: &reader)
-        self.committedAt = Instant(nanoseconds: try reader.readU64())
-        self.deltas = try PartitionStatsDelta(from: &reader)
-        self.key = try reader.readItemKey()
+    /// Decodes a command; a throwing initializer would copy its result, retaining every array.
+    static func decode(from reader: inout ByteReader, _ kind: PartitionCommand.Kind)
+        throws(DecodingError) -> WriteCommand
+    {
+        let isRemoval = try reader.readBool()
+        let totals = try LocalWriteTotals(from: &reader)
+        let committedAt = Instant(nanoseconds: try reader.readU64())
+        let deltas = try PartitionStatsDelta(from: &reader)
+        let key = try reader.readItemKey()
         let isStreamed = kind == .streamedWrite
         let isIndexed = isStreamed ? try reader.readBool() : kind == .indexedWrite
-        self.index = isIndexed ? try IndexWriteInfo(from: &reader) : nil
-        self.stream = isStreamed ? try StreamWriteInfo(from: &reader) : nil
-        self.record = try reader.decodeItemRecord(try reader.readRawBytes(reader.remaining))
+        let index = isIndexed ? try IndexWriteInfo(from: &reader) : nil
+        let stream = isStreamed ? try StreamWriteInfo(from: &reader) : nil
+        let record = try reader.readItemRecord(size: reader.remaining)
+        return WriteCommand(
+            key: key,
+            isRemoval: isRemoval,
+            deltas: deltas,
+            totals: totals,
+            committedAt: committedAt,
+            record: record,
+            index: index,
+            stream: stream
+        )
     }
 }
 
@@ -389,41 +420,53 @@ struct RemoteBatchCommand: Equatable {
 }
 
 extension RemoteBatchCommand {
-    init(from reader: inout ByteReader, _ kind: PartitionCommand.Kind) throws(DecodingError) {
-        self.source = RegionID(try reader.readU8())
-        self.epoch = try reader.readVarint()
-        self.range = try KeyRange(from: &reader)
-        self.ordinal = try reader.readVarint()
-        self.winners = []
+    static func decode(from reader: inout ByteReader, _ kind: PartitionCommand.Kind)
+        throws(DecodingError) -> RemoteBatchCommand
+    {
+        let source = RegionID(try reader.readU8())
+        let epoch = try reader.readVarint()
+        let range = try KeyRange(from: &reader)
+        let ordinal = try reader.readVarint()
+        var winners: [WinningWrite] = []
         let winnerCount = try reader.readCount()
         // A winner takes over 32 bytes, which bounds the memory that a corrupt count can claim.
-        self.winners.reserveCapacity(min(winnerCount, reader.remaining / 32))
+        winners.reserveCapacity(min(winnerCount, reader.remaining / 32))
         for _ in 0..<winnerCount {
             let key = try reader.readItemKey()
             let deltas = try PartitionStatsDelta(from: &reader)
-            let record = try reader.decodeItemRecord(try reader.readSizedBytes())
+            let record = try reader.readItemRecord(size: try reader.readCount())
             let isIndexed = try kind != .remoteBatch ? reader.readBool() : false
             let index = isIndexed ? try IndexWriteInfo(from: &reader) : nil
             let isStreamed = try kind == .streamedRemoteBatch ? reader.readBool() : false
             let stream = isStreamed ? try StreamWriteInfo(from: &reader) : nil
-            self.winners.append(
+            winners.append(
                 WinningWrite(key: key, deltas: deltas, record: record, index: index, stream: stream)
             )
         }
-        self.conflicts = []
+        var conflicts: [ConflictRecord] = []
         for _ in 0..<(try reader.readCount()) {
-            self.conflicts.append(try ConflictRecord(from: &reader))
+            conflicts.append(try ConflictRecord(from: &reader))
         }
-        self.committedAt = []
+        var committedAt: [Instant] = []
         let changeCount = try reader.readCount()
-        self.committedAt.reserveCapacity(min(changeCount, reader.remaining / 8))
-        for _ in 0..<changeCount {
-            self.committedAt.append(Instant(nanoseconds: try reader.readU64()))
-        }
-        self.sentAt = Instant(nanoseconds: try reader.readU64())
+        committedAt.reserveCapacity(min(changeCount, reader.remaining / 8))
+        for _ in 0..<changeCount { committedAt.append(Instant(nanoseconds: try reader.readU64())) }
+        let sentAt = Instant(nanoseconds: try reader.readU64())
+        var transactions: [OriginTransactionInfo] = []
         for _ in 0..<(try reader.readCount()) {
-            self.transactions.append(try OriginTransactionInfo(from: &reader))
+            transactions.append(try OriginTransactionInfo(from: &reader))
         }
+        return RemoteBatchCommand(
+            source: source,
+            epoch: epoch,
+            range: range,
+            ordinal: ordinal,
+            winners: winners,
+            conflicts: conflicts,
+            committedAt: committedAt,
+            sentAt: sentAt,
+            transactions: transactions
+        )
     }
 }
 
@@ -447,7 +490,8 @@ extension ByteReader {
         return ItemKey(trusted: bytes)
     }
 
-    func decodeItemRecord(_ bytes: [UInt8]) throws(DecodingError) -> ItemRecord {
+    mutating func readItemRecord(size: Int) throws(DecodingError) -> ItemRecord {
+        let bytes = try self.readRawBytes(size)
         do throws(StoreError) {
             return try ItemRecord(bytes)
         } catch {

@@ -1,83 +1,59 @@
+import DataModel
 import Primitives
 
 /// The writes that a leader has proposed but that are not yet visible in the store.
 ///
-/// An entry lives from its proposal until the host commits the turn that applied it. The dictionary
-/// serves lookups, and a queue in log order drives eviction.
-struct PendingWriteOverlay<Key: Hashable & Sendable, Value: Equatable & Sendable>: Equatable,
-    Sendable
-{
-    struct Entry: Equatable, Sendable {
+/// An entry lives from its proposal until the host commits the turn that applied it.
+struct PendingWriteOverlay<Value: Sendable>: Sendable {
+    struct Entry: Sendable {
         /// The log index of the write.
         var index: UInt64
         /// The new value, or nil for a delete.
         var value: Value?
     }
 
-    private struct Eviction: Equatable, Sendable {
-        var index: UInt64
-        var key: Key
+    /// The writes in log order.
+    private var writes = KeyedQueue<Entry>()
+
+    var isEmpty: Bool { self.writes.count == 0 }
+    /// The lowest log index that has not been evicted.
+    var first: UInt64? { self.isEmpty ? nil : self.writes.value(at: 0).index }
+
+    /// The latest write to a key.
+    subscript(key: [UInt8]) -> Entry? {
+        self.writes.lastPosition(of: key).map { self.writes.value(at: $0) }
     }
 
-    private var entries: [Key: Entry] = [:]
-    private var evictions: [Eviction] = []
+    subscript(key: ItemKey) -> Entry? { self[key.bytes] }
 
-    var isEmpty: Bool { self.entries.isEmpty }
-    /// The lowest log index that has not been evicted.
-    var first: UInt64? { self.evictions.first?.index }
-
-    subscript(key: Key) -> Entry? { self.entries.isEmpty ? nil : self.entries[key] }
-
-    mutating func insert(_ key: Key, _ value: Value?, at index: UInt64) {
+    mutating func insert(_ key: [UInt8], _ value: Value?, at index: UInt64) {
         precondition(
-            self.evictions.last.map { $0.index <= index } ?? true,
+            self.isEmpty || self.writes.value(at: self.writes.count - 1).index <= index,
             "proposals are in order"
         )
-        self.entries[key] = Entry(index: index, value: value)
-        self.evictions.append(Eviction(index: index, key: key))
+        self.writes.append(key, Entry(index: index, value: value))
+    }
+
+    mutating func insert(_ key: ItemKey, _ value: Value?, at index: UInt64) {
+        self.insert(key.bytes, value, at: index)
     }
 
     /// Evicts the writes up to and including `index`, which are now visible in the store.
     mutating func evict(through index: UInt64) {
-        guard let last = self.evictions.last?.index else { return }
-        guard last > index else {
-            // Fast path: evicting everything needs no key hashing.
-            self.entries.removeAll(keepingCapacity: true)
-            return self.evictions.clearKeepingCapacity()
-        }
         var count = 0
-        while self.evictions[count].index <= index {
-            if let position = self.entries.index(forKey: self.evictions[count].key),
-                self.entries.values[position].index == self.evictions[count].index
-            {
-                self.entries.remove(at: position)
-            }
-            count += 1
-        }
-        if count > 0 { self.evictions.removeFirst(count) }
-        precondition(self.entries.count <= self.evictions.count, "every entry has an eviction")
+        while count < self.writes.count, self.writes.value(at: count).index <= index { count += 1 }
+        if count > 0 { self.writes.removeFirst(count) }
     }
 
     /// Returns a description of each violated invariant.
     func checkInvariants() -> [String] {
         var broken = InvariantViolations()
-        for (left, right) in zip(self.evictions, self.evictions.dropFirst()) {
-            broken.recordUnless(left.index <= right.index, "evictions out of order")
-        }
-        var last: [Key: UInt64] = [:]
-        for eviction in self.evictions { last[eviction.key] = eviction.index }
-        broken.recordUnless(last.count == self.entries.count, "an entry has no eviction")
-        for eviction in self.evictions where last[eviction.key] == eviction.index {
-            broken.recordUnless(
-                self.entries[eviction.key]?.index == eviction.index,
-                "an entry of another index"
-            )
+        for position in 0..<self.writes.count {
+            let latest = self.writes.lastPosition(of: self.writes.key(at: position)) ?? -1
+            broken.recordUnless(latest >= position, "a lookup misses the latest write")
         }
         return broken.list
     }
 
-    mutating func removeAll() {
-        self.entries.removeAll()
-        self.evictions.removeAll()
-    }
+    mutating func removeAll() { self.writes = KeyedQueue() }
 }

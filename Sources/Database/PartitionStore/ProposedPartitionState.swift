@@ -10,11 +10,11 @@ import Primitives
 /// may be stale.
 public struct ProposedPartitionState: Sendable {
     // Overlays of records that are not yet visible in the store.
-    var items = PendingWriteOverlay<ItemKey, ItemRecord>()
+    var items = PendingWriteOverlay<ItemRecord>()
     /// Sizes of item collections, by the partition key's prefix.
-    var collections = PendingWriteOverlay<[UInt8], UInt64>()
+    var collections = PendingWriteOverlay<UInt64>()
     /// Transaction decisions and idempotency tokens.
-    var transactionRecords = PendingWriteOverlay<[UInt8], [UInt8]>()
+    var transactionRecords = PendingWriteOverlay<[UInt8]>()
 
     // Each of these is the property of `Partition` with the same name, advanced by the proposals.
     public internal(set) var totals = LocalWriteTotals()

@@ -121,7 +121,8 @@ import Testing
                 sentAt: .zero,
                 to: &bytes
             )
-            bytes.withUnsafeBytes { reader.append($0) }
+            // A frame that arrives whole needs no buffer.
+            for piece in [bytes[..<1], bytes[1...]] { piece.withUnsafeBytes { reader.append($0) } }
             #expect(try reader.nextFrame() != nil)
         }
         for _ in 0..<3 {

@@ -85,6 +85,8 @@ public struct FrameReader: Sendable {
     private let ownHello: [UInt8]
     private var buffer: [UInt8] = []
     private var start = 0
+    /// The frames that bypassed the buffer and precede its bytes, newest first.
+    private var ready: [ReceivedFrame] = []
     /// The connecting node, known once its hello has arrived.
     public private(set) var sender: NodeID?
     public private(set) var formats: FormatVersions?
@@ -109,7 +111,17 @@ public struct FrameReader: Sendable {
             self.buffer.removeFirst(self.start)
             self.start = 0
         }
-        self.buffer.append(contentsOf: bytes)
+        var rest = bytes
+        if self.buffer.isEmpty, self.ready.isEmpty, self.sender != nil {
+            // A bad length stays in the buffer, so `nextFrame` reports it after the earlier frames.
+            while let frame = try? Self.firstFrame(in: rest) {
+                let size = FrameFormat.headerSize + frame.bytes.count
+                rest = UnsafeRawBufferPointer(rebasing: rest[size...])
+                self.ready.append(frame)
+            }
+            self.ready.reverse()
+        }
+        if !rest.isEmpty { self.buffer.append(contentsOf: rest) }
         self.peakBytes = max(self.peakBytes, self.buffer.count)
     }
 
@@ -127,18 +139,28 @@ public struct FrameReader: Sendable {
         if self.sender == nil {
             guard try self.readHello() else { return nil }
         }
-        guard self.buffer.count - self.start >= 4 else { return nil }
-        let length = self.buffer.withUnsafeBytes {
-            Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: self.start, as: UInt32.self)))
+        if let frame = self.ready.popLast() { return frame }
+        guard self.start < self.buffer.count else { return nil }
+        let start = self.start
+        let frame = try self.buffer.withUnsafeBufferPointer { buffer throws(FrameError) in
+            let bytes = UnsafeRawBufferPointer(buffer)
+            return try Self.firstFrame(in: UnsafeRawBufferPointer(rebasing: bytes[start...]))
         }
+        if let frame { self.start += FrameFormat.headerSize + frame.bytes.count }
+        return frame
+    }
+
+    /// Copies the frame at the start of `bytes`, or returns nil if it is incomplete.
+    private static func firstFrame(in bytes: UnsafeRawBufferPointer) throws(FrameError)
+        -> ReceivedFrame?
+    {
+        guard bytes.count >= 4 else { return nil }
+        let length = Int(UInt32(littleEndian: bytes.loadUnaligned(as: UInt32.self)))
         guard length > 8, length <= FrameFormat.frameMax else { throw .badLength(length) }
-        guard self.buffer.count - self.start >= 4 + length else { return nil }
-        let sentAt = self.buffer.withUnsafeBytes {
-            UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: self.start + 4, as: UInt64.self))
-        }
-        let body = self.start + FrameFormat.headerSize..<self.start + 4 + length
-        self.start += 4 + length
-        return ReceivedFrame(sentAt: Instant(nanoseconds: sentAt), bytes: Array(self.buffer[body]))
+        guard bytes.count >= 4 + length else { return nil }
+        let sentAt = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: 4, as: UInt64.self))
+        let body = UnsafeRawBufferPointer(rebasing: bytes[FrameFormat.headerSize..<4 + length])
+        return ReceivedFrame(sentAt: Instant(nanoseconds: sentAt), bytes: Array(body))
     }
 
     private mutating func readHello() throws(FrameError) -> Bool {

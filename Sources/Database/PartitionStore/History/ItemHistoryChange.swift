@@ -56,8 +56,8 @@ extension ItemHistoryChange {
         self.key = try reader.readItemKey()
         self.time = try reader.readU64()
         self.before =
-            try reader.readBool() ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
-        self.after = try reader.decodeItemRecord(try reader.readSizedBytes())
+            try reader.readBool() ? try reader.readItemRecord(size: try reader.readCount()) : nil
+        self.after = try reader.readItemRecord(size: try reader.readCount())
     }
 }
 

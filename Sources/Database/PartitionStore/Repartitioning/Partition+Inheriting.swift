@@ -39,7 +39,7 @@ extension CopyFromParentCommand {
             let deltas = try PartitionStatsDelta(from: &reader)
             let record =
                 try reader.readBool()
-                ? try reader.decodeItemRecord(try reader.readSizedBytes()) : nil
+                ? try reader.readItemRecord(size: try reader.readCount()) : nil
             let index = try reader.readBool() ? try IndexWriteInfo(from: &reader) : nil
             self.entries.append(Entry(key: key, deltas: deltas, record: record, index: index))
         }

@@ -8,13 +8,14 @@ struct OldImageDiff: Equatable, Sendable {
     /// The lengths of the prefix and suffix that both images share.
     private let prefixLength: Int
     private let suffixLength: Int
-    private let differingBytes: [UInt8]
+    /// A part of the old record or the log entry, because replicas only count these bytes.
+    private let differingBytes: ArraySlice<UInt8>
 
     /// The approximate encoded size.
     var size: Int { 4 + self.differingBytes.count }
 
     init(_ old: ItemRecord, before new: ItemRecord) {
-        (self.prefixLength, self.suffixLength, self.differingBytes) = old.withImage { old in
+        let (front, back) = old.withImage { old in
             new.withImage { new in
                 let front = Self.commonPrefixLength(old, new)
                 let back = Self.commonSuffixLength(
@@ -23,10 +24,12 @@ struct OldImageDiff: Equatable, Sendable {
                     atMost: min(old.count, new.count) - front
                 )
                 precondition(front + back <= new.count, "the prefix and suffix do not overlap")
-                let between = old[front..<old.count - back]
-                return (front, back, Array(UnsafeRawBufferPointer(rebasing: between)))
+                return (front, back)
             }
         }
+        let end = old.bytes.count
+        (self.prefixLength, self.suffixLength) = (front, back)
+        self.differingBytes = old.bytes[end - old.imageSize + front..<end - back]
     }
 
     /// Reconstructs the old item from the version that replaced it.
@@ -89,12 +92,12 @@ struct OldImageDiff: Equatable, Sendable {
     func encode(into writer: inout ByteWriter) {
         writer.writeVarint(UInt64(self.prefixLength))
         writer.writeVarint(UInt64(self.suffixLength))
-        writer.writeSizedBytes(self.differingBytes)
+        writer.writeSizedSlice(self.differingBytes)
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
         self.prefixLength = Int(clamping: try reader.readVarint())
         self.suffixLength = Int(clamping: try reader.readVarint())
-        self.differingBytes = try reader.readSizedBytes()
+        self.differingBytes = try reader.readSizedSlice()
     }
 }

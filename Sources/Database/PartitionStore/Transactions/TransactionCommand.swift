@@ -61,7 +61,7 @@ struct TransactionCommand: Equatable, Sendable {
             guard let kind = PartitionCommand.Kind(rawValue: try write.readU8()),
                 [.write, .indexedWrite, .streamedWrite].contains(kind)
             else { throw DecodingError(offset: reader.offset) }
-            self.writes.append(try WriteCommand(from: &write, kind))
+            self.writes.append(try WriteCommand.decode(from: &write, kind))
         }
         for _ in 0..<(try reader.readCount()) {
             self.conflicts.append(try ConflictRecord(from: &reader))

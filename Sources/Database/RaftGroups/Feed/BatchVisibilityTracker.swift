@@ -51,7 +51,10 @@ struct BatchVisibilityTracker {
         now: Instant
     ) -> [Batch] {
         guard let last = self.batches.last?.index else { return [] }
-        self.followers.removeAll { follower in !peers.contains { $0.peer == follower.id } }
+        for slot in self.followers.indices.reversed() {
+            let id = self.followers[slot].id
+            if !peers.contains(where: { $0.peer == id }) { self.followers.remove(at: slot) }
+        }
         var visible = last
         for peer in peers {
             let slot = self.followers.firstIndex { $0.id == peer.peer } ?? self.followers.count
@@ -75,6 +78,8 @@ struct BatchVisibilityTracker {
             self.batches[count].visibleAt = max(self.batches[count].visibleAt, now)
             count += 1
         }
+        guard count > 0 else { return [] }
+        guard count < self.batches.count else { return exchange(&self.batches, with: []) }
         defer { self.batches.removeFirst(count) }
         return Array(self.batches[..<count])
     }

@@ -138,7 +138,7 @@ struct ChangeFeed {
 }
 
 extension RecentEntryCache {
-    fileprivate func readEntries(
+    func readEntries(
         from index: UInt64,
         through last: LogIndex,
         bytesMax: Int,

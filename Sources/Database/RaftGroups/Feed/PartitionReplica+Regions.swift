@@ -201,6 +201,10 @@ extension PartitionReplica {
             let isShareable =
                 verdict == nil && pace == nil && self.feed.recent.hasEntries(from: plan.from)
             let start = self.feed.regions[index].stream.read
+            if isShareable, start.totals == self.partition.totals {
+                // The unread entries hold no local write, such as batches from other regions.
+                return self.feed.regions[index].stream.skipEntries(upTo: applied.value)
+            }
             let batch: OutboundBatch
             if isShareable, let shared, shared.plan == plan, shared.start == start {
                 batch = shared
@@ -227,7 +231,7 @@ extension PartitionReplica {
     ) -> OutboundBatch? {
         var collector = OutboundChangeCollector(after: start, bytesMax: plan.bytesMax, pace: pace)
         do throws(StoreError) {
-            try self.feed.readEntries(
+            try self.feed.recent.readEntries(
                 from: plan.from,
                 through: self.raft.appliedIndex,
                 bytesMax: plan.bytesMax,
