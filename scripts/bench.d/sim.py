@@ -10,6 +10,8 @@ from figures import Targets, table
 CURVE = {10: 120, 30: 120, 100: 120, 300: 60, 1000: 30, 3000: 10, 10000: 4}
 # The target speed-up at 100 operations per second, by percentage of reads.
 SPEED_UPS = {95: 900, 50: 400}
+# One run at that rate lasts a fraction of a second, and its speed varies by half or more.
+TARGET_RUNS_MIN = 9
 BIG, QUICK_BIG = "20x50", "6x12"
 
 
@@ -43,20 +45,22 @@ def run(settings):
         rows = []
         for rate, seconds in CURVE.items():
             seconds = max(2, int(seconds * settings.share))
-            best = None
-            for _ in range(settings.repetitions):
-                one = figures_of(simulate(settings.binary, "3x3", rate, seconds, reads))
-                if best is None or one["speedUp"] > best["speedUp"]:
-                    best = one
-            results[f"{reads} % reads, {rate}/s"] = best
-            rows.append([f"{rate:,}", f"{best['speedUp']:,.0f}",
-                         f"{best['eventsPerSecond'] / 1e6:.2f}", f"{best['operations']:,}"])
-            settings.progress(f"sim: {reads} % reads, {rate}/s: {best['speedUp']:,.0f}x")
+            count = max(settings.repetitions, TARGET_RUNS_MIN if rate == 100 else 1)
+            runs = [figures_of(simulate(settings.binary, "3x3", rate, seconds, reads))
+                    for _ in range(count)]
+            runs.sort(key=lambda one: one["speedUp"])
+            median = runs[count // 2]
+            results[f"{reads} % reads, {rate}/s"] = median
+            rows.append([f"{rate:,}", f"{median['speedUp']:,.0f}",
+                         f"{runs[0]['speedUp']:,.0f} to {runs[-1]['speedUp']:,.0f}",
+                         f"{median['eventsPerSecond'] / 1e6:.2f}", f"{median['operations']:,}"])
+            settings.progress(f"sim: {reads} % reads, {rate}/s: {median['speedUp']:,.0f}x")
         print(f"  3 regions of 3 nodes, {reads} % reads")
-        print(table(["operations/s", "virtual/real", "million events/s", "operations"], rows))
+        print(table(["operations/s", "virtual/real", "range", "million events/s", "operations"],
+                    rows))
     for reads, wanted in SPEED_UPS.items():
-        best = results[f"{reads} % reads, 100/s"]["speedUp"]
-        targets.at_least(f"sim: speed-up at 100/s, {reads} % reads", best, wanted, "x", 0)
+        median = results[f"{reads} % reads, 100/s"]["speedUp"]
+        targets.at_least(f"sim: speed-up at 100/s, {reads} % reads", median, wanted, "x", 0)
     shape = BIG if settings.share == 1 else QUICK_BIG
     settings.progress(f"sim: {shape}")
     big = simulate(settings.binary, shape, 20, 1, 95)

@@ -272,7 +272,7 @@ extension Node {
         self.workExecutor.proposeIdempotencyTokens(&self.context)
         self.expirePeerCalls()
         self.snapshots.expireSnapshots(&self.context)
-        self.replicas.catalogCopies.copyIfDue(self.context)
+        self.replicas.catalogCopies.copyIfDue(&self.context)
         self.advanceReplicaMoves()
         self.replicator.retryHeldBatches(&self.context)
         self.replicator.releaseThrottledBatches(&self.context)

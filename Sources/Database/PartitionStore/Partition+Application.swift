@@ -176,26 +176,15 @@ extension Partition {
         // By index, because a loop over the elements would copy each of them.
         for position in batch.winners.indices {
             let key = batch.winners[position].key
+            let record = batch.winners[position].record
             try self.updateStats(batch.winners[position].deltas, for: key)
-            self.newestTimestamp = max(
-                self.newestTimestamp,
-                batch.winners[position].record.timestamp
-            )
-            store.put(
-                .item,
-                PartitionStoreKeys.itemRecordKey(self.id, key),
-                batch.winners[position].record.bytes
-            )
+            self.newestTimestamp = max(self.newestTimestamp, record.timestamp)
+            store.put(.item, PartitionStoreKeys.itemRecordKey(self.id, key), record.bytes)
             if let part = batch.winners[position].stream {
-                self.updateStreamStats(part, key: key, record: batch.winners[position].record)
+                self.updateStreamStats(part, key: key, record: record)
             }
             if let part = batch.winners[position].index {
-                try self.updateLocalIndexes(
-                    part,
-                    key: key,
-                    record: batch.winners[position].record,
-                    store: store
-                )
+                try self.updateLocalIndexes(part, key: key, record: record, store: store)
             }
         }
         for record in batch.conflicts { self.appendConflict(record, to: store) }

@@ -17,7 +17,7 @@ extension NodeHost {
             ($0.movesLeft, $0.bytesReceived) = (ring.movesLeft, ring.bytesReceived)
             ($0.leads, $0.leadsForOthers) = (ring.leads, ring.leadsForOthers)
             $0.mayStop = ring.mayStop
-            $0.heardByAll = self.core.node.reporter.reachability(now: now) == .byAll
+            $0.heardByAll = self.core.reachability(now: now) == .byAll
             $0.waitsFor = ring.waitsFor.map(self.nodeName(of:))
             $0.members = ring.members.map { member in
                 .init {

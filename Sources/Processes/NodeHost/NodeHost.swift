@@ -197,7 +197,7 @@ public final class NodeHost {
                 address: "127.0.0.1:\(self.applyPortOffset(to: self.region.port))"
             ),
             bytesRead: { [unowned self] in self.disk.bytesRead },
-            reachability: { [unowned self] in self.core.node.reporter.reachability(now: self.now) },
+            reachability: { [unowned self] in self.core.reachability(now: self.now) },
             pressure: self.makePressureSampler(),
             onOperation: { [unowned self] operation, id in
                 self.notifyCoreOfOutdatedNode(before: operation)

@@ -13,7 +13,7 @@ struct CatalogCopySchedule {
     private var copiedVersion: UInt64 = 0
     private var dueAt = Instant.zero
 
-    mutating func copyIfDue(_ context: NodeContext) {
+    mutating func copyIfDue(_ context: inout NodeContext) {
         guard context.catalog.version > self.copiedVersion, context.turn.now >= self.dueAt else {
             return
         }

@@ -69,18 +69,26 @@ public struct NodeStatus: Sendable {
     public var latestTimestamp: UInt64
 }
 
-extension NodeReporter {
-    /// Returns how many of the region's nodes acknowledge this node's heartbeats.
-    public func reachability(now: Instant) -> NodeReachability {
-        let liveness = self.context.turn.peers.liveness
+extension NodeContext {
+    fileprivate func reachability(now: Instant) -> NodeReachability {
+        let liveness = self.turn.peers.liveness
         // A node that has not joined yet does not know which peers to expect.
-        guard self.context.identity != nil,
-            self.context.catalog.nodeList[self.context.settings.id] != nil,
+        guard self.identity != nil, self.catalog.nodeList[self.settings.id] != nil,
             !liveness.isIsolated(now: now)
         else { return .byFew }
         return liveness.unresponsiveCount(now: now) == 0 ? .byAll : .byMost
     }
+}
 
+extension NodeEventLoop {
+    /// Returns the node's reachability for health checks, without copying it into a reporter.
+    @inline(never)
+    public borrowing func reachability(now: Instant) -> NodeReachability {
+        self.node.context.reachability(now: now)
+    }
+}
+
+extension NodeReporter {
     public func status(now: Instant) -> NodeStatus {
         var groups = 0
         var leading = 0

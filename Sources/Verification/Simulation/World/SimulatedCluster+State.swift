@@ -16,7 +16,7 @@ extension SimulatedCluster {
             if machine.isSyncing { words.append("syncing") }
             if machine.isSuspended { words.append("suspended") }
             if let node = machine.process {
-                if node.loop.node.reporter.reachability(now: self.uptime) == .byFew {
+                if node.loop.reachability(now: self.uptime) == .byFew {
                     words.append("isolated")
                 }
                 let ring = node.loop.node.reporter.ringStatus(now: self.uptime)

@@ -41,7 +41,7 @@ extension SimulatedCluster {
             if let since = machine.pausedSince {
                 if self.now.since(since) > .milliseconds(600) { reachability = .byFew }
             } else if let process = machine.process, !machine.isSyncing {
-                reachability = process.loop.withNode { $0.reporter.reachability(now: self.uptime) }
+                reachability = process.loop.reachability(now: self.uptime)
             }
             machine.reachability = reachability
         }
