@@ -17,20 +17,15 @@ enum Optimization {
 
     init(module: String, folder: String) {
         switch module {
-        case "atoll":
-            self = .full
-        case "AWSProtocols", "Audit", "CommandKit", "ControlServer", "DataCommands", "Emulators",
-            "EmulatorRules", "ExperimentMetrics", "ImportSources", "LoadEngine", "ObjectStore",
-            "ServiceRouting",
-            "Telemetry",
-            "Timeline", "UserText", "YAML":
+        case "AWSProtocols", "Audit", "CommandKit", "ControlServer", "DNSFailover", "DataCommands",
+            "Emulators", "EmulatorRules", "ExperimentMetrics", "ImportSources", "LoadEngine",
+            "ObjectStore", "ServiceRouting", "Telemetry", "Timeline", "UserText", "YAML":
             self = .compact
         case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
             "ClusterFiles", "ClusterProcesses", "ClusterReports", "ControlAPI", "Dashboard",
             "DaxControl", "DemoCatalog", "ExploreAnalysis", "FISService", "FaultModel",
-            "FaultSyntax", "Faults", "KMSService",
-            "Migration", "Pricing", "Salvage", "Supervisor", "TableTemplates", "Topology",
-            "VerdictViews":
+            "FaultSyntax", "Faults", "KMSService", "Migration", "Pricing", "RunSetAnalysis",
+            "Salvage", "Supervisor", "TableTemplates", "Topology", "VerdictViews":
             self = .cold
         default:
             self = ["Lab", "CLI"].contains(folder) ? .cold : .full
@@ -49,8 +44,14 @@ enum Optimization {
 }
 
 func settings(_ optimization: Optimization) -> [SwiftSetting] {
-    // Backtraces and profiles need no more. To the frontend, since SwiftPM's own `-g` comes last.
-    let lineTables = ["-Xfrontend", "-gline-tables-only"]
+    let frontend = [
+        // Backtraces and profiles need no more. This overrides SwiftPM's own `-g`.
+        "-gline-tables-only",
+        // Otherwise LLVM compiles the shared helpers again for every file.
+        "-enable-single-module-llvm-emission",
+        // These verify the compiler's own intermediate code, not the program.
+        "-disable-llvm-verify", "-sil-verify-none",
+    ].flatMap { ["-Xfrontend", $0] }
     return [
         .swiftLanguageMode(.v6),
         .enableUpcomingFeature("ExistentialAny"),
@@ -58,7 +59,7 @@ func settings(_ optimization: Optimization) -> [SwiftSetting] {
         .enableUpcomingFeature("InternalImportsByDefault"),
         .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
         // SwiftPM has no safe setting for the optimization of one target.
-        .unsafeFlags(lineTables + optimization.flags, .when(configuration: .release)),
+        .unsafeFlags(frontend + optimization.flags, .when(configuration: .release)),
     ]
 }
 
@@ -633,7 +634,7 @@ let processes = folder(
             "NodeHostTests",
             [
                 "ControlAPI", "DynamoAPI", "EventLoop", "HTTP", "JSON", "NodeCore", "NodeHost",
-                "Placement", "Primitives", "TestSupport", "Throttling", "Topology",
+                "Placement", "Primitives", "RaftGroups", "TestSupport", "Throttling", "Topology",
             ]
         ),
         tests(
