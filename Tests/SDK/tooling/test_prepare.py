@@ -93,6 +93,8 @@ def test_an_unusable_swift_is_rejected(system, script, problem):
 def test_a_release_needs_the_libuv_archive_under_either_name(system, absent, status):
     # gcc prints the bare name of a file that it cannot find.
     system.mock("gcc", f'case "$1" in *={absent}) echo "${{1#*=}}" ;; *) echo "$0" ;; esac')
+    for name in ("curl", "zstd"):
+        system.mock(name, "")
     output = system.run("prepare", "release", status=status)
     assert ("missing:\n  libuv.a\nInstall them with your package manager" in output) == bool(status)
 
