@@ -78,6 +78,14 @@ def test_the_binary_resolves_hosts_without_the_machines_modules(installed, tmp_p
             process.terminate()
 
 
+@pytest.mark.skipif(os.uname().machine != "x86_64", reason="only x86-64 links jemalloc")
+def test_the_binary_allocates_with_jemalloc(installed):
+    done = subprocess.run(["atoll", "version"], text=True, capture_output=True, check=True,
+                          env=installed.environment | {"MALLOC_CONF": "stats_print:true"})
+    assert "opt.background_thread: true" in done.stderr
+    assert (installed.usr / "share/doc/atoll/linked/libjemalloc").is_file()
+
+
 def test_the_archive_holds_what_the_package_does(installed):
     [archive] = installed.dist.glob("*.tar.gz")
     installed.run("tar", "-xf", archive)
