@@ -83,7 +83,10 @@ def test_other_files_are_named_and_dead_nodes_are_unknown(cluster: Cluster) -> N
 def test_a_disabled_stream_does_not_retain_later_writes_beyond_the_limit(cluster: Cluster) -> None:
     table = unique("disabled")
     cluster.create_table(table, US)
-    for stream in [{"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}, {"StreamEnabled": False}]:
+    for stream in [
+        {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"},
+        {"StreamEnabled": False},
+    ]:
         cluster.client(US).update_table(TableName=table, StreamSpecification=stream)
         wait_until(lambda: cluster.status(table, US) == "ACTIVE")
         write(cluster, table, megabytes=1)
