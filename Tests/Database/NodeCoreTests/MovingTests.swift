@@ -217,7 +217,7 @@ private struct Region {
         region.cluster.isolate(6)
         region.cluster.changeMembership(NodeMembershipChange(adding: [6]))
         region.cluster.run(for: .seconds(2))
-        let node = region.cluster.machines[6].process?.loop.node.reporter.reachability(
+        let node = region.cluster.machines[6].process?.loop.reachability(
             now: region.cluster.now
         )
         #expect(node == .byFew)
@@ -229,7 +229,7 @@ private struct Region {
         for node in 3..<6 { region.cluster.crashNode(node) }
         region.cluster.run(for: .seconds(3))
         #expect(
-            region.cluster.machines[0].process?.loop.node.reporter.reachability(
+            region.cluster.machines[0].process?.loop.reachability(
                 now: region.cluster.now
             ) == .byAll
         )
