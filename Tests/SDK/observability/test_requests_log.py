@@ -298,9 +298,14 @@ def test_the_log_is_bounded_and_the_metrics_count_everything(cluster):
     start, count = cursor(cluster), LOG_CAPACITY + 10
     link = http.client.HTTPConnection("127.0.0.1", cluster.region_port(EU), timeout=60)
     with contextlib.closing(link):
-        for _ in range(count):
-            link.request("POST", "/", b"{}", {"X-Amz-Target": "DynamoDB_20120810.ListTables"})
+        for number in range(count):
+            # Targets and bodies of about the longest stored length make the log's bytes wrap.
+            body = f'{{"TableName": "ring-{number}", "Padding": "{"x" * 985}"}}'.encode()
+            link.request("POST", "/", body, {"X-Amz-Target": "DynamoDB_20120810.".ljust(64, "x")})
             link.getresponse().read()
+    for number in [*range(10, 20), *range(20, count, 500), count - 1]:
+        rows = log(cluster, after=start, table=f"ring-{number}")["requests"]
+        assert [row["seq"] - start for row in rows] == [number + 1]
     page = log(cluster, after=start, limit=3)
     assert [row["seq"] - start for row in page["requests"]] == [count - 2, count - 1, count]
     assert (page["next"], page["missed"]) == (start + count, count - 3)
