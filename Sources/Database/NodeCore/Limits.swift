@@ -75,9 +75,9 @@ public enum NodeLimits {
     static let heldBatchTimeout: Nanoseconds = .milliseconds(2_000)
     /// The total bytes of replication batches that may wait for write capacity.
     ///
-    /// The per-partition limits equal the windows of two senders.
+    /// A partition has room for the bytes of seven senders, and the batches of two.
     static let throttledBytes = 64 << 20
-    static let throttledBytesPerPartition = 8 << 20
+    static let throttledBytesPerPartition = 32 << 20
     static let throttledBatchesPerPartition = 1_024
     /// The number of pending catalog proposals at which the leader skips its internal changes.
     static let catalogChangesMax = 64

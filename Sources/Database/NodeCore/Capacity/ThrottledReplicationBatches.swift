@@ -1,6 +1,6 @@
 import Primitives
 
-/// Per-partition queues of replication batches that wait for write capacity.
+/// Per-partition queues of replication batches that wait for write capacity or the receive window.
 ///
 /// Queued batches are unacknowledged, so they count as lag and the sender retransmits any that are
 /// dropped. They stay in order, because a batch that overtook another would appear to follow a gap.

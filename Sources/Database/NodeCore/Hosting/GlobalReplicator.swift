@@ -12,8 +12,9 @@ import RaftGroups
 struct GlobalReplicator {
     /// Replication batches that wait for a leader.
     private var heldBatches = BatchesAwaitingLeader()
-    /// Replication batches that wait for write capacity.
+    /// Replication batches that wait for write capacity, or for room in the window.
     private var throttledBatches = ThrottledReplicationBatches()
+    private var window = ReplicationReceiveWindow()
 
     var hasWaitingBatches: Bool { !self.heldBatches.isEmpty || !self.throttledBatches.isEmpty }
 
@@ -71,7 +72,10 @@ struct GlobalReplicator {
             return
         }
         // Backfills and horizon queries have a chunk number and consume no capacity.
-        if message.chunk == 0, self.throttledBatches.hasBatches(for: group.id) {
+        if message.chunk == 0,
+            self.throttledBatches.hasBatches(for: group.id)
+                || !self.window.hasRoom(for: group.id, &context)
+        {
             return self.throttleBatch(message, for: group, &context)
         }
         var reader = ByteReader(message.batch)
@@ -116,8 +120,9 @@ struct GlobalReplicator {
 
     /// Retries throttled batches whose partition has capacity again or a different leader.
     mutating func releaseThrottledBatches(_ context: inout NodeContext) {
-        for partition in self.throttledBatches.partitions {
-            if let group = context.writableReplica(of: partition),
+        for partition in self.throttledBatches.partitions
+        where self.window.hasRoom(for: partition, &context) {
+            if context.admission.isThrottling, let group = context.writableReplica(of: partition),
                 !context.admission.hasReplicatedWriteCapacity(
                     group,
                     context.catalog,
@@ -180,12 +185,8 @@ struct GlobalReplicator {
         if batch.extent == .query {
             return self.respondWithChangeCount(to: batch, in: message, on: group, &context)
         }
-        var response = self.makeResponse(
-            .appliedChunk(message.chunk),
-            to: batch,
-            in: message,
-            context
-        )
+        let outcome = ReplicationOutcome.appliedChunk(message.chunk)
+        var response = self.makeResponse(outcome, to: batch, in: message, context)
         if case .following(_, let ordinal) = batch.extent {
             response.outcome = .applied(upTo: ordinal)
         }
@@ -210,6 +211,8 @@ struct GlobalReplicator {
                 guard let index = try? group.propose(proposal, &context.turn) else {
                     return self.holdBatch(message, until: until, &context)
                 }
+                let limit = context.settings.shippedBytesMax
+                self.window.recordProposal(of: message, at: index, in: group, sendWindow: limit)
                 context.admission.chargeReplicatedWrites(
                     counts.costs,
                     group,

@@ -230,6 +230,11 @@ public struct PeerLiveness {
         return first == .distantFuture ? nil : max(first, self.quietUntil)
     }
 
+    /// Returns whether a live peer's latest heartbeat took longer than `roundTrip`.
+    public func hasPeer(slowerThan roundTrip: Nanoseconds) -> Bool {
+        self.peers.contains { !$0.isLost && $0.roundTrips.last > roundTrip }
+    }
+
     public func isNodeLost(_ node: NodeID) -> Bool { self[node]?.isLost ?? false }
 
     /// Returns false if `node` is lost or has not acknowledged a recent heartbeat.
