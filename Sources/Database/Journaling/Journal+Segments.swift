@@ -120,6 +120,19 @@ extension Journal {
         self.truncateIfFlushed(slot: position)
     }
 
+    /// Ties each log's latest truncation to the flush through `turn` that has just begun.
+    ///
+    /// Later requests would otherwise replace it, and its entries would wait for a second flush.
+    func itemStoreDidBeginFlush(through turn: UInt64) {
+        for slot in self.index.logs.all.indices {
+            guard let next = self.index.logs[slot].nextTruncation, next.turn <= turn else {
+                continue
+            }
+            self.index.logs[slot].pendingTruncation = next
+            self.index.logs[slot].nextTruncation = nil
+        }
+    }
+
     /// Records that the item store has flushed `turn`, and runs the truncations that waited for it.
     func itemStoreDidFlush(through turn: UInt64) {
         guard turn > self.flushedTurn else { return }

@@ -128,6 +128,7 @@ public final class NodeStorage {
         guard !self.isFlushing, self.lastItemTurn > self.journal.flushedTurn else { return }
         try self.items.flush()
         self.isFlushing = true
+        self.journal.itemStoreDidBeginFlush(through: self.lastItemTurn)
     }
 
     /// Flushes the item store of an idle node if that is worth a new file.

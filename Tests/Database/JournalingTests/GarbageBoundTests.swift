@@ -89,6 +89,19 @@ private final class ScaledJournal {
         #expect(try journal.recoversLog(of: 1))
     }
 
+    @Test("truncated entries wait for one flush, not two") func oneFlush() throws {
+        let journal = try ScaledJournal()
+        var peak = 0
+        for _ in 0..<600 {
+            let last = journal.append(bytes: 1_000, to: 1)
+            journal.storage.journal.scheduleTruncation(PartitionID(1), through: last)
+            try journal.storage.commit(sync: false)
+            peak = max(peak, journal.storage.journal.liveBytes)
+        }
+        // The items are flushed every 131 KB.
+        #expect((120_000..<190_000).contains(peak))
+    }
+
     @Test("a few entries do not retain the snapshot around them") func snapshot() throws {
         let journal = try ScaledJournal()
         for key in 0..<100 as Range<UInt8> {

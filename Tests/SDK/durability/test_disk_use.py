@@ -55,10 +55,10 @@ def test_a_backlog_becomes_stream_data_and_then_items(cluster: Cluster) -> None:
     assert "MB  journal: replication backlog" in cluster.atoll("status").stdout
     cluster.heal()
     wait_until(lambda: parts(cluster)["replicationBacklog"] < MB / 10, 60, "no backlog")
+    wait_until(lambda: 10 * MB <= parts(cluster)["items"] < 10.1 * MB, 90, "flushed items")
     streams = sum(stream["bytes"] for stream in cluster.json("streams")["streams"])
     assert streams > 5 * MB
     assert parts(cluster)["stream"] == pytest.approx(streams, rel=0.1)
-    wait_until(lambda: 10 * MB <= parts(cluster)["items"] < 10.1 * MB, 90, "flushed items")
 
 
 def test_other_files_are_named_and_dead_nodes_are_unknown(cluster: Cluster) -> None:
@@ -92,5 +92,7 @@ def test_a_disabled_stream_does_not_retain_later_writes_beyond_the_limit(cluster
         write(cluster, table, megabytes=1)
     assert not cluster.json("status")["shortStreams"]
     write(cluster, table, megabytes=30)
-    wait_until(lambda: cluster.reports()[f"{US}-a"]["logBytes"] < 15 * MB, 60, "a short log")
+    wait_until(lambda: parts(cluster)["stream"] < 9 * MB, what="a trimmed stream")
+    # The logs keep their last entries for followers.
+    wait_until(lambda: cluster.reports()[f"{US}-a"]["logBytes"] < 25 * MB, 60, "a short log")
     assert cluster.json("status")["shortStreams"]

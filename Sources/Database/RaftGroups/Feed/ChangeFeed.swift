@@ -92,6 +92,15 @@ struct ChangeFeed {
         _ regions: [ChangeFeedSubscribers.Region],
         _ lineage: SplitMergeLineage
     ) -> UInt64? {
+        let local = self.lowestLocalCursor(partition, lineage: lineage)
+        guard let remote = self.lowestRegionCursor(partition, regions: regions) else {
+            return local
+        }
+        return min(local ?? .max, remote)
+    }
+
+    /// Returns the lowest cursor of the readers in this region, or nil if there is none.
+    func lowestLocalCursor(_ partition: Partition, lineage: SplitMergeLineage) -> UInt64? {
         var lowest = partition.indexes.map(\.cursor).min()
         if let streamed = partition.streamedFrom, partition.bug != .logDroppedBeforeShard {
             lowest = min(lowest ?? .max, streamed)
@@ -100,12 +109,11 @@ struct ChangeFeed {
             lowest = min(lowest ?? .max, transfer.cursor ?? transfer.start)
         }
         if let cursor = partition.unarchivedAfter { lowest = min(lowest ?? .max, cursor) }
-        guard let cursor = self.lowestRegionCursor(partition, regions) else { return lowest }
-        return min(lowest ?? .max, cursor)
+        return lowest
     }
 
     /// Returns the lowest recorded cursor of any other region, or nil if there is none.
-    func lowestRegionCursor(_ partition: Partition, _ regions: [ChangeFeedSubscribers.Region])
+    func lowestRegionCursor(_ partition: Partition, regions: [ChangeFeedSubscribers.Region])
         -> UInt64?
     {
         var lowest: UInt64?

@@ -1,3 +1,4 @@
+import GlobalReplication
 public import Journaling
 import PartitionStore
 import Primitives
@@ -31,14 +32,12 @@ public struct RetainedData: Sendable {
                 return counted - before
             }
             if let replica {
-                let (partition, regions) = (replica.partition, replica.destinationRegions)
+                let partition = replica.partition
                 self.items += partition.sizeBytes
-                self.replicationBacklog += claimBytes(
-                    after: replica.feed.lowestRegionCursor(partition, regions)
-                )
+                self.replicationBacklog += claimBytes(after: replica.backlogCursor)
                 self.stream += claimBytes(after: partition.streamedFrom)
                 self.otherReaders += claimBytes(
-                    after: replica.feed.lowestReaderCursor(partition, regions, replica.lineage)
+                    after: replica.feed.lowestLocalCursor(partition, lineage: replica.lineage)
                 )
             }
             self.followers += claimBytes(after: group.logBounds.base.index.value)
@@ -55,6 +54,17 @@ extension RaftGroupReplica {
 }
 
 extension PartitionReplica {
+    /// The lowest cursor of any other region, or nil if all regions have every change.
+    ///
+    /// A cursor alone does not show a backlog, because it trails the entries of incoming changes.
+    fileprivate var backlogCursor: UInt64? {
+        let (partition, regions) = (self.partition, self.destinationRegions)
+        let isCaughtUp = regions.allSatisfy {
+            partition.replicationCursor(to: $0.region, since: $0.joined)?.totals == partition.totals
+        }
+        return isCaughtUp ? nil : self.feed.lowestRegionCursor(partition, regions: regions)
+    }
+
     /// The size of the entries that follow a disabled stream.
     ///
     /// A log is truncated only from its start, so the stream retains them too.
