@@ -133,14 +133,13 @@ public struct SnapshotCommands {
         json["tookNs"] = .integer(self.elapsed)
         guard !self.command.hasOption("--json") else { return self.console.print(json) }
         let still = DisplayFormat.duration(response.stoodStillNs)
-        self.console.print(
-            "saved \(cluster.name) in \(DisplayFormat.duration(self.elapsed)); nodes were paused "
-                + "for \(still)\n  \(file.path), "
-                + "\(DisplayFormat.bytes(UInt64(Files.size(file.path))))\n"
-                + Self.faultTitles(manifest).map { "  includes the fault \($0)\n" }.joined()
-                + "  to restore it: atoll snapshot load "
-                + "\(TextEscaper.quoteForShell(snapshot))\(self.command.clusterOption)\n"
-        )
+        let size = DisplayFormat.bytes(UInt64(Files.size(file.path)))
+        var text = "saved \(cluster.name) in \(DisplayFormat.duration(self.elapsed)); "
+        text += "nodes were paused for \(still)\n  \(file.path), \(size)\n"
+        for title in Self.faultTitles(manifest) { text += "  includes the fault \(title)\n" }
+        text += "  to restore it: atoll snapshot load "
+        text += "\(TextEscaper.quoteForShell(snapshot))\(self.command.clusterOption)\n"
+        self.console.print(text)
     }
 
     private func load(_ snapshot: String) throws(ClusterError) {

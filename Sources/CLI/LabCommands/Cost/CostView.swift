@@ -182,8 +182,9 @@ struct CostView {
     // MARK: Notes
 
     private var notes: String {
-        let all = self.bill.tables.flatMap { [$0.total] + $0.alternatives.map(\.total) }
-            .reduce(self.shownCaches.map(\.cost).reduce(CostAmount.zero, +), +)
+        let totals = self.bill.tables.flatMap { [$0.total] + $0.alternatives.map(\.total) }
+        let caches = self.shownCaches.map(\.cost).reduce(CostAmount.zero, +)
+        let all = totals.reduce(caches, +)
         var lines = self.bill.origins.enumerated().map { index, origin in
             (index == 0 ? "Prices as of " : "Fallback prices as of ")
                 + "\(origin.date): \(origin.source)."

@@ -180,15 +180,17 @@ extension StaleReadTracker {
     ) -> OperationOutcome {
         let client = self.staleReadRequestID(of: lookup.origin, context)
         let filter = client.flatMap { self.requests[$0]?.filter } ?? RequestFilter()
-        let candidates = lookup.parts.filter { filter.table ?? $0.table == $0.table }
-            .flatMap { part in part.changes.map { UndoCandidate(part.table, $0) } }
-            .filter { _, change in
-                guard let pattern = filter.key else { return true }
-                return [change.before, change.after].contains {
-                    $0?.item.map(pattern.matches) == true
-                }
+        let parts = lookup.parts.filter { filter.table ?? $0.table == $0.table }
+        let all: [UndoCandidate] = parts.flatMap { part in
+            part.changes.map { UndoCandidate(part.table, $0) }
+        }
+        let matching = all.filter { _, change in
+            guard let pattern = filter.key else { return true }
+            return [change.before, change.after].contains {
+                $0?.item.map(pattern.matches) == true
             }
-            .sorted { $0.change.time > $1.change.time }
+        }
+        let candidates = matching.sorted { $0.change.time > $1.change.time }
         let (outcome, isStale) = lookup.rewind.makeStaleResponse(
             from: lookup.outcome,
             undoing: candidates

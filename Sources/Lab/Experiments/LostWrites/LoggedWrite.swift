@@ -71,6 +71,10 @@ struct LoggedWrite {
 
     private static func decodeHex(_ text: [UInt8]) -> [UInt8] {
         let digits = text.compactMap(HexDigit.parse)
-        return (0..<digits.count / 2).map { UInt8(digits[2 * $0] << 4 | digits[2 * $0 + 1]) }
+        return (0..<digits.count / 2).map { (index: Int) -> UInt8 in
+            let high = digits[2 * index]
+            let low = digits[2 * index + 1]
+            return UInt8(high << 4 | low)
+        }
     }
 }

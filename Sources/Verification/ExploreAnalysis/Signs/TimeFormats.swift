@@ -26,10 +26,9 @@ extension String {
 
     /// The parts that have the form of a time, such as the middle of `log/2030-01-01T12:00/3f`.
     var possibleTimes: [String] {
-        JSONValue.string(self).pieces.flatMap { $0.split(separator: "/") }.map {
-            String($0.drop { $0 == ":" })
-        }
-        .filter { $0.secondsIfTime != nil } + (self.isSpacedTime ? [self] : [])
+        let parts = JSONValue.string(self).pieces.flatMap { $0.split(separator: "/") }
+        let texts: [String] = parts.map { String($0.drop { $0 == ":" }) }
+        return texts.filter { $0.secondsIfTime != nil } + (self.isSpacedTime ? [self] : [])
     }
 
     /// Whether the text is a date and a time of day with a space between them.
