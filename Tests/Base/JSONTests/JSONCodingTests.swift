@@ -47,6 +47,16 @@ import Testing
         #expect(Self.text([2.0, 0.25, .nan]) == "[2,0.25,null]")
     }
 
+    @Test("a histogram is exact, and a bad number has its path") func codesHistograms() throws {
+        let rows: [[UInt64]] = [[0, .max], []]
+        #expect(Self.text(rows) == "[[0,18446744073709551615],[]]")
+        #expect(try JSONValue(encoding: rows).decoded() == rows)
+        let error = #expect(throws: JSONDecodingError.self) {
+            try JSONValue(encoding: [[1], [2, -3]]).decoded(as: [[UInt64]].self)
+        }
+        #expect(error?.path == "[1][1]")
+    }
+
     @Test("a value survives a round trip, and unknown members are ignored") func roundTrip() throws
     {
         let node = Node(pid: -1, zone: "z", load: 1.5, health: .down, stall: "full")
