@@ -168,7 +168,9 @@ extension CommandSpec {
     ///     (--old): deprecated; use --new        hidden; prints this text as a warning
     ///     = it is dead                          what the exit statuses mean, from 0 on
     public static func parse(_ text: String) -> [CommandSpec] {
-        text.split(separator: "\n", omittingEmptySubsequences: false).split(separator: "").map {
+        // Every process parses the catalog, and splitting bytes is much faster than characters.
+        let lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        return lines.map { Substring($0) }.split(whereSeparator: \.isEmpty).map {
             CommandSpec(lines: $0)
         }
     }
@@ -179,7 +181,9 @@ extension CommandSpec {
         for line in lines.dropFirst() {
             switch line.first {
             case "$":
-                let parts = line.split(separator: "#", maxSplits: 1)
+                let parts = line.utf8.split(separator: UInt8(ascii: "#"), maxSplits: 1).map {
+                    Substring($0)
+                }
                 self.examples.append(
                     Example(
                         line: String(parts[0].dropFirst(2).dropLast()),
@@ -202,7 +206,9 @@ extension CommandSpec {
 
     /// Splits a line at its first colon into names and a description.
     private static func parseSpecLine(_ line: Substring) -> SpecLine {
-        let parts = line.split(separator: ":", maxSplits: 1)
+        let parts = line.utf8.split(separator: UInt8(ascii: ":"), maxSplits: 1).map {
+            Substring($0)
+        }
         let isInternal = line.first == "("
         let words = isInternal ? parts[0].dropFirst().dropLast() : parts[0]
         let text = String(parts[1].dropFirst())
