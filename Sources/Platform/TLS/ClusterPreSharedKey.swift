@@ -27,8 +27,10 @@ public enum ClusterPreSharedKey {
                     + "generate it once with: openssl rand -hex 32"
             )
         }
-        return stride(from: 0, to: 64, by: 2).map {
-            UInt8(16 * (digits[$0] ?? 0) + (digits[$0 + 1] ?? 0))
+        return stride(from: 0, to: 64, by: 2).map { (index: Int) -> UInt8 in
+            let high: Int = digits[index] ?? 0
+            let low: Int = digits[index + 1] ?? 0
+            return UInt8(16 * high + low)
         }
     }
 }

@@ -83,7 +83,8 @@ extension RunMeasurements {
     /// Counts the losers of one item's conflicts that were unacknowledged and no write built on.
     private func countUnacknowledgedLosers(of conflicts: [WriteConflict]) -> Int {
         let (key, history) = (Int(conflicts[0].key.number), self.history)
-        let unanswered = history.operations[key].map(history.operationAtRow).filter {
+        let operations = history.operations[key].map(history.operationAtRow)
+        let unanswered = operations.filter {
             $0.kind.isWrite && ($0.outcome == .open || $0.outcome == .ok && $0.isUnacknowledged)
         }
         guard !unanswered.isEmpty else { return 0 }

@@ -30,11 +30,11 @@ struct ServiceAnalysis: Sendable {
         )
         for (kind, reason) in work.ignored { self.noteIgnored(kind, that: reason, names: names) }
         // Work that began after a fault may be earlier work in another form.
-        let newWork = Dictionary(
-            grouping: work.streams.filter { $0.attempts[0].start >= context.faults.start }
-                .flatMap(\.attempts).filter { $0.outcome == .served },
-            by: \.isRead
-        ).mapValues { IntervalSet($0.map { HistoryInterval($0.end, $0.end + 1) }) }
+        let newStreams = work.streams.filter { $0.attempts[0].start >= context.faults.start }
+        let served = newStreams.flatMap(\.attempts).filter { $0.outcome == .served }
+        let newWork = Dictionary(grouping: served, by: \.isRead).mapValues {
+            IntervalSet($0.map { HistoryInterval($0.end, $0.end + 1) })
+        }
         for stream in work.streams {
             self.add(
                 stream,

@@ -95,7 +95,9 @@ struct TrafficBaseline {
         let variance = sums.map { ($0 - mean) * ($0 - mean) }.reduce(0, +) / Double(sums.count)
         // A small sample of random arrivals often looks more regular than they are.
         let estimate = variance * Double(stride) / (mean * mean)
-        let cautious = min(1, estimate * (1 + Double(12 * stride + 20) / Double(sums.count)))
+        let margin: Int = 12 * stride + 20
+        let factor: Double = 1 + Double(margin) / Double(sums.count)
+        let cautious = min(1, estimate * factor)
         return (stride, Double(stride) / mean, max(estimate, cautious))
     }
 
