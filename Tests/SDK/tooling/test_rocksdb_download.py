@@ -1,4 +1,4 @@
-"""scripts/release stops before it builds if it cannot get the pinned RocksDB."""
+"""scripts/release warns and uses the system's library if it cannot get the pinned RocksDB."""
 
 import os
 import platform
@@ -13,13 +13,16 @@ from conftest import ROOT
 
 
 def failed_release(checkout: Path, **variables: str) -> str:
-    """Runs a copy of the scripts, which has downloaded nothing, and returns its error."""
+    """Runs a copy of the scripts, which has downloaded nothing, and returns its errors.
+
+    The copy lacks scripts/build, so it fails there at the latest.
+    """
     shutil.copytree(ROOT / "scripts/packaging", checkout / "scripts/packaging")
     for name in ("release", "prepare"):
         shutil.copy(ROOT / "scripts" / name, checkout / "scripts")
     done = subprocess.run(
         [checkout / "scripts/release"],
-        env={**os.environ, "ATOLL_ROCKSDB": "", "no_proxy": "*", **variables},
+        env={**os.environ, "ATOLL_ROCKSDB": "", "ATOLL_BINARY": "", "no_proxy": "*", **variables},
         text=True,
         capture_output=True,
     )
@@ -42,7 +45,8 @@ def test_a_failed_download_names_its_cause_and_fix(tmp_path: Path, status: int, 
         url = f"http://127.0.0.1:{server.server_port}"
         error = failed_release(tmp_path, CONDA_FORGE_MIRROR=url)
     assert cause in error and f"{url}/linux-64/rocksdb-" in error
-    assert "ATOLL_ROCKSDB=system" in error.splitlines()[-1]
+    assert "ATOLL_ROCKSDB=system" in error and "linking the system's RocksDB" in error
+    assert "scripts/build" in error.splitlines()[-1]
 
 
 def test_an_unknown_library_is_rejected(tmp_path: Path) -> None:
