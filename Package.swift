@@ -47,8 +47,6 @@ func settings(_ optimization: Optimization) -> [SwiftSetting] {
     let frontend = [
         // Backtraces and profiles need no more. This overrides SwiftPM's own `-g`.
         "-gline-tables-only",
-        // Otherwise LLVM compiles the shared helpers again for every file.
-        "-enable-single-module-llvm-emission",
         // These verify the compiler's own intermediate code, not the program.
         "-disable-llvm-verify", "-sil-verify-none",
     ].flatMap { ["-Xfrontend", $0] }
