@@ -24,6 +24,7 @@ public final class JournalDirectory: SegmentFiles {
     @exclusivity(unchecked) private var newest: (number: UInt64, end: Int)?
     @exclusivity(unchecked) private var space: FreeSpaceMonitor
     private let deleter = BackgroundFileDeleter()
+    private let writeback = JournalWriteback()
     @exclusivity(unchecked) public var fault = DiskFault()
     /// Called before each write to a segment.
     @exclusivity(unchecked) public var willWrite: (() throws(StoreError) -> Void)?
@@ -64,6 +65,7 @@ public final class JournalDirectory: SegmentFiles {
             if let number = UInt64(name.dropLast(4)) { try self.sync(number) }
         }
         try DataDirectory.syncDirectory(of: self.filePath(0))
+        try self.writeback.finish()
     }
 
     private func filePath(_ number: UInt64) -> String {
@@ -137,6 +139,7 @@ public final class JournalDirectory: SegmentFiles {
             throw StoreError(errno: status, "allocate space in \(name)")
         }
         self.cacheDescriptor(number, descriptor)
+        if !self.isSynced, let full = self.newest { self.writeback.add(self.filePath(full.number)) }
         self.newest = (number, 0)
         if self.isSynced { try DataDirectory.syncDirectory(of: name) }
     }
@@ -254,6 +257,7 @@ public final class JournalDirectory: SegmentFiles {
 
     public func remove(_ number: UInt64) {
         let name = self.filePath(number)
+        self.writeback.remove(name)
         self.closeDescriptor(number)
         if self.spares.count < Self.sparesMax {
             let spare = "\(self.path)/spare-\(number)"

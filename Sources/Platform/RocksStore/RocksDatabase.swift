@@ -11,8 +11,8 @@ final class RocksDatabase {
     private let claim: OpenDirectoryClaim
     /// The per-value encryption, or nil if values are stored unchanged.
     private(set) var values: StoredValueEncryptor?
-    private var compaction: BackgroundRocksCall?
-    private(set) var checkpoint: BackgroundRocksCall?
+    private var compaction: BackgroundStoreCall?
+    private(set) var checkpoint: BackgroundStoreCall?
 
     init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
         self.claim = try OpenDirectoryClaim(path)
@@ -73,7 +73,7 @@ final class RocksDatabase {
     func beginCompaction() -> Bool {
         guard self.compaction == nil || self.compaction?.outcome != nil else { return false }
         self.compaction?.wait()
-        self.compaction = BackgroundRocksCall { [pointer] in
+        self.compaction = BackgroundStoreCall { [pointer] in
             rocksdb_compact_range(pointer, nil, 0, nil, 0)
         }
         return true
@@ -85,7 +85,7 @@ final class RocksDatabase {
     func beginCheckpoint(_ path: String) -> Bool {
         guard self.checkpoint == nil || self.checkpoint?.outcome != nil else { return false }
         self.checkpoint?.wait()
-        self.checkpoint = BackgroundRocksCall { [pointer] () throws(StoreError) in
+        self.checkpoint = BackgroundStoreCall { [pointer] () throws(StoreError) in
             let maker = try callRocksDB { rocksdb_checkpoint_object_create(pointer, $0) }
             defer { rocksdb_checkpoint_object_destroy(maker) }
             try callRocksDB { rocksdb_checkpoint_create(maker, path, 0, $0) }

@@ -2,8 +2,8 @@ import OperatingSystem
 import PartitionStore
 import Synchronization
 
-/// Runs a blocking RocksDB call on its own thread.
-final class BackgroundRocksCall: Sendable {
+/// Runs a blocking call to RocksDB or the file system on its own thread.
+final class BackgroundStoreCall: Sendable {
     /// Safe because RocksDB may be called by any thread, and is closed only after ``wait()``.
     private nonisolated(unsafe) let call: () throws(StoreError) -> Void
     private let thread = Mutex<pthread_t?>(nil)
@@ -13,7 +13,7 @@ final class BackgroundRocksCall: Sendable {
         self.call = call
         let context = Unmanaged.passUnretained(self).toOpaque()
         let thread = startThread(context: context) {
-            BackgroundRocksCall.threadMain($0)
+            BackgroundStoreCall.threadMain($0)
             return nil
         }
         guard let thread else {
@@ -25,7 +25,7 @@ final class BackgroundRocksCall: Sendable {
 
     private static func threadMain(_ context: UnsafeMutableRawPointer?) {
         guard let context else { return }
-        let own = Unmanaged<BackgroundRocksCall>.fromOpaque(context).takeUnretainedValue()
+        let own = Unmanaged<BackgroundStoreCall>.fromOpaque(context).takeUnretainedValue()
         let result = Result(catching: own.call)
         own.result.withLock { $0 = result }
     }
