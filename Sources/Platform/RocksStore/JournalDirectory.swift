@@ -24,7 +24,7 @@ public final class JournalDirectory: SegmentFiles {
     @exclusivity(unchecked) private var newest: (number: UInt64, end: Int)?
     @exclusivity(unchecked) private var space: FreeSpaceMonitor
     private let deleter = BackgroundFileDeleter()
-    private let writeback = JournalWriteback()
+    public let writeback = JournalWriteback()
     @exclusivity(unchecked) public var fault = DiskFault()
     /// Called before each write to a segment.
     @exclusivity(unchecked) public var willWrite: (() throws(StoreError) -> Void)?

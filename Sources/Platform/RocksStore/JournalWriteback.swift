@@ -10,12 +10,19 @@ public final class JournalWriteback {
     private let delay: Duration
     private var waiting: [(path: String, due: ContinuousClock.Instant)] = []
     private var call: BackgroundStoreCall?
+    private var startedAt = ContinuousClock.now
     /// The first error since ``finish()``; the kernel reports a failed write to only one caller.
     private var failure: StoreError?
 
     public init(delay: Duration = .seconds(3)) { self.delay = delay }
 
     deinit { self.call?.wait() }
+
+    /// The age of the running sync, as a multiple of the age that shows a saturated disk.
+    public var debt: Double {
+        guard let call = self.call, call.outcome == nil else { return 0 }
+        return (ContinuousClock.now - self.startedAt) / .milliseconds(100)
+    }
 
     /// Adds a full segment, and starts to sync those that are due unless a sync is running.
     public func add(_ path: String) {
@@ -26,6 +33,7 @@ public final class JournalWriteback {
         let paths = self.waiting.prefix { $0.due <= now }.map(\.path)
         guard !paths.isEmpty else { return }
         self.waiting.removeFirst(paths.count)
+        self.startedAt = now
         self.call = BackgroundStoreCall { () throws(StoreError) in
             for path in paths { try Self.sync(path) }
         }

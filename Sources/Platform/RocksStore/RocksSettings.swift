@@ -124,7 +124,8 @@ final class RocksOptions {
             "level0_slowdown_writes_trigger=100",
             "level0_stop_writes_trigger=200",
             "target_file_size_base=\(memtableBytes / 2)",
-            "max_bytes_for_level_base=\(2 * memtableBytes)",
+            // A smaller store then has one level below level 0, and so one old copy of each item.
+            "max_bytes_for_level_base=\(6 * memtableBytes)",
             "level_compaction_dynamic_level_bytes=true",
             // Do not set memtable_insert_with_hint_prefix_extractor: RocksDB 7.8 applies a point
             // key's hint to the separate range deletion table and aborts.

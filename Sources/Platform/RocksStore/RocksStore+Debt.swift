@@ -3,7 +3,7 @@ import CRocksDB
 /// Measures how far RocksDB's background work has fallen behind the writes.
 extension RocksStore {
     private static let waitingMemtablesMax = 2.0
-    private static let levelZeroFilesMax = 3.0
+    private static let levelZeroFilesMax = 4.0
     /// The size below which a store is cheap to compact, however many files it has.
     private static let smallStoreBytes = Double(128 << 20)
 

@@ -20,6 +20,7 @@ extension NodeHost {
             }
             let debt = replication.update(load.backlogs, now: now) { self.normalRoundTrip(to: $0) }
             pressure.debt = max(debt, self.disk.items?.debt ?? 0)
+            pressure.diskDebt = self.disk.files?.writeback.debt ?? 0
             pressure.largeItemBytes = load.largeItemBytes
             return pressure
         }

@@ -9,6 +9,8 @@ public struct WritePressure: Sendable {
     public var delay: Nanoseconds = 0
     /// The pending work of storage or replication; writes are paced from 1, and slowest from 2.
     public var debt = 0.0
+    /// The same for a saturated disk, which paces only large writes.
+    public var diskDebt = 0.0
     /// The mean item size of the tables whose items are large.
     public var largeItemBytes: [String: Int] = [:]
 
@@ -109,6 +111,6 @@ final class WriteAdmissionControl {
         self.largeItemBytes = pressure.largeItemBytes
         self.window.adjust(toDelay: pressure.delay, now: now)
         self.smallPacer.adjust(toDebt: pressure.debt)
-        self.largePacer.adjust(toDebt: pressure.debt)
+        self.largePacer.adjust(toDebt: max(pressure.debt, pressure.diskDebt))
     }
 }
