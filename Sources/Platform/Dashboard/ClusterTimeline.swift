@@ -87,7 +87,8 @@ public struct ClusterTimeline: Sendable {
     @discardableResult
     public mutating func appendSample(_ sample: TimelineSample) -> [UInt8] {
         precondition(sample.at >= self.samples.last?.at ?? 0, "samples are in time order")
-        let bytes = sample.json.serialized()
+        // The copy drops the writer's spare capacity, which `sampleBytes` would not count.
+        let bytes = sample.json.serialized().withUnsafeBytes { [UInt8]($0) }
         self.samples.append((sample.at, bytes))
         self.sampleBytes += bytes.count
         let isOver =
