@@ -4,8 +4,8 @@ public import PartitionStore
 
 /// Stores a node's journal segments as the files `000001.log`, `000002.log` and so on.
 ///
-/// Files are preallocated, and obsolete ones are recycled. Overwriting existing blocks avoids file
-/// system metadata updates, and deleting a file can block while the disk is busy.
+/// Files start at their full size, and obsolete ones are recycled. Overwriting existing blocks
+/// avoids file system metadata updates, and deleting a file can block while the disk is busy.
 public final class JournalDirectory: SegmentFiles {
     private static let sparesMax = 16
     /// The most by which a recycled file may exceed the size of its new segment.
@@ -118,6 +118,15 @@ public final class JournalDirectory: SegmentFiles {
         return nil
     }
 
+    /// Sets a file's size, and returns zero or an error number.
+    ///
+    /// Only a synced journal reserves the blocks, which shortens its syncs. To find free blocks,
+    /// the file system may have to read from a busy disk while the event loop waits.
+    private func extendFile(_ descriptor: Int32, to bytes: Int) -> Int32 {
+        if self.isSynced { return allocateFileSpace(descriptor, bytes: bytes) }
+        return ftruncate(descriptor, off_t(bytes)) == 0 ? 0 : errno
+    }
+
     public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
         try self.space.requireFreeSpace(bytes: bytes)
         self.closeDescriptor(number)
@@ -132,7 +141,7 @@ public final class JournalDirectory: SegmentFiles {
         if descriptor < 0 { throw StoreError(errno: errno, "make \(name)") }
         var state = stat()
         let hasRoom = fstat(descriptor, &state) == 0 && Int(state.st_size) >= bytes
-        let status = hasRoom ? 0 : allocateFileSpace(descriptor, bytes: bytes)
+        let status = hasRoom ? 0 : self.extendFile(descriptor, to: bytes)
         if status != 0 {
             OperatingSystem.close(descriptor)
             unlink(name)

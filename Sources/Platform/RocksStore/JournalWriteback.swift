@@ -1,64 +1,86 @@
 import OperatingSystem
 public import PartitionStore
+import Synchronization
 
 /// Syncs the full segments of an unsynced journal in the background, one at a time.
 ///
 /// The kernel would write half a minute of every node's journal at once. The event loop's next read
 /// or allocation would then wait behind it for a second, and the node would lose its leaderships.
 public final class JournalWriteback {
-    /// How long a segment waits, so that one that is soon recycled is never written.
-    private let delay: Duration
-    private var waiting: [(path: String, due: ContinuousClock.Instant)] = []
-    private var call: BackgroundStoreCall?
-    private var startedAt = ContinuousClock.now
-    /// The first error since ``finish()``; the kernel reports a failed write to only one caller.
-    private var failure: StoreError?
+    /// The unsynced segments that make a debt of 1; a disk that keeps up has at most one.
+    private static let backlogMax = 1.5
 
-    public init(delay: Duration = .seconds(3)) { self.delay = delay }
+    private let queue = SegmentSyncQueue()
+    private var worker: BackgroundStoreCall?
 
-    deinit { self.call?.wait() }
+    public init() {}
 
-    /// The age of the running sync, as a multiple of the age that shows a saturated disk.
-    public var debt: Double {
-        guard let call = self.call, call.outcome == nil else { return 0 }
-        return (ContinuousClock.now - self.startedAt) / .milliseconds(100)
+    deinit {
+        self.queue.state.withLock { $0.paths = [] }
+        self.worker?.wait()
     }
 
-    /// Adds a full segment, and starts to sync those that are due unless a sync is running.
+    /// The full segments that are not yet on disk, as a multiple of the tolerated number.
+    public var debt: Double {
+        let count = self.queue.state.withLock { $0.paths.count + ($0.isSyncing ? 1 : 0) }
+        return Double(count) / Self.backlogMax
+    }
+
+    /// Queues a full segment.
     public func add(_ path: String) {
-        let now = ContinuousClock.now
-        self.waiting.append((path, now + self.delay))
-        guard self.call == nil || self.call?.outcome != nil else { return }
-        self.collectOutcome()
-        let paths = self.waiting.prefix { $0.due <= now }.map(\.path)
-        guard !paths.isEmpty else { return }
-        self.waiting.removeFirst(paths.count)
-        self.startedAt = now
-        self.call = BackgroundStoreCall { () throws(StoreError) in
-            for path in paths { try Self.sync(path) }
+        let hadWorker = self.queue.state.withLock { state in
+            state.paths.append(path)
+            return exchange(&state.hasWorker, with: true)
         }
+        guard !hadWorker else { return }
+        self.worker?.wait()
+        self.worker = BackgroundStoreCall { [queue] in queue.drain() }
+        // The call fails only if no thread could start.
+        if case .failure = self.worker?.outcome { self.queue.drain() }
     }
 
     /// Forgets an obsolete segment.
-    public func remove(_ path: String) { self.waiting.removeAll { $0.path == path } }
+    public func remove(_ path: String) {
+        self.queue.state.withLock { $0.paths.removeAll { $0 == path } }
+    }
 
-    /// Waits for the running sync, and throws if a sync has failed since the last call.
+    /// Waits for the queued segments, and throws if a sync has failed since the last call.
     public func finish() throws(StoreError) {
-        self.collectOutcome()
-        if let failure = self.failure.take() { throw failure }
+        self.worker.take()?.wait()
+        if let failure = self.queue.state.withLock({ $0.failure.take() }) { throw failure }
+    }
+}
+
+/// The state that ``JournalWriteback`` shares with its thread.
+private final class SegmentSyncQueue: Sendable {
+    struct State {
+        var paths: [String] = []
+        var hasWorker = false
+        /// Whether the worker holds a segment that has left `paths`.
+        var isSyncing = false
+        /// The first unreported error; the kernel reports a failed write to only one caller.
+        var failure: StoreError?
     }
 
-    private func collectOutcome() {
-        guard let call = self.call.take() else { return }
-        call.wait()
-        if case .failure(let error) = call.outcome { self.failure = self.failure ?? error }
+    let state = Mutex(State())
+
+    func drain() {
+        while let path = self.dequeue() {
+            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+            // The segment may have been recycled meanwhile.
+            guard descriptor >= 0 else { continue }
+            defer { close(descriptor) }
+            guard syncFileData(descriptor) != 0 else { continue }
+            let error = StoreError(errno: errno, "sync \(path)")
+            self.state.withLock { $0.failure = $0.failure ?? error }
+        }
     }
 
-    private static func sync(_ path: String) throws(StoreError) {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        // The segment may have been recycled meanwhile.
-        guard descriptor >= 0 else { return }
-        defer { close(descriptor) }
-        if syncFileData(descriptor) != 0 { throw StoreError(errno: errno, "sync \(path)") }
+    private func dequeue() -> String? {
+        self.state.withLock { state in
+            state.isSyncing = !state.paths.isEmpty
+            state.hasWorker = state.isSyncing
+            return state.isSyncing ? state.paths.removeFirst() : nil
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Foundation
 import PartitionStore
 import RocksStore
 import Testing
@@ -8,17 +9,37 @@ struct JournalWritebackTests {
     static let failing = "/dev/null"
 
     @Test("a failed sync is reported once") func reportsFailure() throws {
-        let writeback = JournalWriteback(delay: .zero)
+        let writeback = JournalWriteback()
         writeback.add(Self.failing)
         #expect(throws: StoreError.self) { try writeback.finish() }
         try writeback.finish()
     }
 
-    @Test("a recent or recycled segment is skipped") func skips() {
-        let (recent, recycled) = (JournalWriteback(), JournalWriteback(delay: .zero))
-        recent.add(Self.failing)
-        recycled.add(Self.failing + "/missing")
-        #expect(throws: Never.self) { try recent.finish() }
-        #expect(throws: Never.self) { try recycled.finish() }
+    @Test("a recycled segment is skipped") func skips() {
+        let writeback = JournalWriteback()
+        writeback.add(Self.failing + "/missing")
+        #expect(throws: Never.self) { try writeback.finish() }
+    }
+
+    @Test("segments that wait for a slow disk are debt until they are synced or removed")
+    func backlog() throws {
+        let workspace = Workspace()
+        try FileManager.default.createDirectory(
+            atPath: workspace.path,
+            withIntermediateDirectories: true
+        )
+        // Opening a pipe blocks until it has a writer.
+        let pipe = workspace.path + "/pipe"
+        try #require(mkfifo(pipe, 0o600) == 0)
+        let writeback = JournalWriteback()
+        writeback.add(pipe)
+        #expect(writeback.debt < 1)
+        for name in ["a", "b"] { writeback.add("\(workspace.path)/\(name)") }
+        #expect(writeback.debt >= 2)
+        writeback.remove(workspace.path + "/a")
+        #expect((1..<2).contains(writeback.debt))
+        close(open(pipe, O_WRONLY))
+        #expect(throws: StoreError.self) { try writeback.finish() }
+        #expect(writeback.debt == 0)
     }
 }
