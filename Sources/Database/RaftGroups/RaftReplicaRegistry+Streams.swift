@@ -22,11 +22,7 @@ extension RaftReplicaRegistry {
         var ended: [UInt64] = []
         for case let group? in self.partitions {
             guard let last = group.shards.last else { continue }
-            if last.end == nil {
-                growing += 1
-            } else {
-                ended.append(group.shardBytes + group.logBytesAfterStream)
-            }
+            if last.end == nil { growing += 1 } else { ended.append(group.shardBytes) }
         }
         turn.settings.shardLimits.bytesMax = StreamStorageBudget.byteLimitPerPartition(
             of: bytesMax,

@@ -80,7 +80,7 @@ def test_other_files_are_named_and_dead_nodes_are_unknown(cluster: Cluster) -> N
     assert dead["items"] is None and dead["stream"] is None
 
 
-def test_a_disabled_stream_does_not_retain_later_writes_beyond_the_limit(cluster: Cluster) -> None:
+def test_a_disabled_stream_outlives_later_writes_and_is_charged_for_them(cluster: Cluster) -> None:
     table = unique("disabled")
     cluster.create_table(table, US)
     for stream in [
@@ -90,9 +90,7 @@ def test_a_disabled_stream_does_not_retain_later_writes_beyond_the_limit(cluster
         cluster.client(US).update_table(TableName=table, StreamSpecification=stream)
         wait_until(lambda: cluster.status(table, US) == "ACTIVE")
         write(cluster, table, megabytes=1)
-    assert not cluster.json("status")["shortStreams"]
     write(cluster, table, megabytes=30)
-    wait_until(lambda: parts(cluster)["stream"] < 9 * MB, what="a trimmed stream")
-    # The logs keep their last entries for followers.
-    wait_until(lambda: cluster.reports()[f"{US}-a"]["logBytes"] < 25 * MB, 60, "a short log")
-    assert cluster.json("status")["shortStreams"]
+    wait_until(lambda: parts(cluster)["items"] >= 30 * MB, 90, "flushed items")
+    assert parts(cluster)["stream"] == pytest.approx(32 * MB, rel=0.1)
+    assert not cluster.json("status")["shortStreams"]

@@ -59,8 +59,6 @@ extension Partition {
         public var keptFor: Nanoseconds = 24 * 3_600_000_000_000
         /// The limit for all shards of one partition together.
         public var bytesMax: UInt64 = 256 << 20
-        /// The size of the log after a disabled stream, which counts toward `bytesMax`.
-        public var laterLogBytes: UInt64 = 0
 
         public init() {}
     }
@@ -132,8 +130,7 @@ extension Partition {
         for shard in shards.all {
             guard let closedAt = shard.closedAt else { return }
             let isOld = closedAt.nanoseconds < oldest
-            let bytes = self.streamBytesWritten(since: shard) + limits.laterLogBytes
-            guard isOld || bytes > limits.bytesMax else { return }
+            guard isOld || self.streamBytesWritten(since: shard) > limits.bytesMax else { return }
             command.keptFrom = shard.start + 1
             if !isOld { command.isEarly = true }
         }

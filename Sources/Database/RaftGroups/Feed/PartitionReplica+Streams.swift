@@ -38,7 +38,6 @@ extension PartitionReplica {
         guard self.isReadyLeader, self.partition.descriptor.entriesOf == nil else { return }
         self.applyStreamPause(&turn)
         var limits = turn.settings.shardLimits
-        limits.laterLogBytes = self.logBytesAfterStream
         // Records that a pause hides must not expire.
         if self.feed.streamHold?.position != nil {
             (limits.keptFor, limits.bytesMax) = (.max, .max)

@@ -64,13 +64,4 @@ extension PartitionReplica {
         }
         return isCaughtUp ? nil : self.feed.lowestRegionCursor(partition, regions: regions)
     }
-
-    /// The size of the entries that follow a disabled stream.
-    ///
-    /// A log is truncated only from its start, so the stream retains them too.
-    var logBytesAfterStream: UInt64 {
-        guard !self.isSealed, self.partition.stage == .open, let end = self.shards.last?.end
-        else { return 0 }
-        return self.logBytes(after: end)
-    }
 }
