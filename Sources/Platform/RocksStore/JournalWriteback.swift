@@ -44,10 +44,10 @@ public final class JournalWriteback {
         self.queue.state.withLock { $0.paths.removeAll { $0 == path } }
     }
 
-    /// Waits for the queued segments, and throws if a sync has failed since the last call.
+    /// Waits for the queued segments, and throws if a sync has ever failed.
     public func finish() throws(StoreError) {
         self.worker.take()?.wait()
-        if let failure = self.queue.state.withLock({ $0.failure.take() }) { throw failure }
+        if let failure = self.queue.state.withLock({ $0.failure }) { throw failure }
     }
 }
 
@@ -58,7 +58,7 @@ private final class SegmentSyncQueue: Sendable {
         var hasWorker = false
         /// Whether the worker holds a segment that has left `paths`.
         var isSyncing = false
-        /// The first unreported error; the kernel reports a failed write to only one caller.
+        /// The first error; the kernel reports it once, so a later sync succeeds without the data.
         var failure: StoreError?
     }
 

@@ -120,7 +120,14 @@ final class NodeDisk {
     func syncTurnTable() throws(StoreError) { try self.turns?.sync() }
 
     func close() {
-        let isSynced = (try? self.files?.syncAll()) != nil && (try? self.syncTurnTable()) != nil
+        var isSynced = true
+        do throws(StoreError) {
+            try self.files?.syncAll()
+            try self.syncTurnTable()
+        } catch {
+            log("recent writes may not survive a power cut: \(error.message)")
+            isSynced = false
+        }
         self.items?.close()
         self.files?.close()
         // If syncing or counting fails, the stop merely looks like a crash.

@@ -8,11 +8,11 @@ struct JournalWritebackTests {
     /// A file that opens but cannot be synced.
     static let failing = "/dev/null"
 
-    @Test("a failed sync is reported once") func reportsFailure() throws {
+    @Test("a failed sync is never forgotten") func reportsFailure() throws {
         let writeback = JournalWriteback()
         writeback.add(Self.failing)
         #expect(throws: StoreError.self) { try writeback.finish() }
-        try writeback.finish()
+        #expect(throws: StoreError.self) { try writeback.finish() }
     }
 
     @Test("a recycled segment is skipped") func skips() {
