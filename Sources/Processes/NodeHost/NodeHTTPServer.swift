@@ -59,13 +59,20 @@ public final class NodeHTTPServer {
         bytesRead: @escaping () -> UInt64,
         reachability: @escaping () -> NodeReachability,
         pressure: @escaping () -> WritePressure = WritePressure.init,
+        itemBytes: @escaping (ItemWrite) -> Int? = { _ in nil },
         onOperation: @escaping (Operation, RequestID) -> Void,
         onControl: @escaping (ControlRequest) -> Void
     ) {
         self.loop = loop
         self.limits = limits
         self.lanes = ClientAdmissionControl(loop, limits, bytesRead: bytesRead)
-        self.writes = .init(loop, limits: limits.lanes, bytesRead: bytesRead, measure: pressure)
+        self.writes = WriteAdmissionControl(
+            loop,
+            limits: limits.lanes,
+            bytesRead: bytesRead,
+            measure: pressure,
+            itemBytes: itemBytes
+        )
         self.writer = ResponseWriter(seed: seed)
         self.endpoint = endpoint
         self.reachability = reachability

@@ -199,6 +199,7 @@ public final class NodeHost {
             bytesRead: { [unowned self] in self.disk.bytesRead },
             reachability: { [unowned self] in self.core.reachability(now: self.now) },
             pressure: self.makePressureSampler(),
+            itemBytes: { [unowned self] in self.storedBytes(ofItemIn: $0) },
             onOperation: { [unowned self] operation, id in
                 self.notifyCoreOfOutdatedNode(before: operation)
                 guard let rejection = self.unsupportedFormatError(for: operation) else {

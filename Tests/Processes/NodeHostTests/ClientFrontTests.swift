@@ -22,6 +22,7 @@ private final class World {
         /// Each operation reads so many bytes of items.
         var bytesEach: UInt64 = 0
         var pressure = WritePressure()
+        var itemBytes: Int?
     }
 
     init(_ limits: NodeServerLimits = NodeServerLimits()) throws {
@@ -37,6 +38,7 @@ private final class World {
             bytesRead: { taken.bytesEach * UInt64(taken.operations.count) },
             reachability: { .byAll },
             pressure: { taken.pressure },
+            itemBytes: { _ in taken.itemBytes },
             onOperation: { [unowned loop] operation, id in
                 let isScan = if case .scan = operation { true } else { false }
                 taken.operations.append((id, isScan, loop.turn))
@@ -239,6 +241,16 @@ private final class World {
         #expect(world.operations == 1)
         _ = world.crowd(1, World.getItem)
         _ = world.crowd(1, World.operation("PutItem", #","Item":{"pk":{"S":"a"}}"#))
+        #expect(world.wait { world.operations == 3 })
+    }
+
+    @Test("updates of a small item are not held back by their table's large items")
+    func smallAmongLarge() throws {
+        let world = try World()
+        world.taken.pressure.diskDebt = 2
+        world.taken.pressure.largeItemBytes = ["music": 1 << 30]
+        world.taken.itemBytes = 100
+        _ = world.crowd(3, World.operation("UpdateItem", #","Key":{"pk":{"S":"a"}}"#))
         #expect(world.wait { world.operations == 3 })
     }
 

@@ -1,4 +1,6 @@
+import DynamoAPI
 import NodeCore
+import PartitionStore
 import Primitives
 import RaftGroups
 import RocksStore
@@ -24,6 +26,15 @@ extension NodeHost {
             pressure.largeItemBytes = load.largeItemBytes
             return pressure
         }
+    }
+
+    /// Returns the size of the item that an update changes, or nil unless this node is its leader.
+    func storedBytes(ofItemIn update: ItemWrite) -> Int? {
+        let now = self.now
+        let record = self.core.withNode {
+            $0.reporter.readStoredRecord(at: update.key, of: update.table, now: now)
+        }
+        return record.map { $0?.bytes.count ?? 0 }
     }
 
     /// Returns the topology's round trip to a region, or nil if the link from there is impaired.

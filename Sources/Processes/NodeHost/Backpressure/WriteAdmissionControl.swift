@@ -28,6 +28,8 @@ final class WriteAdmissionControl {
     private let limits: AdmissionQueue.Limits
     private let bytesRead: () -> UInt64
     private let measure: () -> WritePressure
+    /// Returns the stored size of a write's item, or nil if this node cannot read it.
+    private let itemBytes: (ItemWrite) -> Int?
     @exclusivity(unchecked) private var nextSampleAt: UInt64 = 0
     @exclusivity(unchecked) private var largeItemBytes: [String: Int] = [:]
     @exclusivity(unchecked) private var window = WriteWindow()
@@ -40,12 +42,14 @@ final class WriteAdmissionControl {
         _ loop: EventLoop,
         limits: AdmissionQueue.Limits,
         bytesRead: @escaping () -> UInt64,
-        measure: @escaping () -> WritePressure
+        measure: @escaping () -> WritePressure,
+        itemBytes: @escaping (ItemWrite) -> Int?
     ) {
         self.loop = loop
         self.limits = limits.withSlowPolling
         self.bytesRead = bytesRead
         self.measure = measure
+        self.itemBytes = itemBytes
     }
 
     /// Returns the estimated bytes of a write that must be scheduled here, and otherwise nil.
@@ -59,9 +63,9 @@ final class WriteAdmissionControl {
         var bytes = bodyBytes
         // A short update of a large item logs and replicates the whole item.
         if !self.largeItemBytes.isEmpty, case .write(let write) = operation,
-            case .update = write.action
+            case .update = write.action, let mean = self.largeItemBytes[write.table]
         {
-            bytes = max(bytes, self.largeItemBytes[write.table] ?? 0)
+            bytes = max(bytes, self.itemBytes(write) ?? mean)
         }
         return bytes > WriteLoad.smallWriteBytes || self.smallPacer.isActive ? bytes : nil
     }
