@@ -8,28 +8,38 @@ import Primitives
 /// Some kinds also have a limit on requests in flight. They are cheap here but expensive at the
 /// leaders to which they are forwarded, where too many would exceed the core's timeout.
 final class ClientAdmissionControl {
-    /// The lane for long or compressed bodies, before they are decoded.
-    let large: AdmissionQueue
+    /// A lane for long or compressed bodies, before they are decoded.
+    struct LargeBodyLane {
+        let queue: AdmissionQueue
+        let inFlight: InFlightRequestBudget
+    }
+
+    /// Writes have their own lane, because they keep it closed while backpressure holds them.
+    private let largeWrites: LargeBodyLane
+    private let largeOthers: LargeBodyLane
     private let scans: AdmissionQueue
     /// The lane for read statements, any of which may turn out to be a scan.
     private let statements: AdmissionQueue
     private let items: AdmissionQueue
     private let queries: AdmissionQueue
     private let batches: AdmissionQueue
-    let largeInFlight: InFlightRequestBudget
     private let scansInFlight: InFlightRequestBudget
     private let statementsInFlight: InFlightRequestBudget
 
     init(_ loop: EventLoop, _ limits: NodeServerLimits, bytesRead: @escaping () -> UInt64) {
-        let large = InFlightRequestBudget(max: limits.largeBytesMax)
+        func makeLargeBodyLane() -> LargeBodyLane {
+            let budget = InFlightRequestBudget(max: limits.largeBytesMax)
+            let queue = AdmissionQueue(loop, limits.lanes.withSlowPolling, bytesRead: bytesRead) {
+                budget.hasCapacity()
+            }
+            return LargeBodyLane(queue: queue, inFlight: budget)
+        }
         let scans = InFlightRequestBudget(max: limits.scansMax)
         let statements = InFlightRequestBudget(max: limits.scansMax)
         self.statementsInFlight = statements
-        self.largeInFlight = large
         self.scansInFlight = scans
-        self.large = AdmissionQueue(loop, limits.lanes.withSlowPolling, bytesRead: bytesRead) {
-            large.hasCapacity()
-        }
+        self.largeWrites = makeLargeBodyLane()
+        self.largeOthers = makeLargeBodyLane()
         self.scans = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead) {
             scans.hasCapacity()
         }
@@ -39,6 +49,12 @@ final class ClientAdmissionControl {
         self.items = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead)
         self.queries = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead)
         self.batches = AdmissionQueue(loop, limits.lanes, bytesRead: bytesRead)
+    }
+
+    /// Returns the lane for a long or compressed request with this `X-Amz-Target` header.
+    func largeBodyLane(forTarget target: ArraySlice<UInt8>) -> LargeBodyLane {
+        let isWrite = OperationRegistry.findOperation(target: target)?.accessKind == .write
+        return isWrite ? self.largeWrites : self.largeOthers
     }
 
     /// Returns the lane for a decoded operation.
@@ -61,9 +77,11 @@ final class ClientAdmissionControl {
 
     func markCompleted(_ id: RequestID) {
         self.statementsInFlight.remove(id)
-        self.largeInFlight.remove(id)
         self.scansInFlight.remove(id)
-        self.large.wake()
+        self.largeWrites.inFlight.remove(id)
+        self.largeOthers.inFlight.remove(id)
+        self.largeWrites.queue.wake()
+        self.largeOthers.queue.wake()
     }
 }
 

@@ -294,6 +294,7 @@ public final class NodeHTTPServer {
         id: RequestID,
         client: ClientConnection
     ) {
+        let lane = self.lanes.largeBodyLane(forTarget: client.bytes[request.operation])
         let job: AdmissionQueue.Job = { [unowned self] isLate in
             guard self.admitOrThrottleRequest(id, isLate: isLate),
                 let (operation, bytes) = self.decodeRequest(
@@ -303,15 +304,15 @@ public final class NodeHTTPServer {
                     client: client
                 )
             else { return }
-            self.lanes.largeInFlight.add(id, weight: bytes)
+            lane.inFlight.add(id, weight: bytes)
             if self.scheduleIfLimitedWrite(operation, bytes: bytes, id: id, client: client) {
                 return
             }
             self.submitOperation(operation, id: id, lane: self.lanes.queue(for: operation))
         }
-        guard self.lanes.large.tryAdmit() else { return self.lanes.large.enqueue(job) }
+        guard lane.queue.tryAdmit() else { return lane.queue.enqueue(job) }
         job(false)
-        self.lanes.large.chargeElapsedTimeToBudget()
+        lane.queue.chargeElapsedTimeToBudget()
     }
 
     /// Schedules a write that is subject to backpressure; returns false for any other request.

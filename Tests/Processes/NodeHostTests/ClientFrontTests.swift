@@ -254,6 +254,16 @@ private final class World {
         #expect(world.wait { world.operations == 3 })
     }
 
+    @Test("a read with a large body does not wait behind large writes")
+    func largeRead() throws {
+        var limits = NodeServerLimits()
+        (limits.smallBodyBytesMax, limits.largeBytesMax) = (10, 10)
+        let world = try World(limits)
+        _ = world.crowd(3, World.operation("PutItem", #","Item":{"pk":{"S":"a"}}"#))
+        _ = world.crowd(1, World.scan)
+        #expect(world.wait { world.taken.operations.map(\.isScan) == [false, true] })
+    }
+
     @Test("a queued request is not executed if its client has disconnected")
     func gone() throws {
         var limits = NodeServerLimits()
