@@ -65,3 +65,17 @@ def test_the_backlog_of_a_failed_region_throttles_no_write(cluster_factory, faul
     cluster.heal()
     cluster.converged(TABLE)
     assert stored_keys(cluster, EU) == outcomes["accepted"]
+
+
+def test_one_large_item_throttles_no_update_of_a_small_one(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US))
+    cluster.create_table(TABLE, US)
+    client = cluster.client(US, cluster.node_endpoint(f"{US}-a"), retries=0, timeout=60)
+    client.put_item(TableName=TABLE, Item=typed({"pk": "large", "data": "x" * 390_000}))
+    # Admitted a few at a time, the updates would wait beyond their timeout.
+    cluster.fault("disk", US, "--latency", "800ms")
+    counter = {"TableName": TABLE, "Key": typed({"pk": "counter"})}
+    add = {"UpdateExpression": "ADD n :one", "ExpressionAttributeValues": {":one": {"N": "1"}}}
+    with ThreadPoolExecutor(500) as pool:
+        list(pool.map(lambda _: client.update_item(**counter, **add), range(500)))
+    assert client.get_item(**counter, ConsistentRead=True)["Item"]["n"] == {"N": "500"}
