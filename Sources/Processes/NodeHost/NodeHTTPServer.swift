@@ -33,9 +33,7 @@ public final class NodeHTTPServer {
     /// The client of each request in flight, by the request's number.
     @exclusivity(unchecked) private var pending = SlotMap<ClientConnection>()
     /// The pending requests that ask for a stale read.
-    @exclusivity(unchecked) private var staleReads:
-        [RequestID: (RequestFaultEffect, RequestFilter)] =
-            [:]
+    @exclusivity(unchecked) private var staleReads: [RequestID: RequestedStaleRead] = [:]
     /// The open client connections, oldest first.
     @exclusivity(unchecked) private var connections: [ClientConnection] = []
     @exclusivity(unchecked) private var requests = RequestMetricsRecorder()
@@ -245,39 +243,22 @@ public final class NodeHTTPServer {
 
     /// Records a request's `atoll-fault` parameter; returns false if it has rejected the request.
     private func parseRequestedFault(_ query: ArraySlice<UInt8>, id: RequestID) -> Bool {
-        let parameters = PercentCoding.parseQueryParameters(in: query)
-        func queryParameter(_ name: String) -> String? {
-            parameters.first { $0.name == name }?.value
+        do throws(ServiceError) {
+            self.staleReads[id] = try RequestedStaleRead(query: query)
+            return true
+        } catch {
+            self.respond(to: id, with: .failure(error))
+            return false
         }
-        guard let name = queryParameter(RequestFaultEffect.parameter) else { return true }
-        var problem =
-            "a node applies only stale-read and stale-index; send other effects to the gateway"
-        if let effect = RequestFaultEffect(rawValue: name),
-            effect == .staleRead || effect == .staleIndex
-        {
-            do throws(KeyPattern.SyntaxError) {
-                var filter = RequestFilter(table: queryParameter("table"))
-                if let key = queryParameter("key") { filter.key = try KeyPattern(key) }
-                self.staleReads[id] = (effect, filter)
-                return true
-            } catch {
-                problem = error.message
-            }
-        }
-        self.respond(
-            to: id,
-            with: .failure(.validation("\(RequestFaultEffect.parameter): \(problem)"))
-        )
-        return false
     }
 
     /// Returns the stale read that a pending request asks for.
-    func requestedStaleRead(for id: RequestID) -> (RequestFaultEffect, RequestFilter)? {
+    func requestedStaleRead(for id: RequestID) -> RequestedStaleRead? {
         self.staleReads.isEmpty ? nil : self.staleReads[id]
     }
 
     func markStaleReadServed(_ id: RequestID) {
-        self.pending[id.number]?.request.confirmedEffect = self.staleReads[id]?.0
+        self.pending[id.number]?.request.confirmedEffect = self.staleReads[id]?.effect
     }
 
     private func submitOperation(_ operation: Operation, id: RequestID, lane: AdmissionQueue) {

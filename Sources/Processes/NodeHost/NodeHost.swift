@@ -203,10 +203,10 @@ public final class NodeHost {
             onOperation: { [unowned self] operation, id in
                 self.notifyCoreOfOutdatedNode(before: operation)
                 guard let rejection = self.unsupportedFormatError(for: operation) else {
-                    guard let (effect, filter) = self.server.requestedStaleRead(for: id) else {
+                    guard let stale = self.server.requestedStaleRead(for: id) else {
                         return self.submitEvent(.operation(operation, .client(id)))
                     }
-                    return self.submitEvent(.staleRead(operation, id, effect, filter))
+                    return self.submitEvent(.staleRead(operation, id, stale.effect, stale.filter))
                 }
                 self.core.addSideEffect(.respond(.client(id), .failure(rejection)))
             },
