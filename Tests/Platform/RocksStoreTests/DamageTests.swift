@@ -71,7 +71,15 @@ struct DamageTests {
     func fullDisk() throws {
         guard let disk = SmallDisk(megabytes: 24) else { return }
         let path = disk.path + "/node"
-        let store = try RocksStore(path: path, identity: Workspace.identity, create: true)
+        // No journal stops these writes, so all memtables fill up and must fit on the grown disk.
+        var settings = RocksSettings()
+        settings.memtableBytes = 4 << 20
+        let store = try RocksStore(
+            path: path,
+            identity: Workspace.identity,
+            create: true,
+            settings: settings
+        )
         let value = [UInt8](repeating: 1, count: 64 << 10)
         var written: UInt64 = 0
         var failure: StoreError?
