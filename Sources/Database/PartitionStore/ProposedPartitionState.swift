@@ -175,7 +175,8 @@ public struct ProposedPartitionState: Sendable {
         for entry in applied.inbound.entries {
             // A full table of cursors evicts from the pending state first.
             guard let proposed = self.inbound[entry.source, entry.epoch]?.ordinal else {
-                let isFull = applied.inbound.entries.count >= InboundReplicationCursors.epochsMax
+                let streams = self.inbound.entries.count { $0.source == entry.source }
+                let isFull = streams > InboundReplicationCursors.epochsMax
                 broken.recordUnless(isFull, "an inbound stream was applied but never proposed")
                 continue
             }

@@ -22,6 +22,18 @@ struct InvariantTests {
         #expect(try rig.partition.verifyAgainstStore(rig.store).isEmpty)
     }
 
+    @Test("proposals may evict an inbound cursor long before they are applied")
+    func evictedCursor() throws {
+        var rig = Rig()
+        for epoch in 1...InboundReplicationCursors.epochsMax + 4 {
+            var source = Rig(region: 1, id: UInt64(epoch))
+            try source.run(Rig.put("a", epoch, epoch))
+            _ = try rig.receive(try #require(try source.batch(after: ReplicationCursor())))
+        }
+        while try !rig.apply(max: 1).isEmpty { #expect(rig.partition.checkInvariants().isEmpty) }
+        #expect(rig.partition.inbound[RegionID(1), 1] == nil)
+    }
+
     /// Entries that a leader decided for other contents than these, as after a log that was cut.
     @Test("an older version that replaces a newer one is reported, and so are wrong counts")
     func foreignEntries() throws {
