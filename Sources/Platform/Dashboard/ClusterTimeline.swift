@@ -54,7 +54,7 @@ public struct ClusterTimeline: Sendable {
     private let limits: TimelineLimits
 
     private var samples: [(at: UInt64, bytes: [UInt8])] = []
-    public private(set) var sampleBytes = 0
+    private var sampleBytes = 0
     public private(set) var faults: [TimelineFault] = []
     public private(set) var events: [TimelineEvent] = []
     /// An experiment's expectations and their current results.
@@ -79,6 +79,17 @@ public struct ClusterTimeline: Sendable {
         self.links = regions.indices.flatMap { from in
             regions.indices.filter { $0 != from }.map { (from, $0) }
         }
+    }
+
+    /// The approximate memory that the samples, faults and events take.
+    public var memoryBytes: Int {
+        var bytes = 0
+        for sample in self.samples {
+            bytes += MemoryLayout.stride(ofValue: sample) + sample.bytes.capacity
+        }
+        for fault in self.faults { bytes += MemoryLayout<TimelineFault>.stride + fault.heapBytes }
+        for event in self.events { bytes += MemoryLayout<TimelineEvent>.stride + event.heapBytes }
+        return bytes
     }
 
     // MARK: Recording

@@ -22,9 +22,19 @@ public struct TimelineFault: Equatable, Sendable {
     public var regions: [Int] = []
     public var nodes: [Int] = []
     /// `{"what", "before", "after", "isAsExpected"}`, as probes measured it.
-    public var proof: [JSONValue] = []
+    public var proof: [JSONValue] {
+        get { self.startProbes.elements }
+        set { self.startProbes.elements = newValue }
+    }
     /// The probe results after healing.
-    public var healProof: [JSONValue] = []
+    public var healProof: [JSONValue] {
+        get { self.healProbes.elements }
+        set { self.healProbes.elements = newValue }
+    }
+    private var startProbes = SerializedJSON()
+    private var healProbes = SerializedJSON()
+
+    var heapBytes: Int { self.startProbes.heapBytes + self.healProbes.heapBytes }
 
     public init(id: String, kind: String, title: String, from: UInt64, state: State) {
         self.id = id
@@ -61,9 +71,15 @@ public struct TimelineEvent: Sendable {
     /// The fault's id, for a fault or heal event.
     public var fault: String?
     /// The winner, loser and margin, for a conflict event.
-    public var conflict = JSONValue.null
+    public var conflict: JSONValue {
+        get { self.details.value }
+        set { self.details.value = newValue }
+    }
+    private var details = SerializedJSON()
     /// The number of events that this one represents, because bursts are aggregated.
     public var count: UInt64 = 1
+
+    var heapBytes: Int { self.text.utf8.count + self.details.heapBytes }
 
     public init(at: UInt64, _ kind: Kind, _ text: String, fault: String? = nil) {
         self.at = at
@@ -78,7 +94,8 @@ public struct TimelineEvent: Sendable {
             .init("text", .string(self.text)),
         ]
         if let fault { members.append(.init("fault", .string(fault))) }
-        if self.conflict != .null { members.append(.init("conflict", self.conflict)) }
+        let conflict = self.conflict
+        if conflict != .null { members.append(.init("conflict", conflict)) }
         if self.count != 1 { members.append(.init("count", .integer(self.count))) }
         return .object(members)
     }

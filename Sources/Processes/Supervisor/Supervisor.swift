@@ -138,6 +138,11 @@ import Timeline
         cluster.loop.startTimer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
             if !cluster.isStopping { processes.reconcile() }
         }
+        // Reports allocate in bursts, and the allocator would keep the pages of the largest.
+        let trimInterval: UInt64 = 10_000_000_000
+        cluster.loop.startTimer(afterNanoseconds: trimInterval, everyNanoseconds: trimInterval) {
+            CurrentProcess.releaseFreeHeap()
+        }
     }
 
     /// Starts the monitors that log warnings.

@@ -87,6 +87,23 @@ import Testing
         #expect((85...100).contains(try self.list("moments", film).count))
     }
 
+    @Test("details are kept unchanged, and count toward the memory until they are dropped")
+    func memory() {
+        var limits = TimelineLimits()
+        limits.eventsMax = 3
+        var film = self.film(limits)
+        let details: JSONValue = ["key": .string("\"é\n" + String(repeating: "x", count: 10_000))]
+        var event = TimelineEvent(at: 1, .conflict, "")
+        event.conflict = details
+        for _ in 1...20 { film.addEvent(event) }
+        var fault = TimelineFault(id: "f1", kind: "kill", title: "", from: 0, state: .inForce)
+        fault.proof = [details]
+        film.upsertFault(fault)
+        #expect(film.events.map(\.conflict) == [details, details, details])
+        #expect(film.faults.map(\.proof) == [[details]] && film.faults[0].healProof.isEmpty)
+        #expect((40_000..<55_000).contains(film.memoryBytes))
+    }
+
     @Test("conflicts do not push out what caused them")
     func conflicts() {
         var limits = TimelineLimits()

@@ -9,7 +9,7 @@ extension Supervisor {
     func addDashboardRoutes(to router: inout Router) {
         router.add(SupervisorAPI.timelineSize) { _, _ in
             SupervisorAPI.TimelineSizeInBytes {
-                $0.bytes = self.timeline.sampler.recording.sampleBytes
+                $0.bytes = self.timeline.sampler.recording.memoryBytes
                 $0.conflictBytes = self.telemetry.conflicts.bytes
                 $0.metricBytes = self.services.monitoring.metricBytes
             }
