@@ -44,21 +44,28 @@ def disk_that_matches_du(cluster: Cluster) -> dict:
     return disk
 
 
+def assert_log_is_mostly(part: str, size: int, found: dict) -> None:
+    """The segment in which a part starts is divided by the number of entries, not their sizes."""
+    print(found)
+    log = sum(found[name] for name in ("replicationBacklog", "stream", "followers"))
+    assert log == pytest.approx(size, rel=0.05)
+    assert found[part] > 0.7 * log
+
+
 def test_a_backlog_becomes_stream_data_and_then_items(cluster: Cluster) -> None:
     table = unique("disk")
     cluster.create_table(table, US, regions=[EU])
     cluster.fault("pause-replication", US, EU)
     write(cluster, table, megabytes=5)
     paused = disk_that_matches_du(cluster)["parts"]
-    assert paused["replicationBacklog"] == pytest.approx(5 * MB, rel=0.05)
-    assert paused["stream"] < MB / 10
+    assert_log_is_mostly("replicationBacklog", 5 * MB, paused)
     assert "MB  journal: replication backlog" in cluster.atoll("status").stdout
     cluster.heal()
     wait_until(lambda: parts(cluster)["replicationBacklog"] < MB / 10, 60, "no backlog")
     wait_until(lambda: 10 * MB <= parts(cluster)["items"] < 10.1 * MB, 90, "flushed items")
     streams = sum(stream["bytes"] for stream in cluster.json("streams")["streams"])
     assert streams > 5 * MB
-    assert parts(cluster)["stream"] == pytest.approx(streams, rel=0.1)
+    assert_log_is_mostly("stream", streams, parts(cluster))
 
 
 def test_other_files_are_named_and_dead_nodes_are_unknown(cluster: Cluster) -> None:
@@ -76,7 +83,13 @@ def test_other_files_are_named_and_dead_nodes_are_unknown(cluster: Cluster) -> N
     for region in (US, EU):
         cluster.fault("kill", region)
     dead = disk_that_matches_du(cluster)["parts"]
-    assert dead["unknown"] > MB
+    data = [
+        path
+        for part in ("db", "journal")
+        for path in cluster.cluster_directory.glob(f"nodes/*/data/{part}")
+    ]
+    du = subprocess.run(["du", "-csB1", *data], capture_output=True, check=True)
+    assert dead["unknown"] == int(du.stdout.split()[-2])
     assert dead["items"] is None and dead["stream"] is None
 
 
