@@ -1,6 +1,6 @@
 """Replication lag minus the configured one-way delay, per pair of regions, at fixed write rates.
 
-Lag is from commit at the source's leader to apply at the destination's leader, on the machine's one
+Lag is from commit at the source's leader until the destination's readers see it, on the machine's
 monotonic clock, as the nodes measure it. Windows go by arrival and are read after everything has
 arrived, so that slow changes are counted.
 """
