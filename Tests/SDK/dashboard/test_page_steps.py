@@ -81,7 +81,9 @@ def test_a_click_delivers_one_pending_change(cluster, shop, page):
     overview(page).click()
     page.button("Pause replication", page.tab.locator("#menu")).click()
     link = page.tab.locator(".link")
-    expect(link).to_contain_text("nothing pending")
+    # The hidden tray has the same text before the pause has started.
+    expect(link.get_by_text("nothing pending")).to_be_visible()
+    expect(page.tab.get_by_role("region", name="Active faults")).not_to_contain_text("verifying")
     for key in ("first", "<b>second</b>", "third"):
         cluster.put(TABLE, US, key)
     expect(link).to_contain_text("3 pending")
