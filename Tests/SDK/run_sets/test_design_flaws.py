@@ -64,6 +64,13 @@ def test_the_sound_shop_survives_every_standard_scenario(tmp_path):
     assert re.findall(r"^  (\S+) +PASS .* PASS$", readme, re.MULTILINE) == list(rows)
 
 
+def test_the_sound_shop_survives_errors_in_its_primary_region(tmp_path):
+    copy_shop(tmp_path)
+    status, rows = run_scenarios(tmp_path, "region-errors")
+    assert verdicts(rows) == {"no-fault": "held", "region-errors": "held"}
+    assert status == 0
+
+
 @pytest.mark.parametrize("flaw", FLAWS)
 def test_a_flaw_fails_in_a_row_that_explains_it(tmp_path, flaw):
     scenario, cause = FLAWS[flaw]
