@@ -5,6 +5,7 @@ pytest's own --deselect matches prefixes, so it would drop tests from every tier
 
 import collections
 import configparser
+import os
 import pathlib
 
 import pytest
@@ -24,15 +25,17 @@ def read_groups():
 
 
 QUICK = set(lines_of("sdk-quick.txt"))
+ALWAYS = set(lines_of("sdk-always.txt"))
 GROUPS = read_groups()
 SLOW = set().union(*GROUPS.values())
+TIERS = {"quick": (QUICK, True), "always": (ALWAYS, True), "rest": (QUICK | ALWAYS | SLOW, False)}
 FIRST = lines_of("sdk-first.txt")
 seconds_by_file = collections.Counter()
 simulations = []
 
 
 def pytest_addoption(parser):
-    parser.addoption("--tier", choices=["quick", "rest"], help="'rest' is neither quick nor slow")
+    parser.addoption("--tier", choices=list(TIERS), help="'rest' is in no list and no slow group")
     parser.addoption("--slow-group", choices=list(GROUPS), help="see slow-groups.ini")
 
 
@@ -40,9 +43,7 @@ def selection(config):
     """Returns a list's entries, and whether the tests to run are inside or outside it."""
     if group := config.getoption("slow_group"):
         return GROUPS[group], True
-    return {"quick": (QUICK, True), "rest": (QUICK | SLOW, False), None: (set(), False)}[
-        config.getoption("tier")
-    ]
+    return TIERS.get(config.getoption("tier"), (set(), False))
 
 
 def pytest_ignore_collect(collection_path, config):
@@ -73,6 +74,11 @@ def pytest_collection_modifyitems(config, items):
 
 def pytest_runtest_logreport(report):
     seconds_by_file[report.nodeid.partition("::")[0]] += report.duration
+    # A run that is stopped at a time limit may never print its summary.
+    log = os.environ.get("ATOLL_TEST_FAILURE_LOG")
+    if log and report.failed and "PYTEST_XDIST_WORKER" not in os.environ:
+        with open(log, "a", encoding="utf-8") as file:
+            print(f"{report.longreprtext}\n✘ {report.nodeid}", file=file)
     if report.when == "call":
         simulations.extend(value for name, value in report.user_properties if name == "simulated")
 

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import configparser
 import fnmatch
+import re
 import subprocess
 from dataclasses import dataclass
+from functools import cached_property
 
 from steps import ROOT
+from swift import ALWAYS_TESTS
 
 FILE = ROOT / "Tests" / "Tiers" / "slow-groups.ini"
 
@@ -22,6 +25,7 @@ class Group:
 
     name: str
     about: str
+    minutes: float
     ci: bool = True
     prepare: tuple[str, ...] = ()
     sdk: tuple[str, ...] = ()
@@ -31,10 +35,22 @@ class Group:
     run: tuple[str, ...] = ()
     paths: tuple[str, ...] = ()
 
+    @property
+    def is_in_ci_tier(self) -> bool:
+        """Whether the CI tier already runs all of the group's tests."""
+        has_only_swift = not self.sdk and not self.run
+        return has_only_swift and all(rf"{target}\." in ALWAYS_TESTS for target in self.swift)
+
+    @cached_property
+    def path_patterns(self) -> list[re.Pattern[str]]:
+        prefixes = [*self.paths, *(f"Tests/SDK/*/{test.partition('::')[0]}" for test in self.sdk)]
+        for target in self.swift:
+            prefixes += [f"Tests/*{target}/", f"Sources/*/{target.removesuffix('Tests')}/"]
+        return [re.compile(fnmatch.translate(prefix + "*")) for prefix in set(prefixes)]
+
     def is_touched_by(self, path: str) -> bool:
-        own_tests = [f"Tests/SDK/*/{entry.partition('::')[0]}" for entry in self.sdk]
-        patterns = [*self.paths, *own_tests, *(f"Tests/*{target}/" for target in self.swift)]
-        return any(fnmatch.fnmatchcase(path, pattern + "*") for pattern in patterns)
+        is_readme = path.endswith("/README.md")
+        return not is_readme and any(pattern.match(path) for pattern in self.path_patterns)
 
 
 def read() -> list[Group]:
@@ -44,13 +60,14 @@ def read() -> list[Group]:
     for name in parser.sections():
         fields = dict(parser[name])
         about = fields.pop("about")
+        minutes = float(fields.pop("minutes"))
         ci = parser.getboolean(name, "ci", fallback=True)
         fields.pop("ci", None)
         lists = {
             key: tuple(text.splitlines() if key in ("prepare", "run") else text.split())
             for key, text in fields.items()
         }
-        groups.append(Group(name, about, ci, **lists))
+        groups.append(Group(name, about, minutes, ci, **lists))
     return groups
 
 
@@ -81,10 +98,14 @@ def of_commit(revision: str) -> Group:
     return groups[int(commit(revision), 16) % len(groups)]
 
 
-def changed_since(base: str) -> list[Group]:
-    """Returns the groups touched since the branch left `base`, including uncommitted changes."""
+def changed_paths(base: str) -> set[str]:
+    """Returns the files changed since the branch left `base`, including uncommitted changes."""
     start = git("merge-base", commit(base), "HEAD").strip()
     listed = git("diff", "-z", "--name-only", "--no-renames", start)
     listed += git("ls-files", "-z", "--others", "--exclude-standard")
-    paths = [path for path in listed.split("\0") if not path.endswith("/README.md")]
+    return set(listed.split("\0"))
+
+
+def changed_since(base: str) -> list[Group]:
+    paths = changed_paths(base)
     return [group for group in read() if any(map(group.is_touched_by, paths))]

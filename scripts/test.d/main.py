@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import fcntl
 import os
@@ -10,8 +11,11 @@ import signal
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 
 import groups
+import progress
+import recent
 from groups import Group, UsageError
 from steps import ROOT, StepFailed, Steps, clock
 from swift import SwiftTests
@@ -31,6 +35,8 @@ class Tiers:
         self.is_optimized = is_optimized
         self.steps = Steps()
         self.swift = SwiftTests(self.steps, is_optimized)
+        self.group_report = ""
+        self.groups_without_result = 0
 
     def build(self) -> None:
         command = ["scripts/build"] + ([] if self.is_optimized else ["--quick"])
@@ -73,7 +79,12 @@ class Tiers:
 
         def sdk_tests() -> None:
             self.install("ci")
-            self.pytest("SDK tests", ["--tier=rest", *arguments])
+            try:
+                self.pytest("SDK tests", ["--tier=rest", *arguments])
+            finally:
+                # These tests run experiments in real time, which the busier tests would disturb.
+                options = ["--tier=always", "--dist=load", "--maxschedchunk=1"]
+                self.pytest("core SDK tests", options)
 
         self.build()
         slow_targets = [target for group in groups.read() for target in group.swift]
@@ -111,6 +122,30 @@ class Tiers:
             with contextlib.suppress(StepFailed):
                 self.group(group)
 
+    def recent(self, selected: Sequence[Group], seconds: float) -> None:
+        result = recent.run(selected, seconds, self.steps, self.group)
+        self.group_report, self.groups_without_result = result
+
+    def full(self, words: Sequence[str]) -> None:
+        arguments = [word for word in words if word not in ("--continue", "--skip-quick")]
+        if "--continue" not in words:
+            progress.reset()
+        print("After an interruption, add --continue to skip the parts that passed.", flush=True)
+        if "--skip-quick" not in words:
+            progress.run_unless_passed("quick", self.quick)
+        progress.run_unless_passed("ci", partial(self.rest, arguments), arguments)
+        for group in groups.read():
+            if not group.is_in_ci_tier:
+                with contextlib.suppress(StepFailed):
+                    progress.run_unless_passed(group.name, partial(self.group, group))
+
+    def verdict(self) -> str:
+        if self.steps.has_failed:
+            return "FAILED"
+        if count := self.groups_without_result:
+            return f"left {count} of its groups without a result, and found no failure"
+        return "passed"
+
 
 def wait_for_other_runs() -> None:
     """Takes a lock until this process exits. Runs in one checkout share builds, logs and ports."""
@@ -126,10 +161,23 @@ def wait_for_other_runs() -> None:
     os.environ["ATOLL_TESTS_LOCKED"] = str(ROOT)
 
 
+def plan_recent(words: list[str]) -> list[Callable[[Tiers], object]]:
+    parser = argparse.ArgumentParser(prog="scripts/test recent")
+    parser.add_argument("base", nargs="?", help="use the changes since this commit")
+    parser.add_argument("--minutes", type=float, default=20, help="the time budget (default: 20)")
+    parser.add_argument("--dry-run", action="store_true", help="print the plan and run nothing")
+    options = parser.parse_args(words)
+    selected, seconds = recent.select(options.base), options.minutes * 60
+    if options.dry_run:
+        print(recent.preview(selected, seconds))
+        return []
+    return [lambda tiers: tiers.recent(selected, seconds)]
+
+
 def plan(command: str, words: list[str]) -> list[Callable[[Tiers], object]]:
     """Returns what a command line runs, in order."""
     quick: list[Callable[[Tiers], object]] = [Tiers.quick]
-    if command in ("ci", "full", "all") and words[:1] == ["--skip-quick"]:
+    if command == "ci" and words[:1] == ["--skip-quick"]:
         quick, words = [], words[1:]
     if command == "quick" and not words:
         return quick
@@ -138,7 +186,9 @@ def plan(command: str, words: list[str]) -> list[Callable[[Tiers], object]]:
     if command == "ci" and not words:
         return [*quick, Tiers.rest]
     if command in ("full", "all"):
-        return [*quick, lambda tiers: tiers.rest(words), lambda tiers: tiers.groups(groups.read())]
+        return [lambda tiers: tiers.full(words)]
+    if command == "recent":
+        return plan_recent(words)
     if command == "build" and not words:
         return [Tiers.build, lambda tiers: tiers.install("ci"), lambda tiers: tiers.swift.build()]
     if command == "sdk":
@@ -163,9 +213,13 @@ def plan(command: str, words: list[str]) -> list[Callable[[Tiers], object]]:
 def main(command: str = "quick", *words: str) -> int:
     if command == "groups":
         for group in groups.read():
-            print(f"{group.name:18} {group.about}" + ("" if group.ci else " (not in CI)"))
+            note = "always in CI" if group.is_in_ci_tier else "" if group.ci else "not in CI"
+            notes = "; ".join(filter(None, [f"estimated {group.minutes:g} min", note]))
+            print(f"{group.name:18} {group.about} ({notes})")
         return 0
     tasks = plan(command, list(words))
+    if not tasks:
+        return 0
     wait_for_other_runs()
     # Without bytecode, each of hundreds of Python processes compiles its modules again.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
@@ -176,13 +230,13 @@ def main(command: str = "quick", *words: str) -> int:
         for task in tasks:
             task(tiers)
     steps = tiers.steps
-    verdict = "passed" if steps.passed else "FAILED"
     total = clock(time.monotonic() - steps.began)
-    parts = [tiers.swift.slowest(), steps.table(), f"'{command}' {verdict} in {total}."]
-    if command == "quick" and steps.passed:
+    parts = [tiers.swift.slowest(), steps.table(), tiers.group_report]
+    parts.append(f"'{command}' {tiers.verdict()} in {total}.")
+    if command == "quick" and not steps.has_failed:
         parts.append(LEFT_OUT_OF_QUICK)
     print("\n" + "\n\n".join(filter(None, parts)))
-    return 0 if steps.passed else 1
+    return 1 if steps.has_failed else 0
 
 
 if __name__ == "__main__":

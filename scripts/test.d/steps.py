@@ -5,11 +5,15 @@ from __future__ import annotations
 import os
 import re
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from enum import Enum
 from pathlib import Path
+
+import time_limit
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / ".build" / "test-logs"
@@ -20,6 +24,18 @@ class StepFailed(Exception):
     """A command failed, so the steps that depend on it cannot run."""
 
 
+class StepUnfinished(StepFailed):
+    """A command was stopped at the deadline, before any of its tests had failed."""
+
+
+class Result(Enum):
+    """The values are the suffixes in the table of steps."""
+
+    PASSED = ""
+    FAILED = ": FAILED"
+    UNFINISHED = ": UNFINISHED"
+
+
 @dataclass(frozen=True)
 class Step:
     name: str
@@ -28,7 +44,7 @@ class Step:
     seconds: float
     # Includes the descendants that the command waited for.
     cpu_seconds: float
-    passed: bool
+    result: Result
 
 
 def clock(seconds: float) -> str:
@@ -47,10 +63,12 @@ class Steps:
         self.began = time.monotonic()
         self.finished: list[Step] = []
         self.is_interrupted = False
+        # The value of time.monotonic() at which running commands are stopped.
+        self.deadline: float | None = None
 
     @property
-    def passed(self) -> bool:
-        return all(step.passed for step in self.finished)
+    def has_failed(self) -> bool:
+        return any(step.result is Result.FAILED for step in self.finished)
 
     def run(
         self,
@@ -67,6 +85,10 @@ class Steps:
         log = LOGS / (re.sub(r"\W+", "-", name) + ".log")
         start = time.monotonic()
         print(f"[{clock(start - self.began)}] {name}", flush=True)
+        if self.deadline is not None:
+            limit = [time_limit.__file__, str(self.deadline - start), str(log)]
+            command = [sys.executable, *limit, *command]
+            variables = {**(variables or {}), "ATOLL_TEST_FAILURE_LOG": str(log)}
         with log.open("w") as file:
             # The kernel stops the command if this process is killed.
             process = subprocess.Popen(
@@ -79,9 +101,14 @@ class Steps:
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
         seconds, cpu_seconds = time.monotonic() - start, usage.ru_utime + usage.ru_stime
-        self.finished.append(Step(name, start - self.began, seconds, cpu_seconds, status == 0))
-        if status != 0:
-            if not is_shown and not self.is_interrupted:
+        result = Result.PASSED if status == 0 else Result.FAILED
+        if self.deadline is not None and process.returncode == time_limit.UNFINISHED:
+            result = Result.UNFINISHED
+        self.finished.append(Step(name, start - self.began, seconds, cpu_seconds, result))
+        if result is Result.UNFINISHED:
+            raise StepUnfinished(name)
+        if result is Result.FAILED:
+            if (not is_shown or log.stat().st_size) and not self.is_interrupted:
                 print(f"\nFAILED: {name}\n{failure_text(log)}", flush=True)
             raise StepFailed(name)
         return log.read_text(errors="replace")
@@ -96,6 +123,8 @@ class Steps:
             except KeyboardInterrupt:
                 self.is_interrupted = True
                 raise
+        # A failure takes precedence over an unfinished task.
+        futures.sort(key=lambda future: isinstance(future.exception(), StepUnfinished))
         for future in futures:
             future.result()
 
@@ -103,5 +132,5 @@ class Steps:
         rows = [f"{'start':>6} {'time':>6} {'CPU':>6}  step"]
         for step in sorted(self.finished, key=lambda step: step.start):
             times = (f"{clock(value):>6}" for value in (step.start, step.seconds, step.cpu_seconds))
-            rows.append(f"{' '.join(times)}  {step.name}{'' if step.passed else ': FAILED'}")
+            rows.append(f"{' '.join(times)}  {step.name}{step.result.value}")
         return "\n".join(rows)

@@ -10,16 +10,25 @@ from xml.etree import ElementTree
 
 from steps import LOGS, ROOT, Steps
 
-QUICK_TESTS = [
-    line
-    for line in (ROOT / "Tests" / "Tiers" / "swift-quick.txt").read_text().splitlines()
-    if line and not line.startswith("#")
-]
-QUICK_TARGETS = [line.split("\\")[0] for line in QUICK_TESTS]
+
+def read_patterns(name: str) -> list[str]:
+    lines = (ROOT / "Tests" / "Tiers" / name).read_text().splitlines()
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def targets_of(patterns: Sequence[str]) -> list[str]:
+    return [pattern.split("\\")[0] for pattern in patterns]
+
+
+def any_of(patterns: Sequence[str]) -> str:
+    return f"^({'|'.join(patterns)})"
+
+
+QUICK_TESTS = read_patterns("swift-quick.txt")
+ALWAYS_TESTS = read_patterns("swift-always.txt")
 ALL_TARGETS = [
     folder.name for pattern in ("*Tests", "*/*Tests") for folder in (ROOT / "Tests").glob(pattern)
 ]
-QUICK_PATTERN = f"^({'|'.join(QUICK_TESTS)})"
 
 
 class SwiftTests:
@@ -36,14 +45,19 @@ class SwiftTests:
         self.steps.run("build the Swift tests", ["nice", *command], variables)
 
     def run_quick(self) -> None:
-        self.build(QUICK_TARGETS)
-        self.run_serially("quick Swift tests", ["--filter", QUICK_PATTERN])
+        self.build(targets_of(QUICK_TESTS))
+        self.run_serially("quick Swift tests", ["--filter", any_of(QUICK_TESTS)])
 
     def run_rest(self, slow_targets: Sequence[str]) -> None:
-        self.build([target for target in ALL_TARGETS if target not in slow_targets])
+        left_out = set(slow_targets) - set(targets_of(ALWAYS_TESTS))
+        self.build([target for target in ALL_TARGETS if target not in left_out])
         # SigV4Tests reads AWS's examples, which come with the SDK tests' packages.
         self.steps.run("wait for the packages", ["scripts/prepare", "ci"])
-        self.run_serially("Swift tests", ["--skip", QUICK_PATTERN])
+        skipped = [*QUICK_TESTS, *(rf"{target}\." for target in slow_targets)]
+        self.steps.together(
+            lambda: self.run_serially("Swift tests", ["--skip", any_of(skipped)]),
+            lambda: self.run_serially("core Swift tests", ["--filter", any_of(ALWAYS_TESTS)]),
+        )
 
     def run_targets(self, targets: Sequence[str]) -> None:
         """Runs whole targets on all cores."""

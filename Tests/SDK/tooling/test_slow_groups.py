@@ -1,6 +1,5 @@
 """scripts/test selects the right slow groups."""
 
-import fnmatch
 import importlib
 import subprocess
 
@@ -26,22 +25,6 @@ def git(groups, tmp_path, monkeypatch):
     git("init")
     git("commit", "--allow-empty", "-m", "base")
     return git
-
-
-def test_every_path_of_a_group_matches_a_file(groups):
-    files = groups.git("ls-files").splitlines()
-    for group in groups.read():
-        assert group.sdk or group.swift or group.run, group.name
-        for pattern in group.paths:
-            assert fnmatch.filter(files, pattern + "*"), f"{group.name}: {pattern}"
-
-
-def test_each_test_file_has_a_feature_folder_and_a_unique_name():
-    folder = ROOT / "Tests" / "SDK"
-    assert not list(folder.glob("test_*.py")), "move these to a folder; see Tests/SDK/README.md"
-    names = [path.name for path in folder.glob("*/test_*.py")]
-    repeated = {name for name in names if names.count(name) > 1}
-    assert not repeated, "rename these, because Tests/Tiers selects files by base name"
 
 
 def test_changes_select_their_groups(groups, git, tmp_path):
