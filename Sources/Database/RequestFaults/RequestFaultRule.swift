@@ -146,7 +146,8 @@ public struct RequestFaultRule: Sendable {
     private func checkOperationsApplicable(effectName name: String) throws(ValidationError) {
         for operation in self.filter.operations {
             try Self.require(
-                OperationRegistry.all.contains { $0.name == operation },
+                operation == RequestFilter.writes
+                    || OperationRegistry.all.contains { $0.name == operation },
                 orThrow: "unknown operation \(operation); \"atoll operations\" lists the valid ones"
             )
             if let reason = self.inapplicableReason(forOperation: operation) {
@@ -167,6 +168,10 @@ public struct RequestFaultRule: Sendable {
 
     /// Returns why the rule can apply to no request of an operation, or nil if it can to some.
     private func inapplicableReason(forOperation operation: String) -> String? {
+        if operation == RequestFilter.writes {
+            let reasons = RequestFilter.writeOperations.map(self.inapplicableReason(forOperation:))
+            return reasons.contains(nil) ? nil : reasons[0]
+        }
         let kinds = Self.kinds[operation] ?? []
         if self.filter.index != nil, !kinds.contains(.query), !kinds.contains(.scan) {
             return "only Query, Scan, SearchVectors and SELECT read an index"

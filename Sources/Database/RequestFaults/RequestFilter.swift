@@ -1,5 +1,15 @@
 /// Selects requests by region, operation, table, index and key; an unset member selects all.
 public struct RequestFilter: Hashable, Sendable {
+    /// The entry of ``operations`` that selects every request that writes items.
+    static let writes = "writes"
+    static let writeOperations = [
+        "PutItem", "UpdateItem", "DeleteItem", "BatchWriteItem", "TransactWriteItems",
+    ]
+    /// The operations whose statements decide whether they write.
+    private static let statementOperations = [
+        "ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction",
+    ]
+
     public var region: String?
     public var operations: [String]
     public var table: String?
@@ -19,8 +29,14 @@ public struct RequestFilter: Hashable, Sendable {
 
     /// Tests the members that do not need the request's body.
     public func matchesOperation(_ operation: String, in region: String) -> Bool {
-        self.region ?? region == region
-            && (self.operations.isEmpty || self.operations.contains(operation))
+        self.region ?? region == region && self.selects(operation, hasWrite: true)
+    }
+
+    private func selects(_ operation: String, hasWrite: Bool) -> Bool {
+        if self.operations.isEmpty || self.operations.contains(operation) { return true }
+        return self.operations.contains(Self.writes)
+            && (Self.writeOperations.contains(operation)
+                || hasWrite && Self.statementOperations.contains(operation))
     }
 
     /// Returns the positions of the selected parts, or nil if the request is not selected.
@@ -28,7 +44,9 @@ public struct RequestFilter: Hashable, Sendable {
     /// The table, index and key must all match within one part. The result is empty for a selected
     /// request without parts, such as DescribeTable.
     public func matchingItemPositions(in request: RequestSummary, region: String) -> [Int]? {
-        guard self.matchesOperation(request.operation, in: region) else { return nil }
+        guard self.region ?? region == region,
+            self.selects(request.operation, hasWrite: request.isWrite)
+        else { return nil }
         guard !request.parts.isEmpty else {
             let hasTable = self.table.map(request.tables.contains) ?? true
             return hasTable && self.index == nil && self.key == nil ? [] : nil

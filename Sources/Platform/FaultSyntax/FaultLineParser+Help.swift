@@ -14,7 +14,7 @@ extension FaultLineParser {
         --region REGION: for the target leader: its region (default: the first that has the table)
         """
     private static let selectors = """
-        --operation NAME: only this operation, such as PutItem; may be repeated, or a list
+        --operation NAME: only this operation, such as PutItem, or writes; repeatable, or a list
         --table TABLE: only requests for this table
         --index INDEX: only reads of this index
         --key PATTERN: only requests for matching keys, such as 'pk=stock#*'

@@ -19,6 +19,7 @@ import Testing
         ("expired-iterator", "Scan", "only to GetRecords"),
         ("error", "PutThing", "unknown operation"), ("explode", "PutItem", "unknown effect"),
         ("lost-response", "ExecuteStatement", "accepted"), ("silent", "ListTables", "accepted"),
+        ("stale-read", "writes", "only to reads"), ("unprocessed", "writes", "accepted"),
         ("stale-index", "ExecuteStatement", "accepted"),
         ("transaction-conflict", "TransactGetItems", "accepted"),
     ])

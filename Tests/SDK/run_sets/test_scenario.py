@@ -3,7 +3,6 @@
 from pathlib import Path
 from typing import Any
 
-import pytest
 from conftest import ROOT, regions_text
 from experiments import test_run
 from experiments.test_run import run
@@ -55,24 +54,23 @@ expect: [lost = 0]
     assert status == 2 and "was healed" in report["reason"]
 
 
-MIXED_WRITER = """import contextlib, itertools, time, boto3, botocore.config
+STATEMENTS = """import contextlib, itertools, time, boto3, botocore.config
 db = boto3.client("dynamodb", config=botocore.config.Config(retries={"total_max_attempts": 1}))
 for number in itertools.count():
-    db.execute_statement(Statement="INSERT INTO shop VALUE {'pk': '%d'}" % number)
+    db.execute_statement(Statement="SELECT * FROM shop WHERE pk = '0'")
     with contextlib.suppress(db.exceptions.ClientError):
-        db.put_item(TableName="shop", Item={"pk": {"S": "log"}})
+        db.execute_statement(Statement="INSERT INTO shop VALUE {'pk': '%d'}" % number)
     time.sleep(0.1)
 """
 
 
-@pytest.mark.parametrize("scenario", ["writes-fail", "renamed.yaml"])
-def test_writes_that_escape_the_fault_do_not_pass(place: Path, scenario: str) -> None:
-    standard = ROOT / "scripts/experiments/scenarios/writes-fail.yaml"
-    (place / "renamed.yaml").write_text(standard.read_text())
-    (place / "mixed.py").write_text(MIXED_WRITER)
-    text = "program: python3 mixed.py\nexpect: [lost = 0]\n"
-    status, report = rehearse(place, text, "--scenario", scenario)
-    assert status == 2 and "escaped the fault" in report["reason"]
+def test_writes_fail_selects_the_statements_that_write(place: Path) -> None:
+    """A failed SELECT would end the program, which would then never recover."""
+    (place / "statements.py").write_text(STATEMENTS)
+    text = "program: python3 statements.py\nexpect: [rto < 1s, rto < 60s]\n"
+    status, report = rehearse(place, text, "--scenario", "writes-fail", "--set", "outage=3s")
+    results = [line["result"] for line in report["expectations"] if line["figure"] == "rto"]
+    assert (status, results) == (1, ["broken", "held"])
 
 
 def test_a_set_names_the_expectations_of_a_misspelled_scenario(place: Path) -> None:

@@ -1,5 +1,4 @@
 import CommandKit
-import ControlAPI
 import ExperimentMetrics
 import Primitives
 
@@ -20,11 +19,6 @@ struct AppliedScenario: Sendable {
     /// Returns why a run that met its expectations has not shown that it survives the scenario.
     func inconclusiveReason(_ events: ExperimentRunEvents, _ measures: RunMeasurements) -> String? {
         if let reason = measures.unusedPrimaryReason { return reason }
-        for (region, span) in events.steps.compactMap(\.writeOutage)
-        where measures.hasWrite(in: region, during: span) {
-            return "some writes to \(region) escaped the fault, which cannot select the "
-                + "writes among PartiQL statements"
-        }
         let length = DisplayFormat.duration(self.sufficientOutage)
         let lossEnds = events.steps.filter { $0.step.lostRegion != nil }.compactMap(\.begunAt)
             .map { $0 + self.sufficientOutage }
@@ -38,22 +32,5 @@ struct AppliedScenario: Sendable {
         else { return nil }
         return "service returned only when the outage of \(DisplayFormat.duration(outage)) ended; "
             + "a test of the failover needs an outage of \(length)"
-    }
-}
-
-extension StepResult {
-    /// Where and when the step failed every write operation, as opposed to a selection of writes.
-    fileprivate var writeOutage: (region: String, span: HistoryInterval)? {
-        let writes: Set = [
-            "PutItem", "UpdateItem", "DeleteItem", "BatchWriteItem", "TransactWriteItems",
-        ]
-        guard case .endpoint(let outage) = self.step.fault?.spec, outage.shape != "slow",
-            writes.isSubset(of: outage.operations ?? []),
-            outage.selector == RequestSelector({ $0.operations = outage.operations }),
-            let start = self.begunAt
-        else { return nil }
-        let confirmed = max(start, (self.dueAt ?? start) + (self.startDelay ?? 0))
-        let end = max(confirmed, start + self.step.duration)
-        return (outage.region, HistoryInterval(confirmed, end))
     }
 }
