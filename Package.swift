@@ -399,7 +399,8 @@ let platform = folder(
         module(
             "FaultModel",
             [
-                "ClusterFiles", "CommandKit", "ControlAPI", "JSON", "Primitives", "RequestFaults",
+                "ClusterFiles", "CommandKit", "ControlAPI", "History", "JSON", "Primitives",
+                "RequestFaults",
                 "Topology", "UserText",
             ]
         ),
@@ -516,7 +517,8 @@ let processes = folder(
             "Faults",
             [
                 "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit", "ControlAPI",
-                "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "HTTPClient", "JSON",
+                "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "HTTPClient", "History",
+                "JSON",
                 "OperatingSystem", "Primitives", "Telemetry", "Topology", "UserText",
             ]
         ),
@@ -587,7 +589,8 @@ let processes = folder(
             [
                 "ClusterFiles", "ClusterProcesses", "ClusterReports", "CommandKit", "ControlAPI",
                 "ControlServer", "DNSFailover", "Dashboard", "EventLoop", "FaultModel", "Faults",
-                "HTTP", "HTTPClient", "JSON", "OperatingSystem", "Primitives", "Telemetry",
+                "HTTP", "HTTPClient", "History", "JSON", "OperatingSystem", "Primitives",
+                "Telemetry",
                 "Topology",
             ]
         ),

@@ -1,11 +1,14 @@
 public import ExperimentMetrics
 
 extension MeterBug {
-    fileprivate var needsRouter: Bool {
-        [
-            .routesPooled, .anyStatusServes, .foldedWordsIgnored, .responsesTrusted,
-            .workersCounted, .evacuationsIgnored,
-        ].contains(self)
+    fileprivate var family: ScenarioFamily {
+        switch self {
+        case .routesPooled, .anyStatusServes, .foldedWordsIgnored, .responsesTrusted,
+            .workersCounted, .evacuationsIgnored, .detectionAssumed:
+            .routed
+        case .nodeFaultsIgnored, .harmOverlooked: .allFaults
+        default: .direct
+        }
     }
 }
 
@@ -24,10 +27,11 @@ public struct Campaign: CustomStringConvertible {
     private var steadyRuns = 0
     public private(set) var violations: [String] = []
 
-    public init(seeds: ClosedRange<UInt64>, isRouted: Bool = false) throws {
+    public init(seeds: ClosedRange<UInt64>, family: ScenarioFamily = .direct) throws {
         for seed in seeds {
-            let trial = try Trial(isRouted ? Scenario(routedSeed: seed) : Scenario(seed: seed))
-            let found = try trial.violations + trial.violationsAfterTransformations()
+            let trial = try Trial(family.scenario(seed: seed))
+            var found = try trial.violations + trial.violationsAfterTransformations()
+            if family == .allFaults { found += try trial.violationsAfterRespelling() }
             self.violations += found.map { "seed \(seed): \($0)" }
             let isSteady = trial.scenario.isSteady && trial.measurements.inconclusiveReason == nil
             self.runs += 1
@@ -43,7 +47,7 @@ public struct Campaign: CustomStringConvertible {
         -> UInt64?
     {
         try seeds.first {
-            let scenario = bug.needsRouter ? Scenario(routedSeed: $0) : Scenario(seed: $0)
+            let scenario = bug.family.scenario(seed: $0)
             return try !Trial(scenario, bug: bug).violations.isEmpty
                 && Trial(scenario).violations.isEmpty
         }

@@ -8,10 +8,13 @@ struct DataOracle {
     let database: VirtualDatabase
 
     /// Returns the writes that only one region had, for each region that a fault hit.
+    ///
+    /// A follower's death fails no region. A run without other faults measures both at that time.
     private var stranded: [(time: Seconds, writes: [StoredWrite])] {
-        self.scenario.faults.flatMap { fault -> [(Seconds, [StoredWrite])] in
-            if case .copy = fault.kind { return [] }
-            return (fault.kind == .partition ? [0, 1] : [fault.region]).map { region in
+        let faults = self.scenario.faults.filter { if case .copy = $0.kind { false } else { true } }
+        let unharmed = faults.allSatisfy { $0.kind == .killedFollower } ? [0, 1] : []
+        return faults.flatMap { fault -> [(Seconds, [StoredWrite])] in
+            (fault.kind == .killedFollower ? unharmed : fault.regions).map { region in
                 let own = self.database.writes.filter { $0.region == region }
                 // The services of a cut region go on writing.
                 let last =

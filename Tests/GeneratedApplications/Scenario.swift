@@ -22,6 +22,8 @@ public struct Scenario: Sendable {
     public var replicationDelay: Seconds
     /// The services and the router; nil if the customers use DynamoDB themselves.
     public var deployment: Deployment?
+    /// The number of nodes in each region.
+    var nodeCount = 1
     /// The words from which the names of tables, keys and attributes are made.
     var vocabulary = ["red", "green", "blue", "pink", "grey", "plum", "mint", "rust"]
 
@@ -176,6 +178,16 @@ public struct Fault: Sendable {
         /// Kills or freezes one copy of the routed service.
         case copy(String)
         case evacuation
+        /// These stop every node of a region, but not its services.
+        case killedNodes, restartedNodes, frozenNodes
+        case slowLinks, pausedReplication, deniedReplication
+        case disks(shape: String)
+        case endpoint(shape: String)
+        case writeErrors
+        /// Requests fail before they reach the gateway, which therefore records none.
+        case emptyDNS
+        /// These harm no generated application.
+        case killedFollower, clock, pausedIndex, pausedStream
     }
 
     public var kind: Kind
@@ -211,6 +223,20 @@ public struct Fault: Sendable {
         return shape != "errors" && shape != "slow"
     }
 
+    var stopsReplication: Bool {
+        let kinds: [Kind] = [
+            .partition, .pausedReplication, .deniedReplication, .killedNodes, .restartedNodes,
+            .frozenNodes, .disks(shape: "full"), .disks(shape: "failing"),
+        ]
+        return self.isolatesRegion || kinds.contains(self.kind)
+    }
+
+    /// The regions that the fault hits; a link has two ends.
+    var regions: [Int] {
+        [.partition, .slowLinks, .pausedReplication, .deniedReplication].contains(self.kind)
+            ? [0, 1] : [self.region]
+    }
+
     /// Returns the arguments of `atoll fault`, without the duration.
     public func command(in scenario: Scenario) -> String {
         let region = Scenario.regions[self.region]
@@ -227,6 +253,20 @@ public struct Fault: Sendable {
             "endpoint \(region) --shape errors --error ThrottlingException "
                 + "--share \(Int(share * 100))%"
         case .transactionConflicts: "request --region \(region) --effect transaction-conflict"
+        case .killedNodes: "kill \(region)"
+        case .restartedNodes: "restart \(region)"
+        case .frozenNodes: "freeze \(region)"
+        case .killedFollower: "kill \(region)-c"
+        case .slowLinks: "slow \(region) rest --latency \(Int(self.latency * 1_000))ms"
+        case .pausedReplication: "pause-replication \(region)"
+        case .deniedReplication: "deny-replication \(region)"
+        case .disks(let shape): "disk \(region) --shape \(shape)"
+        case .endpoint(let shape): "endpoint \(region) --shape \(shape)"
+        case .writeErrors: "endpoint \(region) --shape errors --operation writes"
+        case .emptyDNS: "empty-dns \(region)"
+        case .clock: "clock \(region) --offset +1ms"
+        case .pausedIndex: "pause-index \(scenario.tableName(0)) --region \(region)"
+        case .pausedStream: "pause-stream \(scenario.tableName(0)) --region \(region)"
         }
     }
 }

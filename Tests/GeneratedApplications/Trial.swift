@@ -35,6 +35,9 @@ public struct Trial {
     public let scenario: Scenario
     public let measurements: RunMeasurements
     public private(set) var comparisons: [Comparison] = []
+    let visits: [Visit]
+    let routeChanges: [RouteChange]?
+    private let remeasure: (FaultSpelling) throws -> RunMeasurements
 
     /// Without `measuresData`, only the RTO and availability are compared, which is much faster.
     public init(_ scenario: Scenario, bug: MeterBug? = nil, measuresData: Bool = true) throws {
@@ -59,17 +62,25 @@ public struct Trial {
         observation.probe = Self.probeCalls(of: scenario, ledgers)
         (observation.bug, observation.routedCalls) = (bug, router?.log)
         self.scenario = scenario
-        self.measurements = RunMeasurements(
-            measuresData ? log : ExperimentRunLog(host: .gateway),
-            database.history.names,
-            attempts: log.attempts,
-            outages: log.outages,
-            routes: router?.routeChanges,
-            observation: observation
-        )
+        self.visits = router?.visits ?? database.visits
+        self.routeChanges = router?.routeChanges
+        self.remeasure = { [log, observation] spelling in
+            var names = database.history.names
+            var recorded = measuresData ? log : ExperimentRunLog(host: .gateway)
+            for event in spelling.events(of: scenario, names: &names) {
+                try recorded.addEvent(event, names: names)
+            }
+            return RunMeasurements(
+                recorded,
+                names,
+                attempts: log.attempts,
+                routes: router?.routeChanges,
+                observation: observation
+            )
+        }
+        self.measurements = try self.remeasure(.plain)
 
         let service = ServiceOracle(scenario, ledgers, end: scenario.end)
-        let data = DataOracle(scenario: scenario, database: database)
         var random = SplitMix64(seed: scenario.seed &* 31)
         self.compare("rto", MetricSelector(.rto), service.rto, limit: random.pick(1, 2, 3, 5, 10))
         self.compare(
@@ -86,7 +97,12 @@ public struct Trial {
                 limit: 0.25
             )
         }
-        guard measuresData else { return }
+        if measuresData { self.compareData(in: database) }
+    }
+
+    private mutating func compareData(in database: VirtualDatabase) {
+        let scenario = self.scenario
+        let data = DataOracle(scenario: scenario, database: database)
         self.compare("rpo", MetricSelector(.rpo), data.rpo, limit: 1)
         self.compare("rpo in writes", MetricSelector(.rpo, unit: .count), data.rpoWrites, limit: 10)
         self.compare(
@@ -163,7 +179,34 @@ public struct Trial {
         if total.high < 0.9 * min(rto.measured.low, rto.truth.low) - 0.3 {
             found.append("unavailable for only \(total.high) s despite \(rto)")
         }
-        return found
+        return found + self.falseStatements
+    }
+
+    /// Measures the run with every other spelling of its faults, and returns what changed.
+    func violationsAfterRespelling() throws -> [String] {
+        let expected = Self.figures(of: self.measurements)
+        return try FaultSpelling.allCases.filter { $0 != .plain }.flatMap { spelling in
+            zip(expected, Self.figures(of: try self.remeasure(spelling))).filter { $0 != $1 }
+                .map { "the spelling \(spelling) changed \($0) into \($1)" }
+        }
+    }
+
+    /// Returns every metric without its reason, which may quote a title.
+    private static func figures(of run: RunMeasurements) -> [String] {
+        let readings = ExperimentMetric.allCases.map { metric in
+            switch run.measureMetric(MetricSelector(metric)) {
+            case .known(let value): "\(metric) \(value)"
+            case .atLeast(let low, _): "\(metric) at least \(low)"
+            case .between(let low, let high, _): "\(metric) \(low) to \(high)"
+            case .never(let wait, _): "\(metric) never after \(wait)"
+            case .unknown: "\(metric) unknown"
+            }
+        }
+        return readings + [
+            "failback \(run.failbackTime ?? 0)",
+            "tested \(run.inconclusiveReason == nil), \(run.untestedApplicationReason == nil)",
+            "down \(Set(run.outages.flatMap { $0.fault.downRegions }).sorted())",
+        ]
     }
 
     /// Reruns the scenario with other names and with more traffic, and returns what changed.

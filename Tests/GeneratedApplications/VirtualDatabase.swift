@@ -26,6 +26,7 @@ final class VirtualDatabase: Environment {
     )
     private(set) var items: [[Item: Version]] = [[:], [:]]
     private(set) var writes: [StoredWrite] = []
+    private(set) var visits: [Visit] = []
     private let scenario: Scenario
     private let storesItems: Bool
     /// Each flow has its own generator, so that adding a flow does not change the others.
@@ -48,18 +49,6 @@ final class VirtualDatabase: Environment {
                 self.history.append(.table(TableCreationEvent(table, in: 1, from: 0, time: 0)))
             }
         }
-        for (number, fault) in scenario.faults.enumerated() where fault.kind != .evacuation {
-            let text = self.history.names.internString(
-                "f\(number + 1): " + fault.command(in: scenario)
-            )
-            self.after(fault.from) {
-                self.history.append(.fault(HistoryAnnotation(text, time: self.time)))
-            }
-            guard let until = fault.until else { continue }
-            self.after(until) {
-                self.history.append(.heal(HistoryAnnotation(text, time: self.time)))
-            }
-        }
         if storesItems { self.replicate() }
     }
 
@@ -74,9 +63,14 @@ final class VirtualDatabase: Environment {
 
     // MARK: Requests
 
+    private static let unresolved = "UnknownHost"
+
     func send(_ request: Request, then completion: @escaping (Bool) -> Void) {
         guard self.now < self.scenario.end else { return }
         let (latency, error) = self.response(to: request)
+        guard error != Self.unresolved else { return self.after(latency) { completion(false) } }
+        let visit = self.visits.count
+        self.visits.append(Visit(region: request.region, start: self.now))
         let ids = request.items.indices.map { self.lastID + 1 + UInt64($0) }
         self.lastID += UInt64(ids.count)
         for (id, item) in zip(ids, request.items) {
@@ -86,6 +80,7 @@ final class VirtualDatabase: Environment {
             for (id, item) in zip(ids, request.items) {
                 self.complete(request, item, id: id, error: error)
             }
+            self.visits[visit].finish(at: self.now, served: error == nil)
             completion(error == nil)
         }
     }
@@ -93,15 +88,21 @@ final class VirtualDatabase: Environment {
     private func response(to request: Request) -> (latency: Seconds, error: String?) {
         var latency = self.random[request.flow].between(0.001, 0.004)
         var error: String?
+        let isWrite = request.kind != .get && request.kind != .query
         for fault in self.scenario.faults
         where fault.region == request.region && fault.isActive(at: self.now + latency)
             && !self.scenario.flows[request.flow].ignoresFaults
         {
             switch fault.kind {
-            case .regionDown("slow"): latency += fault.latency
+            case .regionDown("slow"), .endpoint("slow"): latency += fault.latency
+            case .disks("slow"): latency += isWrite ? fault.latency : 0
+            case .emptyDNS: return (latency, Self.unresolved)
             case .regionDown("cut") where request.service != nil: break
-            case .regionDown("silent"), .regionDown("cut"): return (request.timeout, "Timeout")
-            case .regionDown: error = "ServiceUnavailable"
+            case .regionDown("silent"), .regionDown("cut"), .endpoint("silent"), .frozenNodes:
+                return (request.timeout, "Timeout")
+            case .regionDown, .endpoint, .killedNodes, .restartedNodes, .disks("failing"):
+                error = "ServiceUnavailable"
+            case .writeErrors where isWrite, .disks where isWrite: error = "InternalServerError"
             case .tableErrors(let table) where request.items.contains { $0.table == table }:
                 error = "InternalServerError"
             case .throttling(let share) where self.random[request.flow].chance(share):
@@ -214,7 +215,7 @@ final class VirtualDatabase: Environment {
         let isNewer = stored.map { $0 < version.timestamp } ?? true
         if isNewer { self.items[region][item] = version }
         let event = ReplicaApplyEvent(
-            node: self.history.names.internNode(Scenario.regions[region]),
+            node: self.history.names.internNode(Scenario.regions[region] + "-a"),
             region: RegionRank(region),
             partition: UInt64(item.table),
             sequence: UInt64(self.history.events.count),
@@ -233,12 +234,13 @@ final class VirtualDatabase: Environment {
     /// Only the last version of each item crosses the link.
     private func replicate() {
         self.after(0.05, self.replicate)
-        let isCut = self.scenario.faults.contains {
-            $0.isActive(at: self.now) && ($0.isolatesRegion || $0.kind == .partition)
-        }
+        let active = self.scenario.faults.filter { $0.isActive(at: self.now) }
+        let isCut = active.contains { $0.stopsReplication }
+        let delay = active.filter { $0.kind == .slowLinks }
+            .reduce(self.scenario.replicationDelay) { $0 + $1.latency }
         for source in [0, 1] where !isCut {
             let due = self.unsent[source].prefix {
-                self.writes[$0.write].time + self.scenario.replicationDelay <= self.now
+                self.writes[$0.write].time + delay <= self.now
             }
             self.unsent[source].removeFirst(due.count)
             let last = Dictionary(due.map { (self.writes[$0.write].item, $0.write) }) { $1 }

@@ -6,6 +6,7 @@ import Primitives
 /// A get is a static page. Customers learn whether their write took effect, whatever the status.
 final class VirtualRouter: Environment {
     private(set) var log = RoutedCallLog(service: "api")
+    private(set) var visits: [Visit] = []
     private let scenario: Scenario
     private let deployment: Deployment
     private let database: VirtualDatabase
@@ -20,6 +21,21 @@ final class VirtualRouter: Environment {
     }
 
     var routeChanges: [RouteChange] {
+        (self.switches + self.failovers).sorted { $0.time < $1.time }
+    }
+
+    /// The events of each fault that the health checks detect.
+    private var failovers: [RouteChange] {
+        self.scenario.faults.filter { self.isUnhealthy($0.region, at: $0.from) }.flatMap { fault in
+            let time = VirtualDatabase.nanoseconds(fault.from + self.deployment.routingDelay)
+            let kinds: [RouteChange.Kind] =
+                self.isUnhealthy(1 - fault.region, at: fault.from)
+                ? [.detected] : [.detected, .dnsChanged, .redirected]
+            return kinds.map { RouteChange($0, at: time) }
+        }
+    }
+
+    private var switches: [RouteChange] {
         self.scenario.faults.filter { $0.kind == .evacuation }.flatMap { fault in
             zip(
                 [RouteChange.Kind.switched, .switchedOn],
@@ -52,9 +68,16 @@ final class VirtualRouter: Environment {
 
     private func isAvoided(_ region: Int) -> Bool {
         let time = self.now - self.deployment.routingDelay
-        var kinds = Self.silences + [.evacuation]
+        return self.isUnhealthy(region, at: time)
+            || self.fault([.evacuation], in: region, at: time) != nil
+    }
+
+    private func isUnhealthy(_ region: Int, at time: Seconds) -> Bool {
+        var kinds = Self.silences
         if self.deployment.checksDatabase {
             kinds += [.regionDown(shape: "errors"), .regionDown(shape: "refuse")]
+            kinds += [.killedNodes, .frozenNodes, .disks(shape: "failing"), .emptyDNS]
+            kinds += ["errors", "refuse", "silent"].map { .endpoint(shape: $0) }
         }
         return self.isDead(region, at: time) || self.fault(kinds, in: region, at: time) != nil
     }
@@ -75,6 +98,7 @@ final class VirtualRouter: Environment {
             isProbe: request.flow == 0 && self.scenario.probe != .none
         )
         guard let index = self.log.append(call) else { return }
+        self.visits.append(Visit(region: region, start: self.now))
         let finish = { (outcome: RoutedCall.Outcome, status: Int?, succeeded: Bool) in
             guard self.log.calls[index].outcome == .open else { return }
             self.log.finish(
@@ -83,6 +107,7 @@ final class VirtualRouter: Environment {
                 outcome: outcome,
                 status: status
             )
+            self.visits[index].finish(at: self.now, served: succeeded && status != 404)
             completion(succeeded)
         }
         self.after(request.timeout) { finish(.abandoned, nil, false) }

@@ -12,6 +12,7 @@ let usage = """
       run SEED           be the program of that run; SIGTERM writes oracle.json
 
     With --routed, check and show draw applications behind a router.
+    With --all-faults, they draw every kind of fault, and check tries other spellings.
     """
 
 /// A real cluster shares its cores with other tests.
@@ -19,14 +20,16 @@ let realRateMax = 60.0
 
 let arguments = CommandLine.arguments.dropFirst()
 let seeds = arguments.dropFirst().compactMap { UInt64($0) }
-let isRouted = arguments.contains("--routed")
+let family: ScenarioFamily =
+    arguments.contains("--all-faults")
+    ? .allFaults : arguments.contains("--routed") ? .routed : .direct
 switch (arguments.first, seeds.count) {
 case ("check", 2) where seeds[0] <= seeds[1]:
-    let campaign = try Campaign(seeds: seeds[0]...seeds[1], isRouted: isRouted)
+    let campaign = try Campaign(seeds: seeds[0]...seeds[1], family: family)
     print((campaign.violations + [campaign.description]).joined(separator: "\n"))
     exit(campaign.violations.isEmpty && campaign.isUseful ? 0 : 1)
 case ("show", 1):
-    let trial = try Trial(isRouted ? Scenario(routedSeed: seeds[0]) : Scenario(seed: seeds[0]))
+    let trial = try Trial(family.scenario(seed: seeds[0]))
     let scenario = trial.scenario
     var parts: [Any] = ["global tables: \(scenario.isGlobal), probe: \(scenario.probe)"]
     if let deployment = scenario.deployment { parts.append(deployment) }

@@ -21,6 +21,10 @@ public struct TimelineFault: Equatable, Sendable {
     /// The affected regions and nodes, as indexes into the timeline's lists.
     public var regions: [Int] = []
     public var nodes: [Int] = []
+    /// How the target fails, such as `slow`.
+    public var shape: String?
+    /// The names of the affected service copies and DAX nodes.
+    public var processes: [String] = []
     /// `{"what", "before", "after", "isAsExpected"}`, as probes measured it.
     public var proof: [JSONValue] {
         get { self.startProbes.elements }
@@ -45,7 +49,7 @@ public struct TimelineFault: Equatable, Sendable {
     }
 
     public var json: JSONValue {
-        [
+        var json: JSONValue = [
             "id": .string(self.id), "kind": .string(self.kind), "title": .string(self.title),
             "from": .integer(self.from), "to": self.to.map { .integer($0) } ?? .null,
             "until": self.until.map { .integer($0) } ?? .null,
@@ -54,6 +58,11 @@ public struct TimelineFault: Equatable, Sendable {
             "nodes": .array(self.nodes.map { .integer($0) }), "proof": .array(self.proof),
             "healProof": .array(self.healProof),
         ]
+        if let shape = self.shape { json["shape"] = .string(shape) }
+        if !self.processes.isEmpty {
+            json["processes"] = .array(self.processes.map { .string($0) })
+        }
+        return json
     }
 }
 

@@ -1,6 +1,7 @@
 public import ClusterFiles
 import CommandKit
 public import ControlAPI
+public import History
 import JSON
 public import Primitives
 import RequestFaults
@@ -15,6 +16,10 @@ public struct Fault: Sendable {
     public let spec: FaultSpec
     /// The description in lists: `partition us-east-1 ⇄ eu-west-1`.
     public private(set) var title: String
+    /// The fault as a history records it.
+    public private(set) var recorded = RecordedFault(.other, in: [])
+    /// How a region or an endpoint fails.
+    private(set) var outageShape: OutageKind?
     /// The effect on the processes of ``nodes`` and of the DAX nodes.
     public private(set) var process: ProcessFaultEffect?
     public private(set) var nodes: [Int] = []
@@ -126,6 +131,7 @@ public struct Fault: Sendable {
             self.title += " \(targets.displayName(of: options.target)) \(effect.text)"
         case .emptyDNS(let options): try self.clearDNSRecord(of: options.region, targets: targets)
         }
+        self.recorded = self.makeRecord(targets)
     }
 
     /// Empties the DNS record of a region, which requires a global endpoint.
@@ -436,10 +442,12 @@ public struct Fault: Sendable {
                 latency: shapeless.map(\.latency).max() ?? 0
             )
             self.endpoint = (region, effect)
+            self.outageShape = shapeless[0].shape
             self.title += shapeless.map(\.text).joined(separator: ", ")
             return
         }
         let outage = try Outage(options, of: .endpoint, among: OutageKind.ofEndpoints)
+        self.outageShape = outage.shape
         self.title += outage.text
         guard let selector = options.selector else {
             return self.endpoint = (region, outage.endpoint)
@@ -495,6 +503,7 @@ public struct Fault: Sendable {
             default: .dead
         )
         self.endpoint = (region, outage.endpoint)
+        self.outageShape = outage.shape
         self.regionOutage = (topology.regions[region].name, outage)
         self.title += " \(options.region) \(outage.text)"
         switch outage.shape {

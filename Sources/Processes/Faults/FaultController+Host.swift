@@ -3,6 +3,8 @@ import CommandKit
 import ControlAPI
 import Dashboard
 public import FaultModel
+import History
+import JSON
 import Primitives
 import Telemetry
 import Topology
@@ -141,12 +143,19 @@ extension FaultController: FaultExecutor {
             if occurrence.number == 1 {
                 self.cluster.logEvent("fault \(text)", at: time, .fault, of: active.name)
             }
-            await self.processes.annotateHistory(kind: "fault", text: text, at: time)
+            await self.processes.annotateHistory(
+                kind: "fault",
+                text: text,
+                at: time,
+                faultID: occurrence.name,
+                injected: JSONValue(encoding: active.fault.recorded)
+            )
         case .ended(let occurrence):
             await self.processes.annotateHistory(
                 kind: "heal",
                 text: "\(occurrence.name): \(title)",
-                at: occurrence.endedAt
+                at: occurrence.endedAt,
+                faultID: occurrence.name
             )
         case .failed(let text): self.cluster.logEvent(self.cluster.style.red("error: ") + text)
         case .finished where active.end == .withoutEffect:

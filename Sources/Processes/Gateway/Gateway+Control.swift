@@ -126,13 +126,7 @@ extension Gateway {
         guard let recorder = self.recorder else {
             throw APIError(409, "no history is being recorded")
         }
-        guard
-            recorder.annotateHistory(
-                kind: annotation.type ?? "note",
-                text: annotation.text,
-                at: annotation.at
-            )
-        else {
+        guard recorder.annotateHistory(annotation) else {
             throw APIError(400, "\"type\" must be one of fault, heal, note")
         }
         return Acknowledgment()

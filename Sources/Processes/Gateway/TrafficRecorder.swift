@@ -7,10 +7,10 @@ public protocol TrafficRecorder: AnyObject {
     /// Records the request and then forwards or rejects it, at once or later.
     func recordRequest(_ request: RequestAwaitingRecording)
 
-    /// Adds a human-readable line, such as a fault or a heal, to the history.
+    /// Adds a fault, a heal or a note to the history.
     ///
     /// Returns false for an unknown kind.
-    func annotateHistory(kind: String, text: String, at time: UInt64?) -> Bool
+    func annotateHistory(_ request: GatewayAPI.AnnotateHistoryRequest) -> Bool
 
     /// Records that a request fault has just hit a request, which `text` describes for people.
     func recordFaultHit(text: String)

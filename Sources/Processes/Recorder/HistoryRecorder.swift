@@ -534,14 +534,22 @@ public final class HistoryRecorder: TrafficRecorder {
 
     // MARK: Lines
 
-    /// Adds a human-readable fault, heal or note line to the history.
-    public func annotateHistory(kind: String, text: String, at time: UInt64?) -> Bool {
-        let annotation = HistoryAnnotation(
-            self.names.internString(text),
-            time: time ?? self.loop.now
+    /// Adds a fault, heal or note line to the history.
+    public func annotateHistory(_ request: GatewayAPI.AnnotateHistoryRequest) -> Bool {
+        var annotation = HistoryAnnotation(
+            self.names.internString(request.text),
+            time: request.at ?? self.loop.now
         )
-        switch kind {
-        case "fault": self.appendEvent(.fault(annotation))
+        annotation.faultID = request.faultId.map { self.names.internString($0) }
+        switch request.type ?? "note" {
+        case "fault":
+            // A fault of a kind or region that this gateway does not know keeps only its title.
+            if let fault: RecordedFault = try? request.injected?.decoded(),
+                fault.regions.allSatisfy(self.names.regions.contains)
+            {
+                annotation.injected = fault
+            }
+            self.appendEvent(.fault(annotation))
         case "heal": self.appendEvent(.heal(annotation))
         case "note": self.appendEvent(.note(annotation))
         default: return false

@@ -9,6 +9,7 @@ import EventLoop
 import FaultModel
 public import Faults
 import HTTP
+import History
 import JSON
 import Primitives
 import Telemetry
@@ -157,6 +158,9 @@ import Topology
             band.state = .healing
         }
         (band.nodes, band.regions) = self.sampler.members.timelineIndexes(of: occurrence.affected)
+        let recorded = active.fault.recorded
+        band.shape = recorded.shape?.rawValue
+        band.processes = recorded.copies + recorded.cacheNodes
         if isFirst { band.proof = (active.startMeasurements ?? []).map(JSONValue.init(encoding:)) }
         if occurrence === active.occurrence {
             band.healProof = active.healMeasurements.map(JSONValue.init(encoding:))

@@ -101,14 +101,7 @@ struct FaultPeriods {
     }
 
     /// Whether any fault acts on the requests of clients, rather than inside the cluster.
-    var affectsClients: Bool {
-        self.outages.contains {
-            $0.serviceCopy != nil || $0.isEvacuation
-                || ["region-down ", "endpoint ", "request ", "empty-dns "].contains(
-                    where: $0.text.hasPrefix
-                )
-        }
-    }
+    var affectsClients: Bool { self.outages.contains { $0.fault.affectsClients } }
 
     func hasStart(near time: HistoryTime, within distance: HistoryTime) -> Bool {
         self.outages.contains { max($0.from, time) - min($0.from, time) <= distance }

@@ -1,30 +1,21 @@
 public import Checkers
 public import History
 
-/// An injected fault and the period in which it was active.
-public struct Outage: Equatable, Sendable {
-    /// The fault's ID, such as `f1`.
-    public var name: String
-    public var text: String
-    public var from: HistoryTime
-    /// The time of the heal, or nil while the fault is active.
-    public var until: HistoryTime?
-
-    public init(name: String, text: String, from: HistoryTime, until: HistoryTime? = nil) {
-        self.name = name
-        self.text = text
-        self.from = from
-        self.until = until
-    }
-}
-
 /// The requests, faults and replica events of a run, read from its history.
 ///
 /// Events are added one at a time, from any number of files. ``RunMeasurements`` computes the
 /// metrics.
 public struct ExperimentRunLog: Sendable {
+    private struct Injection {
+        var id: String
+        var title: String
+        var fault: RecordedFault?
+        var from: HistoryTime
+        var until: HistoryTime?
+    }
+
     public private(set) var attempts: [ClientAttempt] = []
-    public private(set) var outages: [Outage] = []
+    private var injections: [Injection] = []
     public private(set) var evidence: CheckerInput
     /// The changes that trigger functions received.
     public private(set) var deliveries: [TriggerDeliveryEvent] = []
@@ -102,18 +93,41 @@ public struct ExperimentRunLog: Sendable {
         case .fault(let logEvent):
             // A request fault's hit starts no outage of its own.
             guard !logEvent.isHit else { break }
-            let note = ParsedFaultEvent(parsing: names.displayName(logEvent.text))
+            let (id, title) = logEvent.faultLabel(in: names)
             let start = logEvent.time ?? self.end
-            self.outages.append(Outage(name: note.name, text: note.detail, from: start))
+            self.injections.append(
+                Injection(id: id, title: title, fault: logEvent.injected, from: start)
+            )
         case .heal(let logEvent):
-            let name = ParsedFaultEvent(parsing: names.displayName(logEvent.text)).name
-            let index = self.outages.lastIndex { $0.name == name && $0.until == nil }
-            if let index { self.outages[index].until = logEvent.time ?? self.end }
+            let id = logEvent.faultLabel(in: names).id
+            let index = self.injections.lastIndex { $0.id == id && $0.until == nil }
+            if let index { self.injections[index].until = logEvent.time ?? self.end }
         case .apply(let application): self.end = max(self.end, application.time ?? 0)
         case .delivery(let delivery):
             self.end = max(self.end, delivery.time)
             self.deliveries.append(delivery)
         case .row, .table, .disassociate, .final, .settled, .note: break
+        }
+    }
+
+    /// Returns the recorded faults.
+    ///
+    /// The titles of earlier releases are resolved against the nodes of the apply logs.
+    public func outages(names: HistoryStringTable) -> [Outage] {
+        let hasTitles = self.injections.contains { $0.fault == nil }
+        let cluster = hasTitles ? self.applyingNodes(names: names) : []
+        return self.injections.map {
+            let fault = $0.fault ?? RecordedFault(releasedTitle: $0.title, in: cluster)
+            return Outage(name: $0.id, text: $0.title, fault: fault, from: $0.from, until: $0.until)
+        }
+    }
+
+    /// Returns each region with those of its nodes that applied a write.
+    func applyingNodes(names: HistoryStringTable) -> [RecordedFault.Region] {
+        var nodes = [Set<InternedNode>](repeating: [], count: names.regions.count)
+        for record in self.evidence.applied { nodes[Int(record.region)].insert(record.node) }
+        return zip(names.regions, nodes).map { region, nodes in
+            RecordedFault.Region(name: region, nodes: nodes.map { names.displayName($0) }.sorted())
         }
     }
 

@@ -15,4 +15,8 @@ public enum MeterBug: CaseIterable, Sendable {
     case responsesTrusted
     case workersCounted
     case evacuationsIgnored
+    case nodeFaultsIgnored
+    case detectionAssumed
+    case partialReturnIgnored
+    case harmOverlooked
 }

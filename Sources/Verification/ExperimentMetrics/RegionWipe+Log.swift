@@ -4,25 +4,25 @@ import History
 extension RegionWipe {
     /// Finds the faults that erased every copy of a region's data.
     ///
-    /// The title of such a fault ends in `wiped`. It names the region, or it and the wipes that
-    /// overlap it name every node of the region that applied a write.
+    /// Such a fault, with the wipes that overlap it, erases every node that applied a write.
     static func findAll(in log: ExperimentRunLog, names: HistoryStringTable) -> [RegionWipe] {
-        let faults = log.outages.filter { $0.text.hasSuffix(" wiped") }
+        // The simulator postpones a wipe until it loses nothing.
+        let faults = log.isSimulated ? [] : log.outages(names: names).filter { $0.fault.wipes }
         guard !faults.isEmpty else { return [] }
-        var nodes = [Set<InternedNode>](repeating: [], count: names.regions.count)
-        for record in log.evidence.applied { nodes[Int(record.region)].insert(record.node) }
+        let cluster = log.applyingNodes(names: names)
         return faults.flatMap { fault in
             let active = faults.filter { $0.from <= fault.from && fault.from <= $0.until ?? .max }
-            let targets = Set(
-                active.flatMap { $0.text.split { $0 == " " || $0 == "," } }.map(String.init)
+            let sum = RecordedFault(
+                .kill,
+                nodes: active.flatMap { $0.fault.nodes },
+                wholeRegions: active.flatMap { $0.fault.wholeRegions },
+                in: cluster
             )
             // The disks are erased at some time between the start and the first heal.
             let time = active.map { $0.until ?? .max }.min() ?? .max
-            return names.regions.indices.filter { rank in
-                targets.contains(names.regions[rank])
-                    || !nodes[rank].isEmpty
-                        && nodes[rank].allSatisfy { targets.contains(names.displayName($0)) }
-            }.map { RegionWipe(region: RegionRank($0), time: time) }
+            return sum.wholeRegions.compactMap(names.regions.firstIndex).map {
+                RegionWipe(region: RegionRank($0), time: time)
+            }
         }
     }
 }

@@ -58,7 +58,7 @@ extension RunMeasurements {
     {
         // A region is not to blame for the silence of a program that waits for another one.
         guard !self.isOpenLoop,
-            self.outages.contains(where: { $0.serviceCopy != nil })
+            self.outages.contains(where: { $0.fault.target == .serviceCopy })
                 || self.selectedRegions(subject).contains(where: {
                     !self.failureTimes(of: $0).isEmpty
                 })

@@ -1,19 +1,5 @@
 import History
 
-extension Outage {
-    fileprivate static let evacuationPrefix = "route off "
-
-    /// Whether an operator switched a region's routing control off, and nothing failed.
-    public var isEvacuation: Bool { self.text.hasPrefix(Self.evacuationPrefix) }
-
-    /// The copy of a service that the fault acts on, such as `api@us-east-1`.
-    var serviceCopy: Substring? {
-        self.words.dropFirst().first.flatMap { $0.contains("@") ? $0 : nil }
-    }
-
-    var words: [Substring] { self.text.split { $0 == " " || $0 == "," } }
-}
-
 /// Planned evacuations, which are measured like faults.
 extension RunMeasurements {
     /// Returns the periods in which a routing control was off, except in response to a fault.
@@ -21,14 +7,16 @@ extension RunMeasurements {
         var found: [Outage] = []
         for change in self.routes ?? []
         where since <= change.time && change.time <= self.observedUntil {
-            guard let text = change.region.map({ Outage.evacuationPrefix + $0 }) else { continue }
-            let open = found.firstIndex { $0.text == text && $0.until == nil }
+            guard let region = change.region else { continue }
+            let open = found.firstIndex { $0.fault.regions == [region] && $0.until == nil }
             if change.kind == .switchedOn, let open { found[open].until = change.time }
             let isResponse = self.outages.contains {
                 !$0.isEvacuation && $0.from <= change.time && change.time <= $0.until ?? .max
             }
             if change.kind == .switched, open == nil, !isResponse {
-                found.append(Outage(name: "e\(found.count + 1)", text: text, from: change.time))
+                found.append(
+                    Outage(name: "e\(found.count + 1)", evacuating: region, from: change.time)
+                )
             }
         }
         return found
@@ -67,9 +55,7 @@ extension RunMeasurements {
                 self.firstArrivals[$0] ?? .max < outage.from
             }
         }
-        return isUsed
-            ? nil
-            : .unknown("\(evacuations[0].text) affected no client: no request went to that region")
+        return isUsed ? nil : .unknown(self.unusedRegionReason(evacuations[0]))
     }
 
     /// A warning for each evacuation of a global endpoint that is not measured, because of faults.

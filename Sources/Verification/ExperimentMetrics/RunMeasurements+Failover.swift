@@ -37,6 +37,16 @@ extension RunMeasurements {
     /// The time at which a phase ended, or the reason why it is unknown.
     private typealias FailoverMilestone = MetricReading
 
+    private static let unchangedDNS = MetricReading.unknown("DNS never pointed to another region")
+
+    /// Whether DNS pointed to another region after the first fault; nil if the run cannot show it.
+    public var hasDNSChanged: Bool? {
+        if self.measureMetric(MetricSelector(.failover)) == Self.unchangedDNS { return false }
+        let start = self.outages.filter { !$0.isEvacuation }.map { $0.from }.min() ?? .max
+        let hasChanged = self.routes?.contains { $0.kind == .dnsChanged && $0.time >= start }
+        return hasChanged == true ? true : nil
+    }
+
     func failoverTime(_ metric: ExperimentMetric) -> MetricReading {
         guard let routes = self.routes else { return .unknown("there was no global endpoint") }
         guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
@@ -49,7 +59,7 @@ extension RunMeasurements {
                 (milestones[$0], milestones[$0 + 1])
             }
             ?? (milestones[0], milestones[4])
-        guard let start = from.value else { return from }
+        guard let start = from.value else { return until == Self.unchangedDNS ? until : from }
         switch until {
         case .known(let end): return .known(end - start)
         case .atLeast(let end, let why): return .atLeast(end - start, why)
@@ -68,26 +78,30 @@ extension RunMeasurements {
         let latest = changes.last { $0.kind == .detected && $0.time <= dnsChanged ?? 0 }?.time
         let noticed = latest ?? first(.detected, 0)
         let redirected = first(.redirected, dnsChanged)
-        // If health checks detected nothing, the operator acted on the clients' failures.
+        // The clients' failures are a detection only if an operator acted on them.
+        let decided = self.observation.bug == .detectionAssumed ? .max : first(.switched, 0)
         let alarm = AvailabilityAnalyzer.outageDetectionTime(
             self.attempts,
             in: HistoryInterval(self.faultSpan.from, self.span.until)
-        )
+        ).flatMap { $0 <= dnsChanged ?? decided ?? 0 ? $0 : nil }
         let known = [noticed, alarm].compactMap { $0 }.first { $0 <= dnsChanged ?? .max }
         // The earliest fault that is still active started the failover.
         let detectedAt = known ?? dnsChanged ?? self.faultSpan.from
         let faults = self.outages.filter { $0.from <= detectedAt && detectedAt <= $0.until ?? .max }
-        let stayed = FailoverMilestone.unknown("DNS never pointed to another region")
+        let stayed = Self.unchangedDNS
         guard let began = faults.map(\.from).min() else {
             let healed = FailoverMilestone.unknown("the fault ended before it was detected")
             return Array(repeating: healed, count: 5)
         }
         let faultSpan = HistoryInterval(began, faults.map { $0.until ?? .max }.max() ?? .max)
         let unmoved = dnsChanged == nil ? stayed : .unknown("no request followed the DNS change")
+        let undetected =
+            cause == nil
+            ? "health checks never detected the fault"
+            : "neither health checks nor clients detected the fault in time"
         return [
             .known(began),
-            known.map(FailoverMilestone.known)
-                ?? .unknown("neither health checks nor clients detected the fault in time"),
+            known.map(FailoverMilestone.known) ?? .unknown(undetected),
             dnsChanged.map(FailoverMilestone.known) ?? stayed,
             redirected.map(FailoverMilestone.known) ?? unmoved,
             redirected.map { self.serviceRestoredTime(after: $0, in: faultSpan) } ?? unmoved,

@@ -19,56 +19,6 @@ public struct ExperimentPhase: Sendable {
 
 /// Splits a run into the time before, during and after its faults.
 extension RunMeasurements {
-    /// When clients were back in the regions that had failed; nil if they have not all returned.
-    ///
-    /// Writes decide this if there were any, because a health check may read all the time.
-    public var failbackTime: HistoryTime? {
-        guard let healedAt = self.healedAt else { return nil }
-        var latest = healedAt
-        let served = self.customerAttempts.filter { $0.outcome == .served }
-        for region in Set(self.outages.flatMap(self.affectedRegions(in:))) {
-            let before = served.filter { $0.end < self.faultSpan.from }
-            let hasWritten = before.contains { $0.region == region && !$0.kind.isRead }
-            let usual = before.filter { !(hasWritten && $0.kind.isRead) }
-            let ownCount = usual.count { $0.region == region }
-            guard ownCount > 0 else { continue }
-            let later = served.filter { $0.end >= healedAt && !(hasWritten && $0.kind.isRead) }
-            let share = Double(ownCount) / Double(usual.count)
-            guard let time = Self.trafficReturnTime(to: region, share: share, in: later) else {
-                return nil
-            }
-            latest = max(latest, time)
-        }
-        return latest
-    }
-
-    /// Returns since when a region has served at least half of its usual share of the requests.
-    ///
-    /// The search runs backward and ends at a second of absence. Retries that reach the region just
-    /// after the heal therefore do not count as a return.
-    private static func trafficReturnTime(
-        to region: RegionRank,
-        share: Double,
-        in served: [ClientAttempt]
-    )
-        -> HistoryTime?
-    {
-        // A difference of this many requests is taken to be more than chance.
-        let margin = 2.5
-        var (surplus, peak) = (0.0, 0.0)
-        var start: HistoryTime?
-        let newestFirst = served.sorted { $0.end > $1.end }
-        for attempt in newestFirst {
-            surplus += (attempt.region == region ? 1 : 0) - share / 2
-            if surplus > peak { (peak, start) = (surplus, attempt.end) }
-            let absence = (start ?? newestFirst[0].end) - attempt.end
-            if peak - surplus >= margin, absence >= 1_000_000_000 {
-                return peak >= margin ? start : nil
-            }
-        }
-        return start
-    }
-
     /// When clients had returned and recovered, and the writes around their return had replicated.
     private func failbackCompletionTime(healedAt: HistoryTime, downtime: [HistoryInterval])
         -> HistoryTime

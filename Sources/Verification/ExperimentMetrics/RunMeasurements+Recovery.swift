@@ -200,7 +200,7 @@ extension RunMeasurements {
                 notes.insert("The longest downtime was that of \(worst.noun).", at: 0)
             }
         }
-        return Array(notes.prefix(Self.notesMax))
+        return Array(notes.prefix(Self.notesMax)) + self.failbackNotes
     }
 
     /// Returns warnings about harm that a passing run of a program does not rule out.

@@ -93,15 +93,18 @@ extension RunMeasurements {
             ? .atLeast(worst, Self.unreplicatedReason) : .known(worst)
     }
 
-    /// Returns the start times of the faults that name a region, or of all faults if none names
-    /// any.
+    /// Returns the start times of the faults that fail a region.
+    ///
+    /// If no fault acts on a whole region, every fault counts for every region.
     func failureTimes(of region: RegionRank) -> [HistoryTime] {
-        // The failure of a service's copy leaves the database as it is.
-        let outages = self.outages.filter { $0.serviceCopy == nil && !$0.isControl }
-        let named = outages.map(self.affectedRegions(in:))
-        let areAllWithout = named.allSatisfy(\.isEmpty)
-        return zip(outages, named).filter { areAllWithout || $1.contains(region) }
-            .map(\.0.from).sorted()
+        var outages = self.outages.filter { $0.fault.hasRecoveryPoint }
+        if self.observation.bug == .nodeFaultsIgnored {
+            outages.removeAll { $0.fault.target == .processes }
+        }
+        let name = self.names.regions[Int(region)]
+        let areAllPartial = outages.allSatisfy { $0.fault.wholeRegions.isEmpty }
+        return outages.filter { areAllPartial || $0.failedRegions.contains(name) }
+            .map { $0.from }.sorted()
     }
 
     func convergenceTime() -> MetricReading {

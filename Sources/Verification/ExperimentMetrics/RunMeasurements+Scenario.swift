@@ -1,17 +1,6 @@
 import Checkers
 import History
 
-extension Outage {
-    private static let controlText = "the period without faults"
-
-    init(control period: HistoryInterval) {
-        self.init(name: "", text: Self.controlText, from: period.from, until: period.until)
-    }
-
-    /// Whether nothing failed, and the period is only measured like a fault.
-    public var isControl: Bool { self.text == Self.controlText }
-}
-
 /// The rules for a scenario, whose steps were not written for the application that it tests.
 extension RunMeasurements {
     /// Whether a fault is a valid test even if no request reaches its regions.
@@ -37,18 +26,6 @@ extension RunMeasurements {
         else { return nil }
         return "no customer was routed to \(self.names.regions[Int(primary)]); name the region "
             + "that serves them with --set primary=REGION"
-    }
-
-    /// Whether a region took a program's write that began and ended inside an interval.
-    public func hasWrite(in region: String, during span: HistoryInterval) -> Bool {
-        let rank = self.names.regions.firstIndex(of: region).map { RegionRank($0) }
-        let requests =
-            (self.isOpenLoop ? self.serviceAttempts : self.attempts)
-            + self.unrecordedWrites.map { $0.asAttempt(self.names) }
-        return requests.contains {
-            $0.region == rank && !$0.isRead && $0.tookEffect
-                && span.from < $0.start && $0.end < span.until
-        }
     }
 
     /// Whether a period of downtime lasted until a fault was healed.

@@ -7,7 +7,7 @@ extension RunMeasurements {
     public var untestedApplicationReason: String? {
         guard let routed = self.routed else { return nil }
         if self.attempts.isEmpty, self.unrecordedWrites.isEmpty,
-            self.outages.contains(where: { $0.serviceCopy == nil && !$0.isEvacuation })
+            self.outages.contains(where: { $0.fault.target != .serviceCopy && !$0.isEvacuation })
         {
             return "no service read or wrote an item in this cluster; check that the calls need "
                 + "DynamoDB, and that the services use AWS_ENDPOINT_URL_DYNAMODB"
@@ -42,9 +42,7 @@ extension RunMeasurements {
                 ? .between(0, high, reason) : .atLeast(low, reason)
         }
         guard subject.metric == .errorWindow,
-            self.outages.contains(where: {
-                $0.serviceCopy != nil || $0.words.first == "region-down"
-            }),
+            self.outages.contains(where: { $0.fault.mayStopApplication }),
             self.programDowntime(subject).possible.longest > high + Downtime.second
         else { return reading }
         return .atLeast(

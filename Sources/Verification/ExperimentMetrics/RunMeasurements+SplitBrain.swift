@@ -10,7 +10,7 @@ extension RunMeasurements {
     private func cutPeriods(of region: RegionRank, margin: HistoryTime) -> IntervalSet {
         IntervalSet(
             self.outages.filter {
-                $0.words.first == "region-down" && $0.words.contains("cut")
+                $0.fault.target == .region && $0.fault.shape == .cut
                     && self.affectedRegions(in: $0).contains(region)
             }.map { HistoryInterval($0.from + margin, max($0.until ?? .max, margin) - margin) }
         )

@@ -92,7 +92,8 @@ public struct RunMeasurements: Sendable {
         let calls = observation.routedCalls?.calls(during: HistoryInterval(since, until))
         let times = attempts.map { HistoryInterval($0.start, $0.end) } + (calls ?? []).map(\.span)
         let outages =
-            (outages ?? log.outages).filter { $0.until ?? .max >= since }
+            (outages ?? log.outages(names: names)).combiningConcurrentFaults()
+            .filter { $0.until ?? .max >= since }
             + (observation.controlPeriod.map { [Outage(control: $0)] } ?? [])
         let history = HistoryIndex(log.evidence, names)
         let start = max(since, times.map(\.from).min() ?? log.evidence.startsAt)
@@ -179,8 +180,10 @@ public struct RunMeasurements: Sendable {
         guard self.routed == nil else { return self.unroutedFaultReason ?? self.programError }
         guard !self.attempts.isEmpty else { return "no request was made" }
         if let error = self.programError { return error }
+        let requests =
+            self.attempts + arrived + self.unrecordedWrites.map { $0.asAttempt(self.names) }
         for outage in self.outages where !outage.isEvacuation {
-            let met = (self.attempts + arrived).filter {
+            let met = requests.filter {
                 $0.start <= outage.until ?? .max && $0.end >= outage.from
             }
             if self.interruptsRequests(outage) { continue }
@@ -189,17 +192,28 @@ public struct RunMeasurements: Sendable {
             let named = self.affectedRegions(in: outage)
             let isConcerned = named.isEmpty || met.contains { named.contains($0.region) }
             guard isConcerned || self.mayMissClients(outage) else {
-                return "\(outage.text) affected no client: no request went to that region"
+                return self.unusedRegionReason(outage)
             }
         }
         return nil
     }
 
+    /// Returns why a fault is untested when no request went to its regions.
+    ///
+    /// Clients may have suffered nonetheless, for example if they needed the region for a quorum.
+    func unusedRegionReason(_ outage: Outage) -> String {
+        let isUnharmed =
+            self.customerAttempts.allSatisfy { $0.isGood }
+            && self.measureDowntimes().allSatisfy { $0.upperBound == 0 && $0.unfinished == nil }
+        if isUnharmed || self.observation.bug == .harmOverlooked {
+            return "\(outage.text) affected no client: no request went to that region"
+        }
+        return "\(outage.text) tested no failover: no request went to that region"
+    }
+
     /// Whether a program was using a region until that region went down, and stopped with it.
     private func interruptsRequests(_ outage: Outage) -> Bool {
-        guard outage.text.hasPrefix("region-down ") || outage.serviceCopy != nil,
-            self.observation.ending == .complete
-        else {
+        guard outage.fault.mayStopApplication, self.observation.ending == .complete else {
             return false
         }
         let regions = self.affectedRegions(in: outage)
@@ -230,12 +244,11 @@ public struct RunMeasurements: Sendable {
     /// The number of acknowledged writes that have not reached every surviving region.
     public var unreplicatedCount: Int { self.arrivals.inFlightCount(after: self.wipes) }
 
-    /// Returns the ranks of the regions that an outage names.
+    /// Returns the regions that an outage affects as a whole, or whose service copy it stops.
     func affectedRegions(in outage: Outage) -> [RegionRank] {
-        let words = (outage.serviceCopy?.split(separator: "@") ?? outage.text.split(separator: " "))
-            .map(String.init)
-        return self.names.regions.indices.filter { words.contains(self.names.regions[$0]) }
-            .map { RegionRank($0) }
+        let fault = outage.fault
+        return (fault.target == .serviceCopy ? fault.regions : fault.wholeRegions)
+            .compactMap(self.names.regions.firstIndex).map { RegionRank($0) }
     }
 
     /// Whether a request was in flight during a fault or its grace period; always true without

@@ -89,21 +89,15 @@ struct VersionVisibilityTimes {
         var absences: [HistoryInterval] = []
         var slowLinks: [HistoryInterval] = []
         for outage in outages {
-            let words = outage.text.split { $0 == " " || $0 == "," }.map(String.init)
-            let namesNode = words.contains(names.displayName(replica.node))
-            let namesRegion = words.contains(names.regions[Int(replica.region)])
             let until = outage.until ?? .max
-            switch words.first {
-            case "slow" where words.count(where: names.regions.contains) < 2:
-                slowLinks.append(HistoryInterval(outage.from, until))
-            case "partition" where namesNode, "kill", "restart", "freeze", "region-down":
-                guard namesNode || namesRegion else { continue }
-                // A process needs time to start, and is back once it applies an entry.
-                let next = waits.partitionPoint { $0.span.until < until }
-                let back = next < waits.count ? waits[next].span.until : .max
-                absences.append(HistoryInterval(outage.from, back))
-            default: continue
+            if outage.fault.slowsFollowers { slowLinks.append(HistoryInterval(outage.from, until)) }
+            guard outage.fault.absentNodes.contains(names.displayName(replica.node)) else {
+                continue
             }
+            // A process needs time to start, and is back once it applies an entry.
+            let next = waits.partitionPoint { $0.span.until < until }
+            let back = next < waits.count ? waits[next].span.until : .max
+            absences.append(HistoryInterval(outage.from, back))
         }
         var previous: HistoryTime = 0
         for wait in waits {

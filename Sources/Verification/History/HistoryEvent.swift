@@ -37,11 +37,11 @@ public enum HistoryEvent: Equatable, Sendable {
     /// All earlier writes have reached every replica and every index.
     case settled(HistoryTime)
     /// A fault was injected, or a request fault hit a request.
-    case fault(HistoryAnnotation)
+    indirect case fault(HistoryAnnotation)
     /// A fault was healed.
-    case heal(HistoryAnnotation)
+    indirect case heal(HistoryAnnotation)
     /// A free-form message.
-    case note(HistoryAnnotation)
+    indirect case note(HistoryAnnotation)
 }
 
 /// A last-writer-wins timestamp, ordered by time and then by region rank.
@@ -383,6 +383,10 @@ public struct HistoryAnnotation: Equatable, Sendable {
     public var time: HistoryTime?
     /// Whether a `fault` event records a request that a fault hit, rather than an injection.
     public var isHit: Bool
+    /// The ID that pairs an injection with its heal; earlier releases wrote it only in the text.
+    public var faultID: InternedString?
+    /// The fault of an injection; earlier releases recorded only its title.
+    public var injected: RecordedFault?
 
     public init(_ text: InternedString, time: HistoryTime? = nil, isHit: Bool = false) {
         self.text = text

@@ -10,7 +10,7 @@ enum HistoryField: UInt8, CaseIterable {
     case monotonic, virtual
     case transaction, loaded, strong, hit
     case api, updateExpression, conditionExpression, effect, digest, value, attributes
-    case returnsValues, caller
+    case returnsValues, caller, faultId, injected
 
     /// The JSON field names, which are the case names.
     private static let names = Self.allCases.map { Array("\($0)".utf8) }
@@ -30,15 +30,17 @@ enum HistoryField: UInt8, CaseIterable {
         case .write, .previous: .nameOrNull
         case .regions: .names
         case .condition: .condition
+        case .injected: .fault
         case .type, .host, .seed, .recording, .topology, .region, .operation, .table, .key, .error,
             .node, .decision, .text, .index, .order, .prefix, .where, .from, .to, .filter, .after,
-            .last, .place, .api, .updateExpression, .conditionExpression, .effect, .value, .caller:
+            .last, .place, .api, .updateExpression, .conditionExpression, .effect, .value, .caller,
+            .faultId:
             .name
         }
     }
 
     enum ValueType {
-        case number, flag, timestamp, name, nameOrNull, names, condition
+        case number, flag, timestamp, name, nameOrNull, names, condition, fault
 
         var mayBeNull: Bool { self == .timestamp || self == .nameOrNull || self == .condition }
     }
@@ -69,6 +71,8 @@ enum HistoryFieldValue: Equatable {
     case name(Range<Int>)
     /// The parser's list.
     case names
+    /// The parser's fault.
+    case fault
     case timestamp(HistoryTimestamp)
     case previous(Range<Int>)
     case exists(Bool)
@@ -92,6 +96,8 @@ struct HistoryLineParser {
     private var present: UInt64 = 0
     /// The texts of the line's list.
     private(set) var list: [Range<Int>] = []
+    /// The value of `injected`, valid only if the line has that field.
+    private(set) var fault: RecordedFault?
     private let fields = HistoryField.known
     /// The decoded texts of the line, end to end.
     private(set) var text: [UInt8] = []
@@ -160,6 +166,9 @@ struct HistoryLineParser {
             try self.parseList(field.label)
             return .names
         case .condition: return try self.parseCondition()
+        case .fault:
+            self.fault = try self.parseFault()
+            return .fault
         }
     }
 
@@ -216,14 +225,14 @@ struct HistoryLineParser {
     }
 
     /// Consumes the next byte if it matches.
-    private mutating func consumeIfPresent(_ byte: UInt8) -> Bool {
+    mutating func consumeIfPresent(_ byte: UInt8) -> Bool {
         self.skipWhitespace()
         guard self.peek() == byte else { return false }
         self.offset += 1
         return true
     }
 
-    private mutating func expectByte(
+    mutating func expectByte(
         _ byte: UInt8,
         description what: @autoclosure () -> String
     ) throws(HistoryLineError) {
@@ -231,7 +240,7 @@ struct HistoryLineParser {
     }
 
     /// Whether a comma follows rather than the end.
-    private mutating func consumeSeparator(orEnd end: UInt8) throws(HistoryLineError) -> Bool {
+    mutating func consumeSeparator(orEnd end: UInt8) throws(HistoryLineError) -> Bool {
         if self.consumeIfPresent(UInt8(ascii: ",")) { return true }
         try self.expectByte(
             end,
@@ -249,7 +258,7 @@ struct HistoryLineParser {
         self.offset += word.utf8CodeUnitCount
     }
 
-    private mutating func parseBool(_ what: @autoclosure () -> String) throws(HistoryLineError)
+    mutating func parseBool(_ what: @autoclosure () -> String) throws(HistoryLineError)
         -> Bool
     {
         self.skipWhitespace()
@@ -295,7 +304,7 @@ struct HistoryLineParser {
     }
 
     /// A string, decoded into `text`.
-    private mutating func parseString(
+    mutating func parseString(
         _ what: @autoclosure () -> String
     ) throws(HistoryLineError) -> Range<Int> {
         try self.expectByte(UInt8(ascii: "\""), description: what())
@@ -392,7 +401,7 @@ struct HistoryLineParser {
     }
 
     /// Skips the value of an unknown field.
-    private mutating func skipValue(depth: Int) throws(HistoryLineError) {
+    mutating func skipValue(depth: Int) throws(HistoryLineError) {
         guard depth <= Self.depthMax else {
             throw HistoryLineError("values nest deeper than \(Self.depthMax)")
         }

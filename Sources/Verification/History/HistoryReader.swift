@@ -242,31 +242,33 @@ public struct HistoryReader {
         case .apply: return .apply(try self.readApplyEvent())
         case .delivery: return .delivery(try self.readTriggerDelivery())
         case .final: return .final(try self.readFinalState())
-        case .fault: return .fault(self.readFault())
-        case .heal: return .heal(HistoryAnnotation(self.internField(.text), time: self.time))
+        case .fault: return .fault(try self.readFault())
+        case .heal:
+            var heal = HistoryAnnotation(self.internField(.text), time: self.time)
+            heal.faultID = self.internOptionalField(.faultId)
+            return .heal(heal)
         case .note: return .note(HistoryAnnotation(self.internField(.text), time: self.time))
         }
     }
 
-    private mutating func readFault() -> HistoryAnnotation {
+    private mutating func readFault() throws(HistoryLineError) -> HistoryAnnotation {
         var fault = HistoryAnnotation(self.internField(.text), time: self.time)
-        if case .flag(let isHit) = self.parser[.hit] {
+        fault.faultID = self.internOptionalField(.faultId)
+        if self.parser[.injected] == .fault, let injected = self.parser.fault {
+            let regions =
+                injected.regions + injected.wholeRegions + injected.downRegions
+                + injected.membership.map { $0.name }
+            if let unknown = regions.first(where: { !self.header.regions.contains($0) }) {
+                throw HistoryLineError("the header has no region \"\(unknown)\"")
+            }
+            fault.time = try self.readRequiredTime()
+            fault.injected = injected
+        } else if case .flag(let isHit) = self.parser[.hit] {
             fault.isHit = isHit
         } else if self.header.host == .gateway {
-            fault.isHit = Self.isLegacyHit(self.names.displayName(fault.text))
+            fault.isHit = ReleasedFaultTitle.isHit(self.names.displayName(fault.text))
         }
         return fault
-    }
-
-    /// Recognizes a hit by its text, for gateways of releases that wrote no `hit` field.
-    ///
-    /// An injection has one word before the colon, and a hit has several:
-    ///
-    ///     f1: partition us-east-1 ⇄ eu-west-1
-    ///     f2 throttle us-east-1 PutItem orders: rejected
-    private static func isLegacyHit(_ text: String) -> Bool {
-        guard let colon = text.firstIndex(of: ":") else { return false }
-        return text[..<colon].contains(" ")
     }
 
     private func readAbandonedOperation() throws(HistoryLineError) -> AbandonedOperation {
@@ -486,7 +488,7 @@ public struct HistoryReader {
         switch self.parser[field] {
         case .null: .nothing
         case .name(let range): .write(self.internWriteID(range))
-        case .absent, .number, .flag, .names, .timestamp, .previous, .exists: .unknown
+        case .absent, .number, .flag, .names, .fault, .timestamp, .previous, .exists: .unknown
         }
     }
 
@@ -500,7 +502,7 @@ public struct HistoryReader {
         switch self.parser[.condition] {
         case .previous(let range): .previous(self.internWriteID(range))
         case .exists(let exists): .exists(exists)
-        case .absent, .null, .number, .flag, .name, .names, .timestamp: .none
+        case .absent, .null, .number, .flag, .name, .names, .fault, .timestamp: .none
         }
     }
 

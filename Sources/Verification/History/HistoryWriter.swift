@@ -229,6 +229,7 @@ public struct HistoryWriter: Sendable {
             // Without the field, the reader would infer it from the text.
             self.appendRaw(",\"hit\":false")
         }
+        if let injected = fault.injected { self.appendInjected(injected) }
     }
 
     private mutating func appendAnnotation(
@@ -241,6 +242,7 @@ public struct HistoryWriter: Sendable {
         self.appendRaw("\"")
         self.appendField("text", text: names.byteSlice(note.text))
         if let time = note.time { self.appendField(self.clock, time) }
+        if let id = note.faultID { self.appendField("faultId", text: names.byteSlice(id)) }
     }
 
     private func regionName(_ rank: RegionRank) -> ArraySlice<UInt8> {
@@ -250,13 +252,13 @@ public struct HistoryWriter: Sendable {
 
     // MARK: JSON
 
-    private mutating func appendRaw(_ text: StaticString) {
+    mutating func appendRaw(_ text: StaticString) {
         self.bytes.append(
             contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)
         )
     }
 
-    private mutating func appendFieldName(_ name: StaticString) {
+    mutating func appendFieldName(_ name: StaticString) {
         self.appendRaw(",\"")
         self.appendRaw(name)
         self.appendRaw("\":")
@@ -273,7 +275,7 @@ public struct HistoryWriter: Sendable {
     }
 
     /// A word that needs no escapes.
-    private mutating func appendField(_ name: StaticString, word: String) {
+    mutating func appendField(_ name: StaticString, word: String) {
         self.appendFieldName(name)
         self.appendRaw("\"")
         self.bytes.append(contentsOf: word.utf8)
@@ -318,7 +320,7 @@ public struct HistoryWriter: Sendable {
         self.bytes[start...].reverse()
     }
 
-    private mutating func appendString(_ text: ArraySlice<UInt8>) {
+    mutating func appendString(_ text: ArraySlice<UInt8>) {
         self.bytes.append(UInt8(ascii: "\""))
         text.withUnsafeBytes { text in
             var index = 0

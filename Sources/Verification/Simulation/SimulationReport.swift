@@ -83,6 +83,8 @@ public struct SimulationReport: Sendable {
     public var faults = 0
     /// The indexes of the scenario's faults that started.
     public var begunFaults: Set<Int> = []
+    /// The node that each fault on a leader found, by the index of the fault.
+    public var faultLeaders: [Int: Int] = [:]
     /// For each targeted fault's index, the number of requests hit, changes delivered, or changes
     /// waiting at the end of its pause.
     public var faultEffects: [Int: UInt64] = [:]
@@ -166,6 +168,7 @@ public enum Simulator {
         report.throttled = run.clients.counts.throttled
         report.faults = run.injector.startedFaults.count
         report.begunFaults = run.injector.startedFaults
+        report.faultLeaders = run.injector.faultLeaders
         report.faultEffects = run.targeted?.effects ?? [:]
         report.conflicts = run.world.conflictCount + run.clients.counts.conflicts
         report.transfers = run.bank?.transferCount ?? 0

@@ -573,7 +573,11 @@ final class SimulationRun: SimulationObserver {
         }
         guard self.clients.history != nil else { return }
         let name = self.clients.history!.names.internString(text)
-        let note = HistoryAnnotation(name, time: self.world.now.nanoseconds)
+        var note = HistoryAnnotation(name, time: self.world.now.nanoseconds)
+        if let index = faultIndex {
+            note.faultID = self.clients.history!.names.internString("f\(index + 1)")
+            if !isHeal { note.injected = self.injector.plan[index].fault.recorded(in: self.world) }
+        }
         self.clients.history!.append(isHeal ? .heal(note) : .fault(note))
     }
 

@@ -37,6 +37,7 @@ private struct OverheadRun {
                     .init(
                         name: "f1",
                         text: "fault",
+                        fault: RecordedFault(.other, in: []),
                         from: .milliseconds($0.lowerBound),
                         until: .milliseconds($0.upperBound)
                     )

@@ -30,6 +30,8 @@ import Testing
             ],
             routes: routes?.map { RouteChange($0, at: $1 * Self.ms) }
         )
+        let isLogged = routes?.contains { $0.0 == .dnsChanged }
+        #expect(measures.hasDNSChanged == isLogged)
         return ([.failover] + ExperimentMetric.failoverParts).map {
             measures.measureMetric(MetricSelector($0))
         }
@@ -68,7 +70,10 @@ import Testing
             self.readings(routes, failing: failing).map { $0.value != nil }
         }
         #expect(!isKnown(nil, 1_000..<20_000).contains(true))
-        #expect(isKnown([], 1_000..<20_000) == [false, true, false, false, false])
+        #expect(!isKnown([], 1_000..<20_000).contains(true))
+        #expect(
+            isKnown([(.detected, 4_000)], 1_000..<20_000) == [false, true, false, false, false]
+        )
         let early: [(RouteChange.Kind, UInt64)] = [
             (.switched, 1_200), (.dnsChanged, 1_200), (.redirected, 1_500),
         ]

@@ -1,5 +1,6 @@
 import ExperimentMetrics
 import GeneratedApplications
+import History
 import Testing
 
 /// `scripts/check-meters show SEED` explains a failing seed.
@@ -18,9 +19,23 @@ import Testing
     }
 
     @Test func everyPropertyHoldsBehindARouter() throws {
-        let campaign = try Campaign(seeds: 1...(Self.isSample ? 5 : 150), isRouted: true)
+        let campaign = try Campaign(seeds: 1...(Self.isSample ? 5 : 150), family: .routed)
         #expect(campaign.violations == [])
         #expect(Self.isSample || campaign.isUseful, "\(campaign)")
+    }
+
+    @Test func everyPropertyHoldsForEveryFaultAndSpelling() throws {
+        let campaign = try Campaign(seeds: 1...(Self.isSample ? 3 : 100), family: .allFaults)
+        #expect(campaign.violations == [])
+    }
+
+    @Test func everyKindAndShapeOfFaultIsDrawn() {
+        let faults = (1...100).map(ScenarioFamily.allFaults.scenario).flatMap { scenario in
+            scenario.faults.map { $0.recorded(in: scenario) }
+        }
+        let missing = Set(RecordedFault.Kind.allCases).subtracting(faults.map { $0.kind })
+        #expect(missing == [.control, .other])
+        #expect(Set(faults.compactMap { $0.shape }) == Set(RecordedFault.Shape.allCases))
     }
 
     /// Each of these seeds has a combination that fewer than one run in a thousand draws.

@@ -59,6 +59,35 @@ import Testing
         #expect(measures.splitIntoPhases().contains { $0.name == .failback } == hasReturned)
     }
 
+    @Test(
+        "readers fail back, although the program wrote before the fault",
+        arguments: [true, false]
+    )
+    func readers(haveReturned: Bool) throws {
+        var record = Record()
+        record.ask("setup", in: 0, at: 0)
+        record.fault("region-down us-east-1", from: 1_000, until: 5_000)
+        for time in stride(from: UInt64(100), to: 9_000, by: 100) {
+            let isHome = time < 1_000 || haveReturned && time >= 6_000
+            record.ask(in: isHome ? 0 : 1, at: time, after: 2)
+        }
+        let measures = try record.measures()
+        #expect(measures.failbackTime == (haveReturned ? Record.ms(6_002) : nil))
+        #expect(measures.recoveryNotes.contains { $0.contains("did not return") } != haveReturned)
+    }
+
+    @Test("clients fail back, although the other region's traffic has grown")
+    func grownTraffic() throws {
+        var record = Record()
+        record.fault("region-down us-east-1", from: 1_000, until: 5_000)
+        for time in stride(from: UInt64(0), to: 9_000, by: 20) {
+            let isHome = time % 100 == 0 && !(1_000..<6_000).contains(time)
+            guard isHome || time >= 1_000 else { continue }
+            record.ask("w\(time)", in: isHome ? 0 : 1, at: time, after: 2)
+        }
+        #expect(try record.measures().failbackTime == Record.ms(6_002))
+    }
+
     @Test("a failover region's latency is known, although it served only during the fault")
     func failoverLatency() throws {
         var record = Record()

@@ -98,9 +98,16 @@ struct Record {
         self.apply(write, timestamp, key: write, in: 1 - region, at: start + 2 + span)
     }
 
-    mutating func fault(_ text: String, from: UInt64, until: UInt64?) {
+    mutating func fault(
+        _ text: String,
+        injected: RecordedFault? = nil,
+        from: UInt64,
+        until: UInt64?
+    ) {
         let name = self.history.names.internString("f1: \(text)")
-        self.history.append(.fault(HistoryAnnotation(name, time: Self.ms(from))))
+        var line = HistoryAnnotation(name, time: Self.ms(from))
+        line.injected = injected
+        self.history.append(.fault(line))
         guard let until else { return }
         self.history.append(.heal(HistoryAnnotation(name, time: Self.ms(until))))
     }
@@ -159,5 +166,13 @@ struct Record {
             caches: self.caches,
             since: Self.ms(since)
         )
+    }
+}
+
+extension Outage {
+    /// Creates the outage that a title describes.
+    init(name: String, text: String, from: HistoryTime, until: HistoryTime?) {
+        let fault = RecordedFault(releasedTitle: text, regions: ["us-east-1", "eu-west-1"])
+        self.init(name: name, text: text, fault: fault, from: from, until: until)
     }
 }

@@ -30,7 +30,10 @@ import Testing
     }
 
     @Test func splitsInjectionIntoNameAndDetail() {
-        let injection = ParsedFaultEvent(parsing: "f1: kill us-east-1-a")
-        #expect([injection.name, injection.detail] == ["f1", "kill us-east-1-a"])
+        var names = HistoryStringTable(regions: [])
+        let label = HistoryAnnotation(names.internString("f1: kill us-east-1-a")).faultLabel(
+            in: names
+        )
+        #expect([label.id, label.title] == ["f1", "kill us-east-1-a"])
     }
 }

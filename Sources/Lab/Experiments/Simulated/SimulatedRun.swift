@@ -264,19 +264,12 @@ struct SimulatedRun {
                 events.steps[index].problem = error.message
             }
         }
-        // Take outages from the steps, since one step may be many simulated faults.
-        let outages = schedule.plan.steps.filter(\.isFault).map { step in
-            let begin = began + step.at
-            let end =
-                step.lostRegion == nil ? begin + SimulatedFaultTranslator.duration(of: step) : nil
-            return Outage(name: "", text: step.text, from: begin, until: end)
-        }
         let measures = RunMeasurements(
             log,
             history.names,
             attempts: report.routes?.assignAttemptsToHomeRegions(log.attempts)
                 .filter { $0.start < loss?.trafficEnd ?? .max },
-            outages: outages,
+            outages: schedule.plan.simulatedOutages(faults: schedule.faults, report: report),
             tableStepResults: events.findings,
             caches: schedule.caches.makeCacheLog(from: report, history: log, names: history.names),
             routes: report.routes.map { RouteChange.fromRouterEvents(from: $0.events) },

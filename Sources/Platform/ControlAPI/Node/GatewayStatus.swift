@@ -126,6 +126,10 @@ extension GatewayAPI {
         public var text = ""
         /// Monotonic nanoseconds; nil means now.
         @OmitIfNil public var at: UInt64?
+        /// The ID that pairs a fault with its heal.
+        @OmitIfNil public var faultId: String?
+        /// The fault as data, in the form that the history has.
+        @OmitIfNil public var injected: JSONValue?
         public init() {}
     }
 }

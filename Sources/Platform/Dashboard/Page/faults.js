@@ -45,12 +45,11 @@ export function aim(film, { line, region, node, triggers, cacheNode, copy, home 
   const name = (place) => film.regions[place].name;
   if (triggers !== undefined) return { title: `Functions called in ${name(triggers)}`, offers: [], touching: () => [] };
   if (copy) {
-    const touches = ({ kind, title, regions }) => kind === "region-down" ? regions.includes(home) : title.split(/[ ,]/).includes(copy);
+    const touches = ({ kind, processes, regions }) => kind === "region-down" ? regions.includes(home) : processes?.includes(copy);
     return { title: copy, offers: ofProcess(copy), touching: (faults) => faults.filter(touches) };
   }
   if (cacheNode) {
-    const names = [cacheNode, cacheNode.slice(0, -"-a".length)];
-    const touches = ({ title }) => title.split(/[ ,]/).some((word) => names.includes(word));
+    const touches = ({ processes }) => processes?.includes(cacheNode);
     return { title: cacheNode, offers: ofProcess(cacheNode), touching: (faults) => faults.filter(touches) };
   }
   if (line) {

@@ -60,8 +60,8 @@ function makeNode(film, place, onclick) {
     const leads = moment?.leads?.[place];
     const isReady = now === "ready";
     // A node with a slow disk still reports that it is ready.
-    const isSlow = isReady && film.faultsAt(moment.at).some(({ kind, title, nodes }) =>
-      kind === "disk" && title.includes(" slow") && nodes.includes(place));
+    const isSlow = isReady && film.faultsAt(moment.at).some((fault) =>
+      fault.kind === "disk" && fault.shape === "slow" && fault.nodes.includes(place));
     const word = isSlow ? "slow disk" : nodeWords[now] ?? now ?? "unknown";
     put(state, word);
     box.dataset.tone = isSlow ? "undecided" : nodeTone(now);

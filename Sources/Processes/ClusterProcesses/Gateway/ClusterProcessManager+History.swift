@@ -3,6 +3,7 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import HTTPClient
+public import JSON
 import OperatingSystem
 
 extension ClusterProcessManager {
@@ -13,11 +14,19 @@ extension ClusterProcessManager {
     }
 
     /// Adds a note to the history, at `time` on the loop's clock or now.
-    public func annotateHistory(kind type: String, text: String, at time: UInt64? = nil) async {
+    public func annotateHistory(
+        kind type: String,
+        text: String,
+        at time: UInt64? = nil,
+        faultID: String? = nil,
+        injected: JSONValue? = nil
+    ) async {
         guard self.cluster.options.recording != nil else { return }
         let at = time ?? self.cluster.loop.now
         let annotation = GatewayAPI.AnnotateHistoryRequest {
             ($0.type, $0.text, $0.at) = (type, text, at)
+            $0.faultId = faultID
+            $0.injected = injected
         }
         // A request that timed out may still be recorded, so it waits long and is not repeated.
         _ = await self.gateway.waitUntilServing(

@@ -175,7 +175,7 @@ extension RunMeasurements {
         }
         // A restart is over at once, and the calls that follow it show its cost.
         return zip(self.outages, self.availabilityPeriods).first { outage, period in
-            let until = outage.serviceCopy == nil ? outage.until ?? .max : period.until
+            let until = outage.fault.target == .serviceCopy ? period.until : outage.until ?? .max
             return !calls.contains { $0.from <= until && $0.until >= period.from }
         }.map { "the router carried no call during \($0.0.text)" }
     }

@@ -18,6 +18,8 @@ final class SimulatedFaultInjector {
     /// Nodes whose disk is corrupt and may be lost at any time.
     private var corrupted: [Int] = []
     private var brokenDisks: [Int]
+    /// The node that each fault on a leader found, by the index of the fault.
+    private(set) var faultLeaders: [Int: Int] = [:]
     /// Records a fault or a heal in the history, with its index if it is in the plan.
     var logEvent: ((_ isHeal: Bool, _ text: String, _ position: Int?) -> Void)?
     /// Executes operator actions, such as pausing replication or changing a table's regions.
@@ -65,6 +67,7 @@ final class SimulatedFaultInjector {
     func startFault(_ index: Int) {
         if case .onLeader(let region, let key, let fault) = self.plan[index].fault {
             guard let leader = self.leader?(region, key) else { return }
+            self.faultLeaders[index] = leader
             let first = self.allMachines(in: region)[0].index
             let trade = { (node: Int) in node == first ? leader : node == leader ? first : node }
             self.plan[index].fault =
