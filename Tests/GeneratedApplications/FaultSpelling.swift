@@ -16,7 +16,11 @@ enum FaultSpelling: CaseIterable {
     ]
 
     /// Returns the injections and heals of a scenario.
-    func events(of scenario: Scenario, names: inout HistoryStringTable) -> [HistoryEvent] {
+    ///
+    /// A released history shows only the nodes of `activeRegions`, which have stored an item.
+    func events(of scenario: Scenario, activeRegions: [String], names: inout HistoryStringTable)
+        -> [HistoryEvent]
+    {
         var injections: [HistoryEvent] = []
         var heals: [HistoryEvent] = []
         for fault in scenario.faults where fault.kind != .evacuation {
@@ -29,7 +33,9 @@ enum FaultSpelling: CaseIterable {
                 ? (0..<scenario.nodeCount).map { fault.recorded(in: scenario, node: $0) } : [whole]
             var title = fault.command(in: scenario)
             if self == .released, takesNodes, scenario.nodeCount == 1 {
-                for region in scenario.cluster { title.replace(region.name, with: region.nodes[0]) }
+                for region in scenario.cluster where activeRegions.contains(region.name) {
+                    title.replace(region.name, with: region.nodes[0])
+                }
             }
             for part in parts {
                 let number = injections.count + 1

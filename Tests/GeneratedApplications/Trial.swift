@@ -67,7 +67,8 @@ public struct Trial {
         self.remeasure = { [log, observation] spelling in
             var names = database.history.names
             var recorded = measuresData ? log : ExperimentRunLog(host: .gateway)
-            for event in spelling.events(of: scenario, names: &names) {
+            let active = [0, 1].filter { !database.items[$0].isEmpty }.map { Scenario.regions[$0] }
+            for event in spelling.events(of: scenario, activeRegions: active, names: &names) {
                 try recorded.addEvent(event, names: names)
             }
             return RunMeasurements(

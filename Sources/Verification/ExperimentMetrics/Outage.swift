@@ -60,11 +60,15 @@ extension [Outage] {
             self[$0].fault.regions != self[$0].fault.wholeRegions
                 && !(self[$0].fault.nodes.isEmpty && self[$0].fault.links.isEmpty)
         }
-        for index in partial {
+        var active: [Int] = []
+        // Faults that add up to whole regions act as one until the first of them ends.
+        var groups: [[Int]] = []
+        for index in partial.sorted(by: { self[$0].from < self[$1].from }) {
             let outage = self[index]
-            let active = partial.filter {
-                $0 == index || self[$0].from <= outage.from && outage.from < self[$0].until ?? .max
-            }
+            let hasEnded = { (other: Int) in self[other].until ?? .max <= outage.from }
+            active += groups.filter { $0.contains(where: hasEnded) }.joined()
+            groups.removeAll { $0.contains(where: hasEnded) }
+            active = active.filter { !hasEnded($0) } + [index]
             let alike = active.filter { self[$0].fault.target == outage.fault.target }
             let sum = RecordedFault(
                 outage.fault.kind,
@@ -80,6 +84,11 @@ extension [Outage] {
                     && 2 * $0.nodes.count(where: disabled.contains) >= $0.nodes.count
             }
             combined[index].failedRegions = Set(sum.wholeRegions + withoutQuorum.map { $0.name })
+            let group = alike.filter {
+                self[$0].fault.regions.allSatisfy(sum.wholeRegions.contains)
+            }
+            if !group.isEmpty { groups.append(group) }
+            active.removeAll(where: group.contains)
         }
         return combined
     }

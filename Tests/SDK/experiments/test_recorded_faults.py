@@ -19,6 +19,9 @@ def failed_rpo(folder: Path, targets: list[str], *options: str, nodes: int = 1) 
     (folder / "small.yaml").write_text(regions_text(US, EU, nodes=nodes))
     steps = [{"at": "1s", "fault": f"pause-replication {US} {EU} --for 6s"}]
     steps += [{"at": "4s", "fault": f"kill {target} --for 2s"} for target in targets]
+    if not options:
+        # A run deletes its history when it ends.
+        steps.append({"at": "7s", "run": f"cp {folder}/atoll/runs/*/record/clients.jsonl {folder}"})
     plan = {"topology": "small.yaml", "load": {US: "20/s"}, "steps": steps, "expect": ["rpo < 1s"]}
     status, report = run(folder, json.dumps(plan), *options)
     (rpo,) = (line for line in report["expectations"] if line["figure"] == "rpo")
@@ -29,8 +32,7 @@ def failed_rpo(folder: Path, targets: list[str], *options: str, nodes: int = 1) 
 @pytest.mark.parametrize("target", [US, f"{US}-a"])
 def test_rpo_is_the_same_for_a_region_and_its_only_node(place: Path, target: str) -> None:
     failed_rpo(place, [target])
-    (history,) = place.glob("atoll/**/clients.jsonl")
-    lines = [json.loads(line) for line in history.read_text().splitlines()]
+    lines = [json.loads(line) for line in (place / "clients.jsonl").read_text().split("\n")[:-1]]
     pause, kill = (line["injected"] for line in lines if line["type"] == "fault")
     assert (pause["regions"], pause["downRegions"]) == ([US, EU], [])
     assert (kill["kind"], kill["nodes"], kill["downRegions"]) == ("kill", [f"{US}-a"], [US])

@@ -16,6 +16,8 @@ import Testing
             (["kill a", "partition b rest"], 5_000, 2_000, false),
             (["kill a", "freeze b", "kill c"], 5_000, 3_000, true),
             (["kill a", "kill b", "kill c"], 500, 0, false),
+            (["kill a", "kill b", "kill c", "freeze c"], 5_000, 3_000, false),
+            (["kill a", "kill b", "kill c", "kill a"], 2_500, 4_000, true),
             (["kill a", "clock b", "slow c rest"], 5_000, 0, false),
         ] as [([String], UInt64, UInt64, Bool)]
     )

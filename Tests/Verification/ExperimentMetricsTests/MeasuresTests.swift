@@ -382,7 +382,7 @@ import Testing
         record.ask(at: 0)
         record.fault("region-down us-east-1 silent", from: 1_000, until: 5_000)
         for start in [500, 1_500, 2_500, 6_000] as [UInt64] { record.ask(in: 1, at: start) }
-        #expect(try record.measures().inconclusiveReason?.contains("affected no client") == true)
+        #expect(try record.measures().inconclusiveReason?.contains("no request went to") == true)
     }
 
     @Test("hits of a request fault do not count as separate outages") func hits() throws {
