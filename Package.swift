@@ -24,8 +24,8 @@ enum Optimization {
         case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
             "ClusterFiles", "ClusterProcesses", "ClusterReports", "ControlAPI", "Dashboard",
             "DaxControl", "DemoCatalog", "ExploreAnalysis", "FISService", "FaultModel",
-            "FaultSyntax", "Faults", "KMSService", "Migration", "Pricing", "RunSetAnalysis",
-            "Salvage", "Supervisor", "TableTemplates", "Topology", "VerdictViews":
+            "FaultSyntax", "Faults", "KMSService", "Migration", "Pricing", "RunReports",
+            "RunSetAnalysis", "Salvage", "Supervisor", "TableTemplates", "Topology", "VerdictViews":
             self = .cold
         default:
             self = ["Lab", "CLI"].contains(folder) ? .cold : .full
@@ -330,7 +330,8 @@ let verification = folder(
             ]
         ),
         module("ExploreAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RequestFaults"]),
-        module("RunSetAnalysis", ["JSON", "Primitives"]),
+        module("RunReports", ["DNSFailover", "ExperimentMetrics", "History", "JSON"]),
+        module("RunSetAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RunReports"]),
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
         tests(
             "ExperimentMetricsTests",
@@ -338,7 +339,8 @@ let verification = folder(
         ),
         tests("ExploreAnalysisTests", ["ExploreAnalysis", "JSON", "RequestFaults"]),
         tests("HistoryTests", ["History", "Primitives"]),
-        tests("RunSetAnalysisTests", ["JSON", "Primitives", "RunSetAnalysis"]),
+        tests("RunReportsTests", ["ExperimentMetrics", "JSON", "Primitives", "RunReports"]),
+        tests("RunSetAnalysisTests", ["JSON", "Primitives", "RunReports", "RunSetAnalysis"]),
         tests("SimulationTests", ["History", "JSON", "Primitives", "Simulation"]),
     ]
 )
@@ -443,7 +445,7 @@ let platform = folder(
             ]
         ),
         module("LoadEngine", ["CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON"]),
-        module("VerdictViews", ["CommandKit", "ExperimentMetrics", "JSON", "UserText"]),
+        module("VerdictViews", ["CommandKit", "OperatingSystem", "RunReports", "UserText"]),
         module("OperatingSystem", ["CLinux", "CUV"]),
         tests("CiphersTests", ["Ciphers", "TestSupport"]),
         tests("ClusterFilesTests", ["ClusterFiles", "CommandKit", "Topology"]),
@@ -680,9 +682,9 @@ let lab = folder(
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
                 "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics", "FISService",
                 "FaultModel", "FaultSyntax", "HTTP", "HTTPClient", "History", "JSON", "LoadEngine",
-                "OperatingSystem", "Primitives", "RequestFaults", "ServiceRouting", "Services",
-                "Simulation", "SimulationHost", "TableTemplates", "TemporaryClusters", "Throttling",
-                "Topology", "UserText", "VerdictViews", "YAML",
+                "OperatingSystem", "Primitives", "RequestFaults", "RunReports", "ServiceRouting",
+                "Services", "Simulation", "SimulationHost", "TableTemplates", "TemporaryClusters",
+                "Throttling", "Topology", "UserText", "VerdictViews", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -690,7 +692,7 @@ let lab = folder(
             "Demos",
             [
                 "ClusterFiles", "CommandKit", "DemoCatalog", "EventLoop", "Experiments", "JSON",
-                "OperatingSystem", "Primitives", "TemporaryClusters", "Topology",
+                "OperatingSystem", "Primitives", "RunReports", "TemporaryClusters", "Topology",
             ],
             files: "Data"
         ),
@@ -700,7 +702,7 @@ let lab = folder(
                 "ClusterFiles", "CommandKit", "ControlAPI", "DynamoAPI", "Emulators", "EventLoop",
                 "ExperimentMetrics", "ExploreAnalysis", "HTTP", "HTTPClient", "JSON",
                 "OperatingSystem", "Primitives", "RequestFaults", "TemporaryClusters", "Topology",
-                "UserText",
+                "UserText", "VerdictViews",
             ],
             files: "Adapters"
         ),
@@ -708,7 +710,8 @@ let lab = folder(
             "Replays",
             [
                 "Checkers", "CommandKit", "Dashboard", "ExperimentMetrics", "Experiments",
-                "History", "JSON", "Primitives", "Simulation", "SimulationHost", "UserText",
+                "History", "JSON", "Primitives", "RunReports", "RunSetAnalysis", "Simulation",
+                "SimulationHost", "UserText",
             ]
         ),
         module(
@@ -729,15 +732,16 @@ let lab = folder(
             "Services",
             [
                 "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient", "OperatingSystem",
-                "Primitives", "ServiceRouting", "TemporaryClusters", "Topology", "UserText", "YAML",
+                "Primitives", "RunReports", "ServiceRouting", "TemporaryClusters", "Topology",
+                "UserText", "YAML",
             ]
         ),
         module(
             "RunSets",
             [
                 "ClusterFiles", "CommandKit", "EventLoop", "Experiments", "JSON", "OperatingSystem",
-                "Primitives", "RunSetAnalysis", "SimulationHost", "TemporaryClusters", "Topology",
-                "UserText",
+                "Primitives", "RunReports", "RunSetAnalysis", "SimulationHost", "TemporaryClusters",
+                "Topology", "UserText", "VerdictViews",
             ]
         ),
         tests(
@@ -746,7 +750,7 @@ let lab = folder(
                 "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "Dashboard",
                 "DataCommands", "DemoCatalog", "DemoCommands", "ExperimentMetrics", "Experiments",
                 "FaultModel", "History", "JSON", "LabCommands", "Primitives", "Replays",
-                "SimCommands", "Simulation", "Topology",
+                "RunReports", "SimCommands", "Simulation", "Topology", "VerdictViews",
             ]
         ),
         tests(
@@ -769,7 +773,7 @@ let cli = folder(
                 "AWSProtocols", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
                 "DNSFailover", "EventLoop", "ExperimentMetrics", "FaultModel", "FaultSyntax",
                 "HTTP", "HTTPClient", "History", "JSON", "OperatingSystem", "Primitives",
-                "Throttling", "Topology", "UserText", "VerdictViews",
+                "RunReports", "Throttling", "Topology", "UserText", "VerdictViews",
             ]
         ),
         module(
@@ -827,7 +831,7 @@ let cli = folder(
             [
                 "CommandKit", "ControlAPI", "DemoCatalog", "Demos", "EventLoop", "Experiments",
                 "JSON", "OperatingSystem", "Primitives", "TemporaryClusters", "Topology",
-                "UserText",
+                "UserText", "VerdictViews",
             ]
         ),
         module(
@@ -841,11 +845,11 @@ let cli = folder(
         module(
             "LabCommands",
             [
-                "ClusterFiles", "CommandKit", "ControlAPI", "ControlServer", "Dashboard",
-                "Emulators", "EventLoop", "ExperimentMetrics", "Experiments", "HTTP", "JSON",
-                "OperatingSystem", "Pricing", "Primitives", "Replays", "RunSetAnalysis", "RunSets",
-                "SimCommands", "Simulation", "SimulationHost", "TableTemplates",
-                "TemporaryClusters", "Topology", "UserText", "VerdictViews",
+                "ClusterFiles", "CommandKit", "ControlAPI", "ControlServer", "DNSFailover",
+                "Dashboard", "Emulators", "EventLoop", "ExperimentMetrics", "Experiments", "HTTP",
+                "JSON", "OperatingSystem", "Pricing", "Primitives", "Replays", "RunReports",
+                "RunSetAnalysis", "RunSets", "SimCommands", "Simulation", "SimulationHost",
+                "TableTemplates", "TemporaryClusters", "Topology", "UserText", "VerdictViews",
             ]
         ),
         executable(

@@ -86,7 +86,7 @@ import Testing
         arguments: [
             "Plans/", "Probes/ProbeReading", "ScalingModel/ScalingModelPlan",
             "Reports/ExperimentVerdict", "Reports/ExpectationFailureText",
-            "Reports/FaultTimingCheck",
+            "Reports/FaultTimingCheck", "Reports/RunRecord",
         ]
     )
     func plansAndVerdictsDoNoIO(prefix: String) throws {

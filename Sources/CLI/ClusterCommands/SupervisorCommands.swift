@@ -3,7 +3,7 @@ public import CommandKit
 import ControlAPI
 import JSON
 import Primitives
-import VerdictViews
+import RunReports
 
 /// The commands that talk to a running supervisor.
 public struct SupervisorCommands {
@@ -176,7 +176,10 @@ public struct SupervisorCommands {
         if let table, reply.value.total == 0 { self.warnIfMissing(table: table) }
         let view = ConflictView(style: self.console.style)
         let causes = ConflictCauseAnalysis(reply.value)
-        var json = reply.json.addingMembers(LostWriteCauseView.encodeCauses(causes.causes))
+        var json = reply.json.addingMembers([
+            "causes": JSONValue(encoding: RunReport.LossCause.list(causes.causes)),
+            "causeCount": .integer(causes.causes.count),
+        ])
         let listed = reply.json.arrayMember("conflicts").prefix(number)
         json["conflicts"] = .array(Array(listed))
         json["discarded"] = causes.discarded.map { .integer($0.count) } ?? .null

@@ -5,6 +5,7 @@ import EventLoop
 import Experiments
 import JSON
 import TemporaryClusters
+import VerdictViews
 
 /// Plays one demo in the terminal, on a temporary cluster.
 @MainLoop final class DemoPlayer {
@@ -96,7 +97,7 @@ import TemporaryClusters
         let report = try await self.cluster.runExperiment(named: name)
         let saved = try RunDirectory.createNext(name)
         try ReportFiles.write(report, to: saved)
-        let table = ConsistencyComparison.renderTable(of: report, style: self.screen.style)
+        let table = ModeComparisonView.render(report, style: self.screen.style)
         self.screen.removePrompt()
         self.screen.printLines(table.split(separator: "\n").map(String.init))
         self.screen.printLines(["", "Comparison report: \(saved.page)"])

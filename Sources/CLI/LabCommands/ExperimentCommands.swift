@@ -54,6 +54,7 @@ public enum ExperimentCommands {
         --seeds A..B: simulate these seeds and shrink the first that fails
         --no-shrink: with --seeds: do not shrink
         --both: compare a simulated run with a real one
+        --verbose: also print the other metrics, the phases and the lost writes
         --json: print the report as JSON
         $ atoll run # list the built-in experiments
         $ atoll run -- npm test # test against an outage of the busiest region
@@ -76,6 +77,7 @@ public enum ExperimentCommands {
         --since DURATION: measure the running cluster over this recent period
         --expect LIMIT: with --since: such as "rpo < 1s"; may be repeated
         \(CommonOptions.cluster)
+        --verbose: also print the other metrics, the phases and the lost writes
         --json: print the report as JSON
         $ atoll report # the latest run
         $ atoll report shop-1 shop-2 # what got better and worse

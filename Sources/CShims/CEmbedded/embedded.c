@@ -236,8 +236,53 @@ END
 BEGIN("aws-rtt.csv")
 #embed "../../Platform/Topology/Data/aws-rtt.csv"
 END
-BEGIN("report.html")
-#embed "../../Lab/Experiments/Reports/Data/report.html"
+BEGIN("report/application.js")
+#embed "../../Lab/Experiments/Reports/Data/application.js"
+END
+BEGIN("report/charts.js")
+#embed "../../Lab/Experiments/Reports/Data/charts.js"
+END
+BEGIN("report/data.js")
+#embed "../../Lab/Experiments/Reports/Data/data.js"
+END
+BEGIN("report/details.js")
+#embed "../../Lab/Experiments/Reports/Data/details.js"
+END
+BEGIN("report/drawing.js")
+#embed "../../Lab/Experiments/Reports/Data/drawing.js"
+END
+BEGIN("report/elements.js")
+#embed "../../Lab/Experiments/Reports/Data/elements.js"
+END
+BEGIN("report/expectations.js")
+#embed "../../Lab/Experiments/Reports/Data/expectations.js"
+END
+BEGIN("report/format.js")
+#embed "../../Lab/Experiments/Reports/Data/format.js"
+END
+BEGIN("report/index.html")
+#embed "../../Lab/Experiments/Reports/Data/index.html"
+END
+BEGIN("report/main.js")
+#embed "../../Lab/Experiments/Reports/Data/main.js"
+END
+BEGIN("report/modes.js")
+#embed "../../Lab/Experiments/Reports/Data/modes.js"
+END
+BEGIN("report/report.css")
+#embed "../../Lab/Experiments/Reports/Data/report.css"
+END
+BEGIN("report/settings.js")
+#embed "../../Lab/Experiments/Reports/Data/settings.js"
+END
+BEGIN("report/summary.js")
+#embed "../../Lab/Experiments/Reports/Data/summary.js"
+END
+BEGIN("report/timeline.js")
+#embed "../../Lab/Experiments/Reports/Data/timeline.js"
+END
+BEGIN("report/verdict.js")
+#embed "../../Lab/Experiments/Reports/Data/verdict.js"
 END
 BEGIN("topologies/cached.yaml")
 #embed "../../../topologies/cached.yaml"

@@ -3,7 +3,8 @@ public import CommandKit
 public import DemoCatalog
 public import EventLoop
 import Experiments
-public import JSON
+import JSON
+public import RunReports
 public import TemporaryClusters
 import Topology
 
@@ -48,7 +49,7 @@ import Topology
     }
 
     /// Stops the cluster, runs a built-in experiment, and returns its report.
-    public func runExperiment(named name: String) async throws(ClusterError) -> JSONValue {
+    public func runExperiment(named name: String) async throws(ClusterError) -> RunReport {
         // The experiment starts its own clusters, whose latencies this one would distort.
         await self.cluster?.stop()
         self.cluster = nil

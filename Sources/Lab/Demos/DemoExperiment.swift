@@ -2,16 +2,16 @@ import ClusterFiles
 import CommandKit
 import EventLoop
 import Experiments
-import JSON
 import OperatingSystem
 import Primitives
+import RunReports
 import Topology
 
 /// A child process that runs a built-in experiment in a demo's temporary folder.
 @MainLoop struct DemoExperiment {
     private let name: String
     private let logPath: String
-    private let reportPath: String
+    private let runPath: String
     private let program: ManagedChildProcess
 
     /// Starts the experiment.
@@ -37,17 +37,17 @@ import Topology
         )
         self.name = name
         self.logPath = logPath
-        self.reportPath = "\(directory.cluster)/runs/\(name)-1/report.json"
+        self.runPath = "\(directory.cluster)/runs/\(name)-1"
     }
 
     /// Waits for the experiment to end, and returns its report whatever the verdict.
-    func waitForReport() async throws(ClusterError) -> JSONValue {
+    func waitForReport() async throws(ClusterError) -> RunReport {
         _ = await self.program.waitForExit()
-        guard Files.exists(self.reportPath) else {
+        guard Files.exists(self.runPath + "/report.json") else {
             let log = String(decoding: (try? Files.read(self.logPath)) ?? [], as: UTF8.self)
             throw ClusterError("\"atoll run \(self.name)\" failed:\n\(log)", hint: "")
         }
-        return try RunDirectory.readJSON(at: self.reportPath)
+        return try RunDirectory.readReport(in: self.runPath)
     }
 
     func stop() async { await self.program.stop() }

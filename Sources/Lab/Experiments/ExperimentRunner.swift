@@ -1,8 +1,8 @@
 public import CommandKit
 import EventLoop
-public import JSON
 import OperatingSystem
 import Primitives
+public import RunReports
 import Simulation
 import SimulationHost
 import UserText
@@ -50,7 +50,9 @@ public struct ExperimentRunner {
     }
 
     /// Runs every repetition or seed in each consistency mode, and returns the combined report.
-    public func run() throws(ClusterError) -> (report: JSONValue, directory: RunDirectory) {
+    ///
+    /// The caller writes it, after any comparison with a baseline.
+    public func run() throws(ClusterError) -> (report: RunReport, directory: RunDirectory) {
         raiseFileDescriptorLimit()
         let (seeds, count) = (self.options.seeds, self.options.repeatCount)
         let directory = try self.createDirectory()
@@ -58,19 +60,18 @@ public struct ExperimentRunner {
             self.plan.comparesConsistencyModes
             ? try self.compareConsistencyModes(seeds: seeds, count: count)
             : try self.runAndReport(seeds: seeds, count: count, in: directory)
-        try ReportFiles.write(report, to: directory)
         return (report, directory)
     }
 
     /// Simulates the first seed, then does one real run; nil if the simulation is interrupted.
     public func runSimulatedAndReal() throws(ClusterError) -> (
-        simulated: JSONValue, real: JSONValue
+        simulated: RunReport, real: RunReport
     )? {
         raiseFileDescriptorLimit()
         let seed = self.options.seeds.lowerBound
         let directory = try self.createDirectory()
         let simulated = try self.simulate(seeds: seed...seed, in: directory)[0]
-        guard simulated["isInterrupted"] != true else { return nil }
+        guard !simulated.isInterrupted else { return nil }
         let real = try self.runRepeatedly(count: 1, in: directory)[0]
         try ReportFiles.write(real, to: directory)
         return (simulated, real)
@@ -83,10 +84,7 @@ public struct ExperimentRunner {
     private func makeRunMetadata(seed: UInt64? = nil) -> RunMetadata {
         RunMetadata(
             atoll: self.options.version,
-            name: self.plan.name,
-            title: self.plan.title,
-            host: seed == nil ? "real" : "simulation",
-            seed: seed.map { "\($0)" },
+            seed: seed,
             startedAt: RunMetadata.isoTime(LocalTimeFormat.now),
             repeatCommands: [
                 self.commandLine(isReal: seed == nil)
@@ -98,21 +96,21 @@ public struct ExperimentRunner {
     // MARK: Real and simulated runs
 
     private func runAndReport(seeds: ClosedRange<UInt64>, count: Int, in directory: RunDirectory)
-        throws(ClusterError) -> JSONValue
+        throws(ClusterError) -> RunReport
     {
         let reports =
             self.options.isSimulated
             ? try self.simulate(seeds: seeds, in: directory)
             : try self.runRepeatedly(count: count, in: directory)
-        return MultiRunReport(reports: reports).json
+        return RunReport(series: reports)
     }
 
     /// Runs each consistency mode separately, so that each can be replayed and priced.
     private func compareConsistencyModes(seeds: ClosedRange<UInt64>, count: Int)
         throws(ClusterError)
-        -> JSONValue
+        -> RunReport
     {
-        var reports: [JSONValue] = []
+        var reports: [RunReport] = []
         for kind in TableConsistencyMode.allCases {
             self.progress.log("on \(kind.rawValue) tables")
             var one = self
@@ -122,38 +120,38 @@ public struct ExperimentRunner {
             let report = try one.runAndReport(seeds: seeds, count: count, in: directory)
             try ReportFiles.write(report, to: directory)
             // An interrupt cancels the remaining runs.
-            if report["isInterrupted"] == true { return report }
+            if report.isInterrupted { return report }
             reports.append(report)
         }
         let host =
             self.options.isSimulated ? " --seeds \(seeds.lowerBound)..\(seeds.upperBound)" : ""
         let line = self.commandLine(isReal: !self.options.isSimulated) + host
-        return ConsistencyComparison(name: self.plan.name, reports: reports, line: line).json
+        return RunReport(modes: reports, name: self.plan.name, command: line)
     }
 
     private func runRepeatedly(
         count: Int,
         in directory: RunDirectory
-    ) throws(ClusterError) -> [JSONValue] {
+    ) throws(ClusterError) -> [RunReport] {
         let run = RealClusterRun(
             plan: self.plan,
             progress: self.progress,
             cluster: self.options.cluster
         )
-        var reports: [JSONValue] = []
+        var reports: [RunReport] = []
         var directory = directory
         for number in 1...count {
             directory.repetition = number
             if count > 1 { self.progress.log("run \(number) of \(count)") }
-            let (report, kept, isInterrupted) = try run.runAndReport(
+            let (report, kept) = try run.runAndReport(
                 in: directory,
                 identity: self.makeRunMetadata()
             )
             reports.append(report)
             // Keep the timeline and traffic of the run that the report shows.
-            if MultiRunReport(reports: reports).worst == number - 1 { kept.write(to: directory) }
+            if RunReport.indexOfWorst(in: reports) == number - 1 { kept.write(to: directory) }
             // An interrupt cancels the remaining runs.
-            if isInterrupted { break }
+            if report.isInterrupted { break }
         }
         return reports
     }
@@ -161,17 +159,16 @@ public struct ExperimentRunner {
     private func simulate(
         seeds: ClosedRange<UInt64>,
         in directory: RunDirectory
-    ) throws(ClusterError) -> [JSONValue] {
+    ) throws(ClusterError) -> [RunReport] {
         let progress = self.progress
         let series = MultiSeedSimulation(run: try SimulatedRun(self.plan)) { progress.log($0) }
         let reports = try series.runSeeds(seeds) { self.makeRunMetadata(seed: $0) }
-        let broken = reports.first { $0["verdict"]?.string == "broken" }
-        let worst = MultiRunReport(reports: reports).worst.map { reports[$0] }
-        let shown = worst?["seed"]?.string.flatMap { UInt64($0) }
-        let kept = SavedScenario(scenario: series.run.makeScenario(seed: shown ?? seeds.lowerBound))
-        try? kept.write(to: directory.scenario)
-        guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
-            self.options.shrinks, broken?["isInterrupted"] != true
+        let worst = RunReport.indexOfWorst(in: reports)
+        let seed = seeds.lowerBound + UInt64(worst)
+        try? SavedScenario(scenario: series.run.makeScenario(seed: seed)).write(
+            to: directory.scenario
+        )
+        guard reports[worst].verdict == .failed, !reports[worst].isInterrupted, self.options.shrinks
         else { return reports }
         self.progress.log("shrinking seed \(seed)")
         guard let scenario = series.shrinkFailingScenario(seed: seed) else { return reports }

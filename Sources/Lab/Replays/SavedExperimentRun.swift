@@ -3,6 +3,8 @@ import Dashboard
 import Experiments
 import JSON
 import Primitives
+import RunReports
+import RunSetAnalysis
 import Simulation
 import SimulationHost
 import UserText
@@ -10,7 +12,7 @@ import UserText
 /// A saved experiment run, with its cluster's timeline or its simulated scenario.
 public struct SavedExperimentRun {
     private let directory: RunDirectory
-    private let report: JSONValue
+    private let report: RunReport
 
     /// Finds `lose-a-region-3`, the latest `lose-a-region`, or the latest run of all for nil.
     public static func load(named name: String?) throws(ClusterError) -> SavedExperimentRun {
@@ -19,14 +21,23 @@ public struct SavedExperimentRun {
         let latest = RunDirectory.latest(name) {
             name != nil || Files.exists($0.timeline) || Files.exists($0.scenario)
         }
-        guard let directory = latest ?? RunDirectory.latest(name),
-            let report = try directory.readReport()
-        else {
+        guard let directory = latest ?? RunDirectory.latest(name) else {
             let whatElse = "To replay a simulation seed: atoll replay --seed 17"
             throw ClusterError(
                 name.map { "unknown run \($0)" } ?? "no saved runs were found",
                 hint: runs.isEmpty
                     ? whatElse : "Available runs: \(runs.joined(separator: ", ")). \(whatElse)"
+            )
+        }
+        let json = try RunDirectory.readJSON(at: directory.json)
+        let stored: StoredReport
+        do { stored = try StoredReport(json: json) } catch {
+            throw ClusterError("\(directory.json): \(error.message)", hint: error.hint)
+        }
+        guard case .run(let report) = stored else {
+            throw ClusterError(
+                "\(directory.folder) is a set, which has no recorded timeline",
+                hint: "See its report: \(directory.page)"
             )
         }
         return SavedExperimentRun(directory: directory, report: report)
@@ -40,7 +51,7 @@ public struct SavedExperimentRun {
             throw ClusterError("\(self.directory.timeline) cannot be read", hint: "Run it again.")
         }
         timeline["kind"] = "run"
-        timeline["title"] = self.report["title"] ?? .string(self.directory.folder)
+        timeline["title"] = .string(self.report.title)
         ReportTimelineAligner(self.report, timeline)?.alignTimelineToReport(&timeline)
         let faultAt = timeline["faults"]?.array?.first?["from"]
         timeline["experiment"] = ExperimentReportConverter.makeTimelineJSON(
@@ -54,10 +65,9 @@ public struct SavedExperimentRun {
     public func loadSimulation() throws(ClusterError) -> SimulationReplay? {
         guard Files.exists(self.directory.scenario) else { return nil }
         let kept = try SavedScenario.read(self.directory.scenario)
-        let title = self.report["title"]?.string ?? self.directory.folder
         return SimulationReplay(
             kept,
-            title: "\(title), seed \(kept.scenario.seed)",
+            title: "\(self.report.title), seed \(kept.scenario.seed)",
             report: self.report
         )
     }
@@ -65,7 +75,7 @@ public struct SavedExperimentRun {
     public var noTimelineError: ClusterError {
         ClusterError(
             "\(self.directory.folder) has no recorded timeline",
-            hint: self.report["kinds"] == nil
+            hint: self.report.kinds == nil
                 ? "Only atoll run records timelines. See the report: \(self.directory.page)"
                 : "Each consistency mode has its own timeline: atoll replay "
                     + TextEscaper.quoteForShell(self.directory.name + "-strong")
@@ -75,21 +85,22 @@ public struct SavedExperimentRun {
 
 /// Converts an experiment's steps and expectations to the timeline's format.
 enum ExperimentReportConverter {
-    static func makeTimelineJSON(from report: JSONValue, faultAt: JSONValue?) -> JSONValue {
+    static func makeTimelineJSON(from report: RunReport, faultAt: JSONValue?) -> JSONValue {
         [
-            "title": report["title"] ?? .null, "state": report["verdict"] ?? "undecided",
+            "title": .string(report.title), "state": .string(report.verdict.rawValue),
             "faultAt": faultAt ?? .null, "isServed": .null, "waiting": .null,
             "steps": .array(
-                self.parseSteps(report).map { at, text in
+                self.steps(of: report).map { at, text in
                     ["at": .integer(at / 1_000), "text": .string(text)]
                 }
             ),
             "expectations": .array(
-                report.arrayMember("expectations").map { line in
+                report.expectations.map { line in
                     [
-                        "text": line["text"] ?? .null, "limit": line["limit"] ?? .null,
-                        "measured": line["measured"] ?? .null, "previous": .null,
-                        "result": line["result"] == "undecided" ? "open" : line["result"] ?? .null,
+                        "text": .string(line.text), "limit": .string(line.limit),
+                        "measured": .string(line.measured), "previous": .null,
+                        "result": line.result == .inconclusive
+                            ? "open" : .string(line.result.rawValue),
                     ]
                 }
             ),
@@ -97,13 +108,9 @@ enum ExperimentReportConverter {
     }
 
     /// Returns each step with its time after the program's first request.
-    static func parseSteps(_ report: JSONValue?) -> [(at: Nanoseconds, text: String)] {
-        (report?.arrayMember("steps") ?? []).compactMap { step in
-            guard let seconds = step["at"]?.numberText.flatMap({ Double($0) }),
-                let text = step["text"]?.string
-            else { return nil }
-            // Reports have milliseconds.
-            return (.milliseconds(UInt64(min(max(0, seconds), 1e9) * 1_000 + 0.5)), text)
+    static func steps(of report: RunReport?) -> [(at: Nanoseconds, text: String)] {
+        (report?.steps ?? []).map {
+            (.milliseconds(UInt64(min(max(0, $0.at), 1e9) * 1_000 + 0.5)), $0.text)
         }
     }
 }

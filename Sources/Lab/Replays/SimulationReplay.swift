@@ -1,6 +1,7 @@
 import Dashboard
-public import JSON
+import JSON
 import Primitives
+public import RunReports
 public import Simulation
 public import SimulationHost
 
@@ -10,7 +11,7 @@ public struct SimulationReplay: Sendable {
     private let scenario: Scenario
     private var options = SimulationOptions()
     /// The report of the experiment that the scenario came from, if any.
-    private let report: JSONValue?
+    private let report: RunReport?
 
     public init(_ scenario: Scenario, _ options: SimulationOptions, title: String) {
         self.scenario = scenario
@@ -22,7 +23,7 @@ public struct SimulationReplay: Sendable {
     }
 
     /// Replays a saved scenario, without checks if it has an experiment's `report`.
-    public init(_ saved: SavedScenario, title: String, report: JSONValue? = nil) {
+    public init(_ saved: SavedScenario, title: String, report: RunReport? = nil) {
         self.scenario = saved.scenario
         self.options.bug = saved.bug
         self.options.checksInvariants = report == nil
@@ -46,7 +47,7 @@ public struct SimulationReplay: Sendable {
         options.sampling = sampling
         let outcome = Simulator.run(self.scenario, options)
         var simulated = SimulationTimelineBuilder(self.scenario, outcome)
-        simulated.steps = ExperimentReportConverter.parseSteps(self.report).map {
+        simulated.steps = ExperimentReportConverter.steps(of: self.report).map {
             (outcome.clientsBegan + $0.at, $0.text)
         }
         var timeline = simulated.build(title: self.title)

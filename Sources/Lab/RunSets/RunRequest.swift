@@ -1,5 +1,5 @@
-public import JSON
 public import Primitives
+public import RunReports
 
 /// One run of a set.
 public struct RunRequest: Equatable, Sendable {
@@ -21,7 +21,7 @@ public struct RunResult: Sendable {
     /// The absolute path of the run's folder.
     public var directory: String
     /// The run's report; nil if the run did not start, was interrupted, crashed or hung.
-    public var report: JSONValue?
+    public var report: RunReport?
     /// The reason that there is no report.
     public var problem: String?
     /// Sentences about how the result was obtained, such as a repetition on a busy machine.
@@ -29,7 +29,7 @@ public struct RunResult: Sendable {
     /// Whether other runs of the set used the same machine at the same time.
     var hadNeighbors = false
 
-    public init(key: String, directory: String, report: JSONValue? = nil, problem: String? = nil) {
+    public init(key: String, directory: String, report: RunReport? = nil, problem: String? = nil) {
         (self.key, self.directory, self.report, self.problem) = (key, directory, report, problem)
     }
 }

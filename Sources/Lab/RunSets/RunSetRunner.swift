@@ -1,6 +1,6 @@
 public import CommandKit
 import Experiments
-import JSON
+import RunReports
 public import RunSetAnalysis
 import UserText
 
@@ -93,8 +93,10 @@ public final class RunSetRunner {
     /// Adds a result to its row, and returns the row's index.
     private func record(_ result: RunResult) -> Int? {
         guard let index = self.rowIndex(of: result) else { return nil }
-        if let json = result.report {
-            let summary = RunSummary(report: json, directory: result.directory)
+        if let report = result.report {
+            // Only a run knows the values in its scenario's title.
+            if let title = report.scenario?.title { self.report.rows[index].title = title }
+            let summary = RunSummary(report: report, directory: result.directory)
             self.report.rows[index].runs.append(summary)
         } else {
             self.report.rows[index].notRunReason = result.problem
@@ -131,8 +133,8 @@ public final class RunSetRunner {
         throws(ClusterError)
     {
         guard self.plan.base.runsPrograms, !executor.isInterrupted else { return }
-        let hasPass = results.contains { $0.report?["verdict"] == "held" }
-        let suspects = results.filter { $0.hadNeighbors && $0.report?["verdict"] == "broken" }
+        let hasPass = results.contains { $0.report?.verdict == .passed }
+        let suspects = results.filter { $0.hadNeighbors && $0.report?.verdict == .failed }
         let index = suspects.compactMap(self.rowIndex).first {
             !hasPass || self.report.rows[$0].scenario == RunSetPlan.noFault
         }
@@ -142,7 +144,7 @@ public final class RunSetRunner {
         control.key = row.key + ".alone"
         self.session.progress.total? += 1
         self.session.progress.log("running \(row.name) alone, to rule out the other runs")
-        guard try executor.run([control], onResult: { _ in }).first?.report?["verdict"] == "held"
+        guard try executor.run([control], onResult: { _ in }).first?.report?.verdict == .passed
         else { return }
         self.report.inconclusiveReason = "the runs may have disturbed each other"
         self.warn(

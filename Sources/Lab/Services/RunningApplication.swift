@@ -2,6 +2,7 @@ public import CommandKit
 import ControlAPI
 import EventLoop
 import Primitives
+import RunReports
 public import ServiceRouting
 public import TemporaryClusters
 public import Topology

@@ -5,6 +5,7 @@ import HTTP
 import HTTPClient
 import OperatingSystem
 import Primitives
+import RunReports
 import ServiceRouting
 import Topology
 

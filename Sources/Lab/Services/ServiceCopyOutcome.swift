@@ -1,16 +1,9 @@
 public import Primitives
+public import RunReports
 
 /// The history of one service's copy in one region.
 public struct ServiceCopyOutcome: Equatable, Sendable {
-    public enum State: String, Sendable {
-        /// The process exists, but has not passed its health check yet.
-        case starting
-        case running
-        /// A fault froze or killed the copy.
-        case frozen, killed
-        /// The copy ended by itself.
-        case exited
-    }
+    public typealias State = RunReport.ServiceCopy.State
 
     public struct StateChange: Equatable, Sendable {
         /// The time on the history's clock.

@@ -60,7 +60,7 @@ public struct ClientAttempt: Equatable, Sendable {
     public static let timeout: HistoryTime = 1_000_000_000
 
     /// It was served in time.
-    var isGood: Bool { self.outcome.isServed && self.end - self.start <= Self.timeout }
+    public var isGood: Bool { self.outcome.isServed && self.end - self.start <= Self.timeout }
 
     /// Whether the request was served in time, and not rejected.
     var tookEffect: Bool { self.isGood && self.outcome == .served }

@@ -5,6 +5,7 @@ import FaultModel
 import History
 import JSON
 import Primitives
+import RunReports
 import Testing
 import Topology
 
@@ -108,7 +109,7 @@ private struct OverheadRun {
             }
             #expect(found == [false, true, false])
         }
-        let route = try run.analyze().json["routes"]?.array?.first
+        let route = JSONValue(encoding: try run.analyze().summary)["routes"]?.array?.first
         #expect(route?["overheadP99Min"]?.numberText.flatMap(Double.init) == 0.75)
     }
 
@@ -134,7 +135,7 @@ private struct OverheadRun {
     func unbounded(link: String) throws {
         let run = OverheadRun(link: link, writes: [(100, 800)])
         #expect(try !run.overheadDecides(.lag, is: .below, ms: 700))
-        let route = try run.analyze().json["routes"]?.array?.first
+        let route = JSONValue(encoding: try run.analyze().summary)["routes"]?.array?.first
         #expect(route?["overheadP99Min"] == JSONValue.null)
     }
 

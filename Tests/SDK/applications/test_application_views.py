@@ -89,7 +89,7 @@ def test_a_presenter_breaks_an_application(browser: Any, tmp_path: Path) -> None
     options = {"cwd": tmp_path, "env": {**os.environ, "ATOLL_DIR": str(tmp_path / "atoll")}}
     log = tmp_path / "terminal"
     with log.open("w") as output, contextlib.ExitStack() as stack:
-        command = [BINARY, "run", "experiment.yaml"]
+        command = [BINARY, "run", "experiment.yaml", "--verbose"]
         run = subprocess.Popen(
             command, stdout=output, stderr=output, preexec_fn=end_with_parent, **options
         )

@@ -99,8 +99,8 @@ def test_a_record_is_empty_until_the_last_fault_is_healed(place):
 
 def test_a_kept_scenario_has_the_global_endpoint(place):
     done = subprocess.run(
-        [BINARY, "run", "empty-dns-2025", "--seeds", "1"], cwd=place, env=environment(place),
-        capture_output=True, text=True, timeout=100)
+        [BINARY, "run", "empty-dns-2025", "--seeds", "1", "--verbose"], cwd=place,
+        env=environment(place), capture_output=True, text=True, timeout=100)
     assert " = detection " in done.stdout, done.stdout + done.stderr
     kept, = (place / "atoll").glob("runs/*/scenario.json")
     assert '"emptied"' in json.dumps(json.loads(kept.read_text()))

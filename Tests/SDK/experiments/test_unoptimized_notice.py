@@ -27,6 +27,8 @@ def test_only_a_real_run_of_an_unoptimized_binary_gets_the_notice(tmp_path):
     assert report["isOptimized"] is ("ATOLL_QUICK" not in os.environ)
     assert json.loads(atoll("version", "--json"))["isOptimized"] is report["isOptimized"]
     path = next(tmp_path.rglob("report.json"))
+    # Without a revision, the reader derives the warnings again, as a new run does.
+    del report["revision"]
     for host, is_optimized, has_notice in [
         ("real", False, True),
         ("real", True, False),

@@ -233,7 +233,7 @@ def test_the_table_fits_and_its_command_can_be_pasted(tmp_path: Path) -> None:
     row["command"] = "printf %s, " + r"'it'\''s  here' " * 20
     text = atoll(tmp_path, "report", *save(tmp_path, make_set(row, ROW))).stdout
     assert max(map(len, text.splitlines())) <= 100 and "\x1b" not in text
-    command = text.split("$ ")[1].split("  x=a")[0]
+    command = text.split("$ ")[1].split("\n\n")[0]
     assert subprocess.check_output(["sh", "-c", command], text=True) == "it's  here," * 20
 
 

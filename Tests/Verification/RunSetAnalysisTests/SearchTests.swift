@@ -1,5 +1,6 @@
 import JSON
 import Primitives
+import RunReports
 import RunSetAnalysis
 import Testing
 
@@ -89,10 +90,13 @@ import Testing
                     ["held", "undecided"].contains(word) ? word : "broken"
                 )
                 let report: JSONValue = [
-                    "verdict": verdict,
+                    "format": 1, "verdict": verdict, "figures": [],
                     "expectations": [["text": .string(word), "result": verdict]],
                 ]
-                search.record(RunSummary(report: report, directory: ""), for: trial)
+                search.record(
+                    RunSummary(report: try RunReport(json: report), directory: ""),
+                    for: trial
+                )
             }
         }
         #expect(search.report(title: "", isFinal: false, command: \.name).verdict != .passed)

@@ -1,6 +1,7 @@
 import CommandKit
 public import ControlAPI
 import JSON
+import RunReports
 import UserText
 import VerdictViews
 
@@ -58,8 +59,8 @@ public struct ConflictView {
         }
         if !causes.causes.isEmpty { text += "\n" + self.style.bold("By cause") + "\n" }
         text += LostWriteCauseView.render(
-            LostWriteCauseView.encodeCauses(causes.causes),
-            max: 20,
+            RunReport.LossCause.list(causes.causes).prefix(20),
+            total: causes.causes.count,
             indent: 0,
             style: self.style
         )

@@ -1,8 +1,10 @@
 import CommandKit
 import Experiments
 import JSON
+import RunReports
 import RunSetAnalysis
 import Topology
+import VerdictViews
 
 /// `atoll report`: shows or compares saved reports, or measures manual faults on a running cluster.
 struct ReportCommand {
@@ -17,8 +19,7 @@ struct ReportCommand {
             guard self.command.hasOption("--since") else {
                 return try self.show(SavedReport(named: self.command.positional(at: 0)))
             }
-            let (report, directory) = try self.measureRunningCluster()
-            return try self.show(SavedReport(report, in: directory))
+            return try self.show(SavedReport(in: self.measureRunningCluster()))
         } catch {
             self.console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
@@ -46,49 +47,53 @@ struct ReportCommand {
 
     // MARK: Saved runs
 
+    /// Prints a report, and returns the exit code of its own verdict, whatever a baseline showed.
     private func show(_ saved: SavedReport) throws(ClusterError) -> Int32 {
+        let report = try saved.read()
         var json = saved.json
-        let text: String
-        if RunSetReport.isSet(json) {
-            let report = try saved.parse(RunSetReport.init(json:))
-            json = report.json
-            text = RunSetView(report: report, style: self.console.style).text
-        } else {
+        switch report {
+        case .set(let set): json = set.json
+        case .run(let run):
             if let directory = saved.directory {
-                try ReportFiles.write(json, to: directory)
-            } else {
-                _ = try saved.parse(ComparedReport.init(json:))
+                try ReportFiles.writeViews(of: run, to: directory)
             }
-            text = ReportView(json: json, style: self.console.style).text
         }
         if self.command.hasOption("--json") {
             self.console.print(json)
         } else {
-            self.console.print(text + (saved.page.map { "  report  \($0)\n" } ?? ""))
+            let printer = ReportPrinter(command: self.command, console: self.console)
+            self.console.print(
+                printer.render(report) + (saved.page.map { "  report  \($0)\n" } ?? "")
+            )
+            if let baseline = report.baseline {
+                self.console.print("\n" + printer.render(baseline))
+            }
         }
-        return ReportFiles.exitCode(json)
+        return report.verdict.exitCode
     }
 
     private func compare() throws(ClusterError) -> Int32 {
         let names = self.command.positionals
-        let before = try SavedReport(named: names[0]).parse(ComparedReport.init(json:))
-        let after = try SavedReport(named: names[1]).parse(ComparedReport.init(json:))
+        let before = try SavedReport(named: names[0]).comparable()
+        let after = try SavedReport(named: names[1]).comparable()
         let comparison: ReportComparison
         do { comparison = try ReportComparison(before: before, after: after) } catch {
             throw ClusterError(error.message, hint: error.hint)
         }
+        let result = comparison.result(source: names[0])
         if self.command.hasOption("--json") {
-            self.console.print(comparison.json)
+            self.console.print(JSONValue(encoding: result))
         } else {
-            let view = ComparisonView(comparison: comparison, style: self.console.style)
-            self.console.print("\(names[0]) → \(names[1])\n\n\(view.table)\n\(view.text)")
+            let view = ComparisonView(style: self.console.style)
+            self.console.print("\(names[0]) → \(names[1])\n\n\(view.table(of: comparison))\n")
+            self.console.print(view.render(result, reason: result.reason))
         }
-        return ReportFiles.exitCode(comparison.json)
+        return result.verdict.exitCode
     }
 
     // MARK: Manual faults
 
-    private func measureRunningCluster() throws(ClusterError) -> (JSONValue, RunDirectory) {
+    private func measureRunningCluster() throws(ClusterError) -> RunDirectory {
         let text = self.command.optionValue("--since") ?? ""
         guard let span = try? UnitValueParser.parseDuration(text) else {
             throw ClusterError(

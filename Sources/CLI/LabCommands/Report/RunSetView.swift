@@ -1,4 +1,5 @@
 import CommandKit
+import RunReports
 import RunSetAnalysis
 import UserText
 
@@ -16,11 +17,12 @@ struct RunSetView {
     init(report: RunSetReport, style: TextStyle) {
         (self.report, self.style) = (report, style)
         let rows = report.rows
-        self.metricWidths = Self.metrics.map { metric in
-            let least = metric == .lost ? 7 : 11
-            return rows.map { $0.text(of: metric).count }.reduce(least, max)
-        }
-        let room = style.pageWidth - self.metricWidths.reduce(self.verdictWidth + 19, +)
+        self.metricWidths =
+            Self.metrics.map { metric in
+                let least = metric == .lost ? 7 : 11
+                return rows.map { $0.text(of: metric).count }.reduce(least, max)
+            } + [rows.map(\.failedCallsText.count).reduce("failed calls".count, max)]
+        let room = style.pageWidth - self.metricWidths.reduce(self.verdictWidth + 21, +)
         let longest = rows.map { TerminalText.displayWidth(of: Self.escape($0.name)) }.max()
         self.nameWidth = max(8, min(longest ?? 16, room))
     }
@@ -55,7 +57,7 @@ struct RunSetView {
             self.line(
                 name: name,
                 verdict: "verdict",
-                metrics: ["RTO", "RPO", "lost"],
+                metrics: ["RTO", "RPO", "lost", "failed calls"],
                 audit: "audit"
             )
         ) + "\n"
@@ -67,19 +69,26 @@ struct RunSetView {
         return self.line(
             name: row.name,
             verdict: self.style.colored(row.verdict.label, as: row.verdict),
-            metrics: Self.metrics.map(row.text),
+            metrics: Self.metrics.map(row.text) + [row.failedCallsText],
             audit: self.style.colored(audit, as: row.audit)
         ) + "\n"
     }
 
-    /// The table with its causes, the charts, the best setting and the verdict.
-    var text: String {
-        let table =
-            self.header + self.report.rows.map { self.render($0) + self.details($0) }.joined()
+    /// Returns the table, the causes, the charts, the best setting and the verdict.
+    ///
+    /// Unless `isVerbose` is set, the rows that share a cause share its explanation.
+    func render(isVerbose: Bool) -> String {
+        let table = self.header + self.report.rows.map(self.render).joined()
         let verdict =
             self.style.headline(self.report.verdict, reason: self.report.reason)
+            + self.style.notices(
+                warnings: self.report.warnings,
+                assumptions: self.report.assumptions
+            )
             + self.report.tableNotes.map { self.style.paragraph($0, indent: 2) }.joined()
+        let groups = self.report.rowsByCause
         var blocks = [self.style.paragraph(self.report.title, indent: 0) + table]
+        blocks += (isVerbose ? groups.joined().map { [$0] } : groups).map(self.renderCause)
         blocks += SettingChart.charts(of: self.report).map(self.renderChart)
         if let ranking = SettingRanking(self.report) {
             blocks.append(
@@ -90,9 +99,15 @@ struct RunSetView {
         return (blocks + [verdict]).joined(separator: "\n")
     }
 
-    private func details(_ row: RunSetRow) -> String {
-        guard let explanation = row.explanation else { return "" }
-        var text = self.style.paragraph(explanation, indent: 6)
+    private func renderCause(of rows: [RunSetRow]) -> String {
+        let row = rows[0]
+        let label = "  " + row.verdict.label
+        let names = self.style.paragraph(
+            rows.map(\.name).joined(separator: ", "),
+            indent: label.count + 2
+        )
+        var text = self.style.colored(label, as: row.verdict) + names.dropFirst(label.count)
+        text += self.style.paragraph(RunSetRow.explain(rows), indent: 6)
         if row.verdict != .notApplicable, !row.command.isEmpty {
             text += self.style.commandLines(row.command, indent: 6)
         }

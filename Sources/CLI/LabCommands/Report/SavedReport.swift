@@ -1,6 +1,7 @@
 import CommandKit
 import Experiments
 import JSON
+import RunReports
 import RunSetAnalysis
 
 /// The report of a run or a set, found by its name, its folder or its JSON file.
@@ -10,14 +11,18 @@ struct SavedReport {
     let directory: RunDirectory?
     private let path: String
 
-    init(_ json: JSONValue, in directory: RunDirectory) {
-        (self.json, self.directory, self.path) = (json, directory, directory.path + "/report.json")
+    init(in directory: RunDirectory) throws(ClusterError) {
+        self.json = try RunDirectory.readJSON(at: directory.json).addingMembers([
+            "folder": .string(directory.folder)
+        ])
+        self.directory = directory
+        self.path = directory.json
     }
 
     /// A run's name takes precedence, because an application's folder often has the same name.
     init(named word: String?) throws(ClusterError) {
-        if let directory = RunDirectory.latest(word), let json = try directory.readReport() {
-            self.init(json, in: directory)
+        if let directory = RunDirectory.latest(word) {
+            try self.init(in: directory)
         } else if let word, Self.isPath(word) {
             try self.init(path: word)
         } else {
@@ -49,12 +54,17 @@ struct SavedReport {
         return Files.exists(page) ? page : nil
     }
 
-    /// Converts the JSON, and names the file in an error.
-    func parse<Value>(_ convert: (JSONValue) throws(ReportError) -> Value) throws(ClusterError)
-        -> Value
-    {
-        do { return try convert(self.json) } catch {
-            throw ClusterError("\(self.path): \(error.message)", hint: error.hint)
+    func read() throws(ClusterError) -> StoredReport {
+        do { return try StoredReport(json: self.json) } catch { throw self.locate(error) }
+    }
+
+    func comparable() throws(ClusterError) -> ComparedReport {
+        do { return try ComparedReport(StoredReport(json: self.json)) } catch {
+            throw self.locate(error)
         }
+    }
+
+    private func locate(_ error: ReportError) -> ClusterError {
+        ClusterError("\(self.path): \(error.message)", hint: error.hint)
     }
 }

@@ -1,63 +1,55 @@
 import CommandKit
 import JSON
-import VerdictViews
+import RunReports
 
 /// Compares a simulated and a real run of the same experiment.
 ///
 /// They agree if every expectation has the same result. Metrics are only displayed, because a busy
 /// machine is slower than virtual time.
 struct SimulatedRealComparison {
-    let simulated: JSONValue
-    let real: JSONValue
+    let simulated: RunReport
+    let real: RunReport
 
-    private var lines: [(simulated: JSONValue, real: JSONValue)] {
-        self.simulated.arrayMember("expectations").compactMap { line in
-            self.real.arrayMember("expectations").first { $0["text"] == line["text"] }.map {
-                (line, $0)
-            }
+    private var checks: [(simulated: RunReport.Check, real: RunReport.Check)] {
+        self.simulated.expectations.compactMap { check in
+            self.real.expectations.first { $0.text == check.text }.map { (check, $0) }
         }
     }
 
-    var agrees: Bool {
-        self.simulated["verdict"] == self.real["verdict"]
-            && self.lines.allSatisfy { $0["result"] == $1["result"] }
+    private var agrees: Bool {
+        self.simulated.verdict == self.real.verdict
+            && self.checks.allSatisfy { $0.result == $1.result }
     }
 
-    /// Whether either run was inconclusive.
-    var isInconclusive: Bool {
-        [self.simulated, self.real].contains { $0["verdict"]?.string == "undecided" }
+    private var inconclusiveReason: String? {
+        [self.simulated, self.real].first { $0.verdict == .inconclusive }?.reason
     }
 
-    var exitCode: Int32 {
-        self.isInconclusive
-            ? ExitCode.inconclusive : self.agrees ? ExitCode.success : ExitCode.failed
+    var verdict: RunVerdict {
+        self.inconclusiveReason != nil ? .inconclusive : self.agrees ? .passed : .failed
     }
 
     var json: JSONValue {
-        ["agree": .bool(self.agrees), "simulation": self.simulated, "real": self.real]
+        ["agree": .bool(self.agrees), "simulation": self.simulated.json, "real": self.real.json]
     }
 
     func render(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2, headings: ["", "expected", "simulation", "real"])
-        for (simulated, real) in self.lines {
-            let cells = [simulated, real].map { line -> TableCell in
-                let label = VerdictLabel(json: line["result"]?.string).rawValue
-                return .number("\(line["measured"]?.string ?? "") \(label)")
+        for (simulated, real) in self.checks {
+            let cells = [simulated, real].map {
+                TableCell.number("\($0.measured) \($0.result.label)")
             }
-            let isAlike = simulated["result"] == real["result"]
-            table.addRow(
-                [isAlike ? .good("=") : .bad("≠"), .plain(simulated["text"]?.string ?? "")] + cells
-            )
+            let sign: TableCell = simulated.result == real.result ? .good("=") : .bad("≠")
+            table.addRow([sign, .plain(simulated.text)] + cells)
         }
-        let reasons = [self.simulated, self.real].filter { $0["verdict"]?.string == "undecided" }
-            .compactMap { $0["reason"]?.string }
-        let verdict =
-            self.isInconclusive
-            ? VerdictLabel.inconclusive.styledText(style) + ": " + (reasons.first ?? "")
-            : self.agrees
-                ? style.green("the simulated and real runs agree")
-                : style.red("the simulated and real runs differ")
-        return table.rendered(style) + verdict + "\n"
-            + RunImpactView(json: self.real, style: style).replication
+        let agreement = "the simulated and real runs " + (self.agrees ? "agree" : "differ")
+        let headline =
+            self.inconclusiveReason.map { style.headline(.inconclusive, reason: $0) }
+            ?? style.colored(agreement, as: self.verdict) + "\n"
+        return table.rendered(style) + headline
+            + style.notices(
+                warnings: self.real.warnings.map(\.text),
+                assumptions: self.real.assumptions.map(\.text)
+            )
     }
 }

@@ -2,10 +2,13 @@ import CommandKit
 import Experiments
 import JSON
 import Primitives
+import RunReports
+import RunSetAnalysis
 import RunSets
 import TableTemplates
 import Topology
 import UserText
+import VerdictViews
 
 /// `atoll run`: injects faults while a program uses a cluster, measures, and gives a verdict.
 struct RunCommand {
@@ -121,16 +124,13 @@ struct RunCommand {
         let runner = ExperimentRunner(self.plan, options: options, progress: self.progress)
         do throws(ClusterError) {
             if self.command.hasOption("--both") { return try self.compareSimulatedWithReal(runner) }
-            let (report, directory) = try runner.run()
-            let isJSON = self.command.hasOption("--json")
-            if baseline == nil || !isJSON { self.printReport(report, in: directory) }
-            return baseline?.finish(
-                report,
-                directory: directory.path,
-                console: self.console,
-                isJSON: isJSON
+            var (report, directory) = try runner.run()
+            report.baseline = baseline?.compare(with: .run(report), console: self.console)
+            try ReportFiles.write(report, to: directory)
+            return ReportPrinter(command: self.command, console: self.console).finish(
+                .run(report),
+                page: directory.page
             )
-                ?? ReportFiles.exitCode(report)
         } catch {
             self.console.printError(error.message, hint: error.hint)
             return ExitCode.inconclusive
@@ -271,13 +271,7 @@ struct RunCommand {
         } else {
             self.console.print("\n" + comparison.render(self.console.style))
         }
-        return comparison.exitCode
+        return comparison.verdict.exitCode
     }
 
-    private func printReport(_ report: JSONValue, in directory: RunDirectory) {
-        if self.command.hasOption("--json") { return self.console.print(report) }
-        self.console.print("\n" + ReportView(json: report, style: self.console.style).text)
-        self.console.print("  report  \(directory.page)\n")
-        self.console.printVerbatim(ReportFiles.gitHubAnnotations(report))
-    }
 }

@@ -18,7 +18,7 @@ struct RunSetArguments {
         ["--scenarios", "--vary", "--jobs", "--timeout", "--ray", "--include"] + searchOptions
     /// The options that may differ when a set is continued.
     private static let neutralOptions = [
-        "--jobs", "--timeout", "--json", "--baseline", "--output", "--ray",
+        "--jobs", "--timeout", "--json", "--baseline", "--output", "--ray", "--verbose",
     ]
     private static let jobsMax = 32
 

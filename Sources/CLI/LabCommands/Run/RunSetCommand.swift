@@ -38,8 +38,6 @@ struct RunSetCommand {
         )
     }
 
-    private var isJSON: Bool { self.arguments.command.hasOption("--json") }
-
     private func run() throws(ClusterError) -> Int32 {
         let session = try RunSetSession(
             self.arguments.plan,
@@ -57,24 +55,18 @@ struct RunSetCommand {
             )
         }
         defer { remote?.close() }
-        let report = try session.run(on: remote) { executor throws(ClusterError) in
+        var report = try session.run(on: remote) { executor throws(ClusterError) in
             try self.runRows(of: session, on: executor)
         }
         let directory = session.options.directory
-        if !self.isJSON {
-            self.console.print("\n" + RunSetView(report: report, style: self.console.style).text)
-            self.console.print("  report  \(directory)/report.html\n")
-        }
         if let baseline = self.baseline {
-            return baseline.finish(
-                report.json,
-                directory: directory,
-                console: self.console,
-                isJSON: self.isJSON
-            )
+            report.baseline = baseline.compare(with: .set(report), console: self.console)
+            try RunSetFiles.write(report, to: directory)
         }
-        if self.isJSON { self.console.print(report.json) }
-        return ReportFiles.exitCode(report.json)
+        return ReportPrinter(command: self.arguments.command, console: self.console).finish(
+            .set(report),
+            page: directory + "/report.html"
+        )
     }
 
     private func runRows(of session: RunSetSession, on executor: any RunExecutor)

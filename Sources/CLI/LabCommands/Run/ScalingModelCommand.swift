@@ -1,6 +1,8 @@
 import CommandKit
 import Experiments
+import RunReports
 import UserText
+import VerdictViews
 
 /// Runs an auto scaling experiment for `atoll run`, deterministically and without a cluster.
 enum ScalingModelCommand {
@@ -10,16 +12,17 @@ enum ScalingModelCommand {
         else { return nil }
         try self.rejectInapplicableOptions(command, name: model.name)
         let report = try model.makeReport(expecting: command.optionValues("--expect"))
-        let json = report.json
+        let result = report.verdict
         if command.hasOption("--json") {
-            console.print(json)
+            console.print(report.json)
         } else {
             console.print(
-                report.render(console.style) + ReportView(json: json, style: console.style).text
+                report.render(console.style)
+                    + ReportView(style: console.style).render(result, isVerbose: false)
             )
-            console.printVerbatim(ReportFiles.gitHubAnnotations(json))
+            console.printVerbatim(JUnitSuite(result).gitHubAnnotations)
         }
-        return ReportFiles.exitCode(json)
+        return result.verdict.exitCode
     }
 
     private static func rejectInapplicableOptions(_ command: ParsedCommand, name: String)

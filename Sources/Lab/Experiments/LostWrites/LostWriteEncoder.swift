@@ -97,7 +97,7 @@ import Primitives
         let json: JSONValue = [
             "region": .string(operation.region),
             "service": operation.caller.map(JSONValue.string) ?? .null,
-            "at": RunMetricFormat.jsonSeconds(time), "sentAt": date(operation.sentAt),
+            "at": JSONValue(encoding: Double(time / 1_000) / 1e6), "sentAt": date(operation.sentAt),
             "acknowledgedAt": operation.acknowledgedAt.map(date) ?? .null,
         ]
         guard let logged, let call = self.bodies.firstID(of: operation.id) else { return json }

@@ -1,8 +1,8 @@
 import CommandKit
 import EventLoop
 import ExperimentMetrics
-import JSON
 import OperatingSystem
+import RunReports
 import TemporaryClusters
 import Topology
 
@@ -28,7 +28,7 @@ import Topology
 
     /// Writes the export while the cluster runs, and returns its summary for the report.
     func write(_ measures: RunMeasurements, events: ExperimentRunEvents, in directory: RunDirectory)
-        async -> JSONValue
+        async -> RunReport.LossExport
     {
         let (loop, log) = (self.cluster.loop, self.bodyLog)
         let (writes, bodies) = await BackgroundThreadRunner.run(on: loop) {
@@ -66,19 +66,16 @@ import Topology
         notes += encoder.gaps.sorted { $0.key < $1.key }.map {
             "\(DisplayFormat.pluralize($1, "line")) without \($0)"
         }
-        return [
-            "path": .string(path), "lines": .integer(written.count),
-            "lost": .integer(written.count { $0.isLost }),
-            "incomplete": .integer(encoder.incompleteCount),
-            "services": Self.countLosses(byServiceIn: writes),
-            "notes": .array(notes.map(JSONValue.string)),
-        ]
-    }
-
-    private static func countLosses(byServiceIn writes: [DiscardedWrite]) -> JSONValue {
-        let callers = writes.filter(\.isLost).compactMap(\.operation.caller)
-        let counts = Dictionary(callers.map { ($0, 1) }, uniquingKeysWith: +)
-        return .object(counts.sorted { $0.key < $1.key }.map { .init($0, .integer($1)) })
+        var summary = RunReport.LossExport()
+        summary.path = path
+        summary.lines = written.count
+        summary.lost = written.count { $0.isLost }
+        summary.incomplete = encoder.incompleteCount
+        summary.notes = notes
+        for caller in writes.filter(\.isLost).compactMap(\.operation.caller) {
+            summary.services[caller, default: 0] += 1
+        }
+        return summary
     }
 
     private static func caveats(count: Int, measures: RunMeasurements, events: ExperimentRunEvents)

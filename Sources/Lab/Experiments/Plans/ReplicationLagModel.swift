@@ -1,6 +1,6 @@
 import CommandKit
-import JSON
 import Primitives
+import RunReports
 import Topology
 import YAML
 
@@ -33,15 +33,16 @@ struct ReplicationLagModel: Sendable {
     }
 
     /// The delay does not apply to MRSC tables, so `isStrong` omits the warning.
-    func toJSON(isStrong: Bool) -> JSONValue {
+    func summary(isStrong: Bool) -> RunReport.ReplicationModel {
         let warning =
-            "This is faster than AWS, so expect a larger RPO and more lost writes there. "
+            "Replication is faster than AWS, so expect a larger RPO and more lost writes there. "
             + "Add --replication aws."
-        return [
-            "model": .string(self.name), "text": .string(self.text),
-            "isFasterThanAWS": self.isFasterThanAWS.map { .bool($0) } ?? .null,
-            "warning": self.isFasterThanAWS == true && !isStrong ? .string(warning) : .null,
-        ]
+        return .init {
+            $0.model = self.name
+            $0.text = self.text
+            $0.isFasterThanAWS = self.isFasterThanAWS
+            $0.warning = self.isFasterThanAWS == true && !isStrong ? warning : nil
+        }
     }
 }
 

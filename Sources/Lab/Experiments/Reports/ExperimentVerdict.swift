@@ -1,209 +1,55 @@
 import CommandKit
 import ExperimentMetrics
-import JSON
 import Primitives
-
-/// One expectation with its measured value and its result.
-struct EvaluatedExpectation: Equatable, Sendable {
-    var text: String
-    /// The metric's name in the report; empty if the expectation is not about a metric.
-    var metric = ""
-    var measured: String
-    var limit: String
-    var limitValue: JSONValue = .null
-    /// The measured value as a number.
-    var value: JSONValue = .null
-    var result: ExpectationResult
-    /// The time of the first breach, on the history's clock.
-    var breachedAt: UInt64?
-    var reason: String?
-    /// The sentence that reports the failure; nil unless the expectation failed.
-    var failure: String?
-}
+import RunReports
 
 /// The verdict of an experiment: PASS, FAIL or INCONCLUSIVE.
-struct ExperimentVerdict: Sendable {
-    var lines: [EvaluatedExpectation]
-    /// The reason that the run is inconclusive even if every expectation passes.
-    var inconclusiveReason: String?
-    /// The reason that even a failure is inconclusive; nil if the run went as planned.
-    private let invalidReason: String?
-    /// The split of the replication lag; nil for a simulated run.
-    let overhead: ReplicationLagBreakdown?
-    /// The parts of FIS templates that a pass does not cover.
-    private let omissions: [String]
+struct ExperimentVerdict {
+    private let record: RunRecord
 
-    init(_ plan: ExperimentPlan, _ events: ExperimentRunEvents, _ measures: RunMeasurements) {
-        let overhead = ReplicationLagBreakdown(measures, events: events)
-        self.overhead = overhead
-        self.omissions = events.steps.flatMap(\.omissions)
-        self.lines = plan.expectations.map {
-            Self.evaluate($0, against: measures, overhead: overhead)
-        }
-        let time = plan.time
-        if time != .real,
-            case .known(let span) = measures.measureMetric(MetricSelector(.tookEffect))
-        {
-            for index in self.lines.indices
-            where self.lines[index].metric == ExperimentMetric.tookEffect.rawValue {
-                self.lines[index].reason =
-                    "\(DisplayFormat.duration(span / time.factor)) at \(time.text)"
+    init(_ record: RunRecord) { self.record = record }
+
+    /// Writes the checks, the verdict and its reason.
+    ///
+    /// An invalid run is inconclusive. In a valid one, a failure overrides missing evidence.
+    func write(to report: inout RunReport) {
+        let record = self.record
+        let checks = record.evaluateChecks()
+        let failures = checks.filter { $0.result == .failed }.map { $0.failure ?? $0.text }
+        let timing = FaultTimingCheck(outages: record.measures.outages)
+        report.expectations = checks
+        report.verdict = .inconclusive
+        if record.events.isClusterGone {
+            report.reason = "the cluster stopped during the run"
+        } else if let reason = timing.describeFirstLateFault(among: record.events.steps) {
+            report.reason = reason
+            report.isOverloaded = true
+        } else if !failures.isEmpty {
+            report.verdict = .failed
+            report.reason = ExpectationFailureText.summarizeFailures(failures, of: checks.count)
+        } else if let reason = Self.findInconclusiveReason(
+            plan: record.plan,
+            events: record.events,
+            measurements: record.measures
+        ) {
+            report.reason = reason
+            report.isOverloaded = record.events.hasStalled
+        } else if checks.isEmpty {
+            report.reason = "no expectations were set; the metrics are below"
+        } else if let open = checks.first(where: { $0.result != .passed }) {
+            report.reason = "\(open.text): \(open.reason ?? "unknown")"
+            report.inconclusiveExpectation = open.text
+            report.isOverloaded = record.plan.expectations.contains {
+                record.overhead?.inconclusiveReason(for: $0) != nil
             }
+        } else {
+            report.verdict = .passed
+            report.reason =
+                checks.count == 1
+                ? "the expectation was met" : "all \(checks.count) expectations met"
+            let omissions = record.events.steps.flatMap(\.omissions).joined(separator: ", ")
+            if !omissions.isEmpty { report.reason += "; not evaluated: " + omissions }
         }
-        if let end = events.programEnd, end != .stopped, end != .status(0) {
-            let ended = events.programEndedAt
-            self.lines.append(
-                Self.makeFailedExpectation(
-                    of: "the program",
-                    expected: "succeeds",
-                    measured: end.text,
-                    limit: "exit 0",
-                    at: ended
-                )
-            )
-        }
-        self.lines += events.steps.compactMap { step in
-            step.finding.map {
-                Self.makeFailedExpectation(
-                    of: "the template",
-                    expected: "completes",
-                    measured: $0,
-                    limit: "completed",
-                    at: step.endedAt
-                )
-            }
-        }
-        self.lines += Self.evaluateApplication(events)
-        self.inconclusiveReason = Self.findInconclusiveReason(
-            plan: plan,
-            events: events,
-            measurements: measures
-        )
-        self.invalidReason =
-            events.isClusterGone
-            ? "the cluster stopped during the run"
-            : FaultTimingCheck(outages: measures.outages).describeFirstLateFault(
-                among: events.steps
-            )
-    }
-
-    /// The overall result; in a valid run, a failure overrides missing evidence.
-    var result: ExpectationResult {
-        if let invalidity = self.invalidReason { return .inconclusive(invalidity) }
-        if self.lines.contains(where: { $0.result == .failed }) { return .failed }
-        if let reason = self.inconclusiveReason { return .inconclusive(reason) }
-        if self.lines.isEmpty {
-            return .inconclusive("no expectations were set; the metrics are below")
-        }
-        for line in self.lines {
-            if case .inconclusive(let why) = line.result {
-                return .inconclusive("\(line.text): \(why)")
-            }
-        }
-        return .passed
-    }
-
-    /// The explanation of the result, in one sentence.
-    var reason: String {
-        switch self.result {
-        case .passed:
-            let met =
-                self.lines.count == 1
-                ? "the expectation was met" : "all \(self.lines.count) expectations met"
-            guard !self.omissions.isEmpty else { return met }
-            return met + "; not evaluated: " + self.omissions.joined(separator: ", ")
-        case .inconclusive(let why): return why
-        case .failed:
-            return ExpectationFailureText.summarizeFailures(
-                self.lines.compactMap(\.failure),
-                of: self.lines.count
-            )
-        }
-    }
-
-    // MARK: Lines
-
-    private static func evaluate(
-        _ expectation: Expectation,
-        against measures: RunMeasurements,
-        overhead: ReplicationLagBreakdown?
-    )
-        -> EvaluatedExpectation
-    {
-        let subject = expectation.subject
-        let isUnneeded = expectation.relation.isUpperBound && measures.isUnneeded(subject)
-        let reading = isUnneeded ? .known(0) : measures.measureMetric(subject)
-        let result =
-            overhead?.inconclusiveReason(for: expectation).map(ExpectationResult.inconclusive)
-            ?? expectation.evaluate(reading)
-        var reason = isUnneeded ? "the clients were never down" : nil
-        switch (result, reading) {
-        case (.inconclusive(let why), _): reason = why
-        case (.failed, _): reason = reading.caveat
-        case (.passed, .between): reason = "even if every pause was an outage"
-        default: break
-        }
-        if result != .passed, self.wouldPassWithFailover(expectation, measurements: measures) {
-            reason =
-                "other regions kept serving; if the program fails over, use rto or "
-                + "unavailable overall"
-        }
-        let measured = RunMetricFormat.format(reading, unit: subject.unit)
-        let limit = RunMetricFormat.format(expectation.limit, unit: subject.unit)
-        var failure = ExpectationFailureText.describeFailure(
-            of: expectation.text,
-            relation: expectation.relation,
-            measured: measured,
-            limit: limit
-        )
-        if case .never(_, let why) = reading { failure += ": \(why)" }
-        return EvaluatedExpectation(
-            text: expectation.text,
-            metric: subject.metric.rawValue,
-            measured: measured,
-            limit: limit,
-            limitValue: RunMetricFormat.jsonNumber(expectation.limit, unit: subject.unit),
-            value: reading.worstValue(in: subject.unit).map {
-                RunMetricFormat.jsonNumber($0, unit: subject.unit)
-            }
-                ?? .null,
-            result: result,
-            breachedAt: result == .failed ? measures.firstViolationTime(of: expectation) : nil,
-            reason: reason,
-            failure: result == .failed ? failure : nil
-        )
-    }
-
-    /// Whether a regional downtime limit would pass for a program that fails over.
-    private static func wouldPassWithFailover(
-        _ expectation: Expectation,
-        measurements measures: RunMeasurements
-    ) -> Bool {
-        guard expectation.subject == MetricSelector(.unavailable),
-            [.below, .atMost].contains(expectation.relation)
-        else { return false }
-        let reading = measures.measureMetric(MetricSelector(.unavailable, isOverall: true))
-        return expectation.evaluate(reading) == .passed
-    }
-
-    /// Describes the failure of a program or template, as opposed to a metric.
-    private static func makeFailedExpectation(
-        of actor: String,
-        expected: String,
-        measured: String,
-        limit: String,
-        at time: UInt64?
-    )
-        -> EvaluatedExpectation
-    {
-        EvaluatedExpectation(
-            text: "\(actor) \(expected)",
-            measured: measured,
-            limit: limit,
-            result: .failed,
-            breachedAt: time,
-            failure: "\(actor) failed (\(measured))"
-        )
     }
 
     /// Returns why the run's metrics cannot support a pass, if there is a reason.

@@ -3,8 +3,8 @@ import ControlAPI
 public import ExperimentMetrics
 public import FaultModel
 import History
-public import JSON
 import Primitives
+public import RunReports
 public import Topology
 
 /// Splits the replication lag of a real run into the configured delay and Atoll's overhead.
@@ -132,19 +132,20 @@ public struct ReplicationLagBreakdown: Sendable {
 
     // MARK: Reports
 
-    /// The split of each route, and the text of the one with the most overhead; null without
-    /// routes.
-    public var json: JSONValue {
+    /// The split of each route, and the text of the one with the most overhead; nil without routes.
+    public var summary: RunReport.LagOverhead? {
         let routes = self.measures.replicationSpans.compactMap { self.breakDownP99Lag($1, on: $0) }
-        let known = routes.filter { $0.overhead != nil }
-        let worst = known.max { $0.overhead ?? 0 < $1.overhead ?? 0 } ?? routes.first
-        guard let text = worst?.json["text"] else { return .null }
-        return ["text": text, "routes": .array(routes.map(\.json))]
+        guard let worst = routes.max(by: { $0.overheadP99Min ?? -1 < $1.overheadP99Min ?? -1 })
+        else { return nil }
+        return RunReport.LagOverhead {
+            $0.text = worst.text
+            $0.routes = routes
+        }
     }
 
     /// Splits the p99 lag of the writes whose configured delay is known; nil if none arrived.
     private func breakDownP99Lag(_ spans: [Span], on route: ReplicationRoute)
-        -> (overhead: Nanoseconds?, json: JSONValue)?
+        -> RunReport.LagOverhead.Link?
     {
         let writes = spans.filter { $0.upperBound != .max }.map {
             (
@@ -165,17 +166,17 @@ public struct ReplicationLagBreakdown: Sendable {
             let rest = spans.count - known.count
             if rest > 0 { text += "; unknown for \(rest) of \(spans.count) writes" }
         }
-        let seconds = { (time: Nanoseconds?) -> JSONValue in
-            time.map { RunMetricFormat.jsonNumber($0, unit: .time) } ?? .null
+        let seconds = { (time: Nanoseconds?) in time.map(RunMetricFormat.seconds) }
+        return .init {
+            $0.from = names[0]
+            $0.to = names[1]
+            $0.text = text
+            $0.writes = spans.count
+            $0.unknownWrites = spans.count - known.count
+            $0.configuredMin = seconds(configured.bounds?.lowerBound)
+            $0.configuredMax = seconds(configured.bounds?.upperBound)
+            $0.overheadP99Min = seconds(overhead?.lowerBound)
+            $0.overheadP99Max = seconds(overhead?.upperBound)
         }
-        let json: JSONValue = [
-            "from": .string(names[0]), "to": .string(names[1]), "text": .string(text),
-            "writes": .integer(spans.count), "unknownWrites": .integer(spans.count - known.count),
-            "configuredMin": seconds(configured.bounds?.lowerBound),
-            "configuredMax": seconds(configured.bounds?.upperBound),
-            "overheadP99Min": seconds(overhead?.lowerBound),
-            "overheadP99Max": seconds(overhead?.upperBound),
-        ]
-        return (overhead?.lowerBound, json)
     }
 }

@@ -1,8 +1,8 @@
 import CommandKit
 import ExperimentMetrics
-import JSON
+import RunReports
 
-/// Formats a run's metrics as text and as JSON.
+/// Formats a run's metrics as text, and converts them to the units of reports.
 enum RunMetricFormat {
     static func format(_ value: UInt64, unit: ExperimentMetric.Unit) -> String {
         switch unit {
@@ -31,41 +31,41 @@ enum RunMetricFormat {
         }
     }
 
-    /// A reading in a table of the report, as text and as a number.
-    static func jsonCell(_ reading: MetricReading, unit: ExperimentMetric.Unit) -> JSONValue {
-        [
-            "text": .string(self.format(reading, unit: unit)),
-            "value": reading.value.map { self.jsonNumber($0, unit: unit) } ?? .null,
-        ]
-    }
-
-    /// Seconds, counts, or a share of one.
-    static func jsonNumber(_ value: UInt64, unit: ExperimentMetric.Unit) -> JSONValue {
+    /// Returns seconds, a count, or a share of one.
+    static func number(_ value: UInt64, unit: ExperimentMetric.Unit) -> Double {
         switch unit {
-        case .time, .longTime: self.jsonSeconds(Int64(clamping: value))
-        case .count: .integer(value)
-        case .share: self.jsonDecimal(Int64(clamping: value), per: 1_000_000)
+        case .time, .longTime: self.seconds(value)
+        case .count: Double(value)
+        case .share: Double(value) / 1e6
         }
     }
 
-    static func jsonSeconds(_ nanoseconds: Int64) -> JSONValue {
-        self.jsonDecimal(nanoseconds / 1_000, per: 1_000_000)
-    }
+    /// Converts a duration, with the precision of one microsecond.
+    static func seconds(_ nanoseconds: UInt64) -> Seconds { Double(nanoseconds / 1_000) / 1e6 }
+}
 
-    /// Exact, without trailing zeros.
-    private static func jsonDecimal(_ value: Int64, per scale: Int64) -> JSONValue {
-        let (whole, rest) = value.magnitude.quotientAndRemainder(dividingBy: UInt64(scale))
-        var digits = String(rest + UInt64(scale)).dropFirst()
-        while digits.last == "0" { digits.removeLast() }
-        let text = digits.isEmpty ? "\(whole)" : "\(whole).\(digits)"
-        return .number(value < 0 && text != "0" ? "-" + text : text)
-    }
-
-    static func unitName(_ unit: ExperimentMetric.Unit) -> String {
-        switch unit {
-        case .time, .longTime: "seconds"
-        case .count: "count"
-        case .share: "share"
+extension MetricBounds {
+    /// Returns nil if the value is unknown.
+    init?(_ reading: MetricReading, unit: ExperimentMetric.Unit) {
+        let number = { RunMetricFormat.number($0, unit: unit) }
+        let reported = MetricUnit(unit)
+        switch reading {
+        case .known(let value): self.init(unit: reported, low: number(value), high: number(value))
+        case .between(let low, let high, _):
+            self.init(unit: reported, low: number(low), high: number(high))
+        case .atLeast(let low, _): self.init(unit: reported, low: number(low), high: nil)
+        case .never(let low, _):
+            self.init(unit: reported, low: number(low), high: nil, isNever: true)
+        case .unknown: return nil
         }
+    }
+}
+
+extension RunReport.Cell {
+    init(_ reading: MetricReading, unit: ExperimentMetric.Unit) {
+        self.init()
+        self.text = RunMetricFormat.format(reading, unit: unit)
+        self.value = reading.value.map { RunMetricFormat.number($0, unit: unit) }
+        self.bounds = MetricBounds(reading, unit: unit)
     }
 }

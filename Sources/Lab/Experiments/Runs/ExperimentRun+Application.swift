@@ -101,6 +101,7 @@ extension ExperimentRun {
     func awaitServices() async {
         guard self.events.applicationProblem == nil else { return }
         self.events.applicationProblem = await self.application?.awaitReady { self.isInterrupted }
+        if self.events.applicationProblem != nil { self.events.hasStalled = true }
     }
 
     /// Adds the router's calls and switches so far to `events`.
@@ -124,8 +125,9 @@ extension ExperimentRun {
         self.application = nil
         self.events.services = application.outcomes
         self.events.applicationProblem = application.problem ?? self.events.applicationProblem
+        if application.problem != nil { self.events.hasStalled = true }
         for copy in self.events.services where copy.mayExit && copy.exitCount > 0 {
-            self.events.notes.append(
+            self.events.warnings.append(
                 "\(copy.name) exited by itself \(DisplayFormat.pluralize(copy.exitCount, "time")), "
                     + "which its restart setting allows."
             )

@@ -187,7 +187,7 @@ extension ExperimentRun {
                 let first = self.steps.results.compactMap(\.begunAt).min()
                 await program.shutDown(firstStepAt: first ?? self.events.firstRequest ?? .max)
                 self.events.programProblem = program.outcome.problem
-                if let note = program.outcome.note { self.events.notes.append(note) }
+                if let note = program.outcome.note { self.events.warnings.append(note) }
             }
             // The program's reaction to Ctrl-C does not count toward the verdict.
             let isNoVerdict = program.wasSignalled && (self.events.isCutShort || self.isInterrupted)

@@ -105,7 +105,7 @@ extension ExperimentRun {
         if let (count, isWithinLimits) = found {
             guard count > 0 else { return }
             let loss = "lost \(DisplayFormat.pluralize(count, "write")) while verify ran"
-            self.events.notes.append("The services \(loss), which the metrics do not include.")
+            self.events.warnings.append("The services \(loss), which the metrics do not include.")
             guard !isWithinLimits else { return }
             problem = "the services \(loss); add a later step to extend the measured time"
         }

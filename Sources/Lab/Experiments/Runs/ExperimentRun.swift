@@ -142,6 +142,7 @@ import UserText
         if self.plan.isRouted, self.plan.router == nil {
             self.events.routes = await self.cluster.routeChanges()
         }
+        if self.barriers.failure != nil { self.events.hasStalled = true }
         self.events.findings = self.runbook.findings
         self.events.observation.lostRegions = self.steps.lostRegions
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }

@@ -73,6 +73,10 @@ struct ExperimentRunEvents: Sendable {
     var programProblem: String?
     /// Sentences for the summary about the run's setup, such as the replicas that it added.
     var notes: [String] = []
+    /// Sentences about what the programs did that the verdict does not reflect.
+    var warnings: [String] = []
+    /// Whether a service or the gateway missed a timeout, which a busy machine can cause.
+    var hasStalled = false
     /// The time at which the program exited by itself.
     var programEndedAt: Nanoseconds?
     /// The time at which the run signalled the program to stop.
@@ -94,8 +98,6 @@ struct ExperimentRunEvents: Sendable {
     /// The changes of the router or the global endpoint; nil without either.
     var routes: [RouteChange]?
     var routerEvents: [RouteEvent] = []
-    /// The summary of the file of lost writes, for the report.
-    var lostWriteExport: JSONValue?
     var observation = ExperimentRunMetadata()
     /// The number of the probe's failed calls, by cause.
     var probeFailures: [String: Int] = [:]

@@ -2,8 +2,8 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
-import JSON
 import Primitives
+import RunReports
 import TemporaryClusters
 import UserText
 
@@ -28,7 +28,7 @@ import UserText
 
     private let plan: ExperimentPlan
     private let cluster: TestClusterHandle
-    private let previous: JSONValue?
+    private let previous: [RunReport.Check]
     /// `lose-a-region-3`.
     private let run: String
     private let loop: EventLoop
@@ -58,7 +58,7 @@ import UserText
     ) {
         self.plan = plan
         self.cluster = cluster
-        self.previous = directory.previous?.report
+        self.previous = directory.previous?.report?.expectations ?? []
         self.run = directory.folder
         self.loop = loop
         self.takeSnapshot = takeSnapshot
@@ -97,12 +97,12 @@ import UserText
     func stopPublishing() { self.isOver = true }
 
     /// Publishes the final verdict.
-    func publishFinalVerdict(_ verdict: ExperimentVerdict) async {
+    func publishFinalVerdict(_ report: RunReport) async {
         self.isOver = true
         // An update in flight would overwrite the final one.
         while self.isBusy { await self.loop.sleep(milliseconds: 10) }
-        self.lines = verdict.lines.map { line in
-            let result = line.result.word == "undecided" ? "open" : line.result.word
+        self.lines = report.expectations.map { line in
+            let result = line.result == .inconclusive ? "open" : line.result.rawValue
             return self.makeExpectationStatus(
                 line.text,
                 limit: line.limit,
@@ -110,7 +110,7 @@ import UserText
                 result: result
             )
         }
-        await self.publish(self.takeSnapshot(), state: verdict.result.word)
+        await self.publish(self.takeSnapshot(), state: report.verdict.rawValue)
     }
 
     /// The record may lack requests that are more recent than this.
@@ -176,10 +176,10 @@ import UserText
         measured: String?,
         result: String
     ) -> ExpectationStatus {
-        let former = self.previous?.arrayMember("expectations").first { $0["text"]?.string == text }
+        let former = self.previous.first { $0.text == text }
         return ExpectationStatus {
             ($0.text, $0.limit, $0.measured, $0.result) = (text, limit, measured, result)
-            $0.previous = former?["measured"]?.string
+            $0.previous = former?.measured
         }
     }
 

@@ -2,8 +2,8 @@ public import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
-public import JSON
 public import Primitives
+import RunReports
 import TemporaryClusters
 import Topology
 
@@ -16,9 +16,9 @@ public struct ManualFaultMeasurement {
         (self.expectations, self.version) = (expectations, version)
     }
 
-    /// Returns the report of the most recent period, and a new directory for it.
+    /// Writes the report of the most recent period to a new directory.
     public func measure(cluster name: String?, last span: Nanoseconds, periodText text: String)
-        throws(ClusterError) -> (JSONValue, RunDirectory)
+        throws(ClusterError) -> RunDirectory
     {
         let (cluster, replication, now) = try MainLoop.run { loop throws(ClusterError) in
             let cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
@@ -45,23 +45,14 @@ public struct ManualFaultMeasurement {
         let directory = try RunDirectory.createNext(plan.name)
         let identity = RunMetadata(
             atoll: self.version,
-            name: plan.name,
-            title: plan.title,
-            host: "real",
             startedAt: RunMetadata.isoTime(
                 LocalTimeFormat.now - (now - min(now, measures.span.from))
             ),
             repeatCommands: []
         )
-        let report = ReportBuilder(
-            identity: identity,
-            plan: plan,
-            events: events,
-            measures: measures,
-            verdict: ExperimentVerdict(plan, events, measures),
-            previous: nil
-        ).buildReport()
-        return (report, directory)
+        let report = RunRecord(plan: plan, events: events, measures: measures).makeReport(identity)
+        try ReportFiles.write(report, to: directory)
+        return directory
     }
 
     private func makePlanForRunningCluster(

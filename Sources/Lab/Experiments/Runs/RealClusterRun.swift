@@ -3,9 +3,9 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
-import JSON
 import OperatingSystem
 import Primitives
+import RunReports
 import Services
 import SimulationHost
 import TemporaryClusters
@@ -18,12 +18,7 @@ struct RealClusterRun {
     /// A cluster that runs already; nil for one of its own.
     let cluster: String?
 
-    private struct Outcome: Sendable {
-        var events: ExperimentRunEvents
-        var measures: RunMeasurements
-        var verdict: ExperimentVerdict
-        var artifacts = Artifacts()
-    }
+    typealias Outcome = (report: RunReport, artifacts: Artifacts)
 
     /// The JSON that other commands need from a run; nil where the cluster did not provide it.
     struct Artifacts: Sendable {
@@ -45,28 +40,21 @@ struct RealClusterRun {
     func runAndReport(
         in directory: RunDirectory,
         identity: RunMetadata
-    ) throws(ClusterError) -> (report: JSONValue, kept: Artifacts, isInterrupted: Bool) {
+    ) throws(ClusterError) -> Outcome {
         defer {
             try? Files.remove(directory.record)
             if !directory.hasKeptCluster { try? Files.remove(directory.cluster) }
             try? Files.remove(directory.tablesInUse)
             rmdir(directory.files)
         }
-        let result = try MainLoop.run { loop in await self.runExperiment(in: directory, on: loop) }
-        let outcome = try result.get()
-        let report = ReportBuilder(
-            identity: identity,
-            plan: self.plan,
-            events: outcome.events,
-            measures: outcome.measures,
-            verdict: outcome.verdict,
-            previous: directory.previous?.report
-        ).buildReport()
-        return (report, outcome.artifacts, outcome.events.isInterrupted)
+        return try MainLoop.run { loop in
+            await self.runExperiment(in: directory, identity: identity, on: loop)
+        }.get()
     }
 
     @MainLoop private func runExperiment(
         in directory: RunDirectory,
+        identity: RunMetadata,
         on loop: EventLoop
     ) async -> Result<Outcome, ClusterError> {
         do throws(ClusterError) {
@@ -100,22 +88,28 @@ struct RealClusterRun {
                     topology: self.topology(of: cluster),
                     replication: replication
                 )
-                var outcome = try await self.computeVerdict(
+                let record = try await self.measure(
                     events: events,
                     records: cluster.records,
                     since: cluster.isOwn ? 0 : since,
                     on: loop
                 )
-                outcome.events.lostWriteExport =
-                    await export.write(outcome.measures, events: outcome.events, in: directory)
-                outcome.artifacts.traffic = run.trafficUsage
-                await run.verdict.publishFinalVerdict(outcome.verdict)
+                var report = await BackgroundThreadRunner.run(on: loop) {
+                    record.makeReport(identity)
+                }
+                report.lostWriteExport = await export.write(
+                    record.measures,
+                    events: events,
+                    in: directory
+                )
+                directory.previous?.addAsPreviousRun(to: &report)
+                await run.verdict.publishFinalVerdict(report)
                 let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
                 // The verdict does not depend on the timeline.
-                outcome.artifacts.timeline = await cluster.fetchTimeline(lastSeconds: seconds)
+                let timeline = await cluster.fetchTimeline(lastSeconds: seconds)
                 await run.stopOrHealCluster()
                 if self.plan.keepsCluster { self.keep(cluster.state, in: directory) }
-                return .success(outcome)
+                return .success((report, Artifacts(timeline: timeline, traffic: run.trafficUsage)))
             } catch {
                 await run.stopOrHealCluster()
                 throw error
@@ -165,13 +159,13 @@ struct RealClusterRun {
         )
     }
 
-    /// Computes the verdict while the cluster still runs, so that the dashboard can show it.
-    @MainLoop private func computeVerdict(
+    /// Measures the run while the cluster is up, so that the dashboard can show the verdict.
+    @MainLoop private func measure(
         events: ExperimentRunEvents,
         records: [String],
         since: Nanoseconds,
         on loop: EventLoop
-    ) async throws(ClusterError) -> Outcome {
+    ) async throws(ClusterError) -> RunRecord {
         let (plan, now) = (self.plan, loop.now)
         return try await BackgroundThreadRunner.run(on: loop) {
             Result { () throws(ClusterError) in
@@ -182,8 +176,7 @@ struct RealClusterRun {
                     now: now
                 )
                 let measures = plan.addingAlarmResults(to: found)
-                let verdict = ExperimentVerdict(plan, events, measures)
-                return Outcome(events: events, measures: measures, verdict: verdict)
+                return RunRecord(plan: plan, events: events, measures: measures)
             }
         }.get()
     }

@@ -1,6 +1,7 @@
 public import CommandKit
 public import JSON
 import OperatingSystem
+public import RunReports
 import TemporaryClusters
 import UserText
 
@@ -159,7 +160,7 @@ public struct RunDirectory: Sendable {
     }
     var clusterLog: String { self.path + "/cluster.log" }
     var tablesInUse: String { self.path + "/tables-in-use" }
-    var json: String { self.path + "/report.json" }
+    public var json: String { self.path + "/report.json" }
     public var page: String { self.path + "/report.html" }
     var junit: String { self.path + "/junit.xml" }
     public var traffic: String { self.path + "/traffic.json" }
@@ -176,13 +177,30 @@ public struct RunDirectory: Sendable {
         try TextFile.readJSON(path, limit: FileSizeLimit("a file of a run", mebibytes: 1_024))
     }
 
-    /// The report, or nil if it is missing or damaged.
-    var report: JSONValue? { try? self.readReport() }
+    /// Reads the report of the run in a folder.
+    public static func readReport(in folder: String) throws(ClusterError) -> RunReport {
+        let path = folder + "/report.json"
+        let json = try self.readJSON(at: path)
+        do { return try RunReport(json: json) } catch {
+            throw ClusterError("\(path): \(error.message)", hint: error.hint)
+        }
+    }
 
-    /// Reads the report, or returns nil if the run has none.
-    public func readReport() throws(ClusterError) -> JSONValue? {
-        var json = Files.exists(self.json) ? try Self.readJSON(at: self.json) : nil
-        json?["folder"] = .string(self.folder)
-        return json
+    /// The report, or nil if it is missing or damaged.
+    var report: RunReport? { try? Self.readReport(in: self.path) }
+
+    /// Puts this run's verdict and metrics beside those of a later one.
+    func addAsPreviousRun(to later: inout RunReport) {
+        guard let report = self.report else { return }
+        later.previousRun = RunReport.PreviousRun {
+            $0.startedAt = report.startedAt
+            $0.verdict = report.verdict
+            $0.report = "../\(self.folder)/report.html"
+        }
+        for (index, row) in later.figures.enumerated() {
+            let own = report.figures.first { $0.name == row.name && $0.scope == row.scope }
+            later.figures[index].previous = own?.text
+            later.figures[index].previousValue = own?.value
+        }
     }
 }

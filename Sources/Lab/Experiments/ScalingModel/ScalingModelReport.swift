@@ -2,6 +2,7 @@ import AutoScalingService
 public import CommandKit
 import ExperimentMetrics
 public import JSON
+public import RunReports
 
 /// The result and verdict of an auto scaling experiment, as text and as JSON.
 public struct ScalingModelReport {
@@ -31,32 +32,48 @@ public struct ScalingModelReport {
         metric.formatValue(self.metrics[metric] ?? 0)
     }
 
-    public var json: JSONValue {
-        let failures = self.plan.expectations.filter { !self.meetsExpectation($0) }.map {
-            ExpectationFailureText.describeFailure(
-                of: $0.text,
-                relation: $0.relation,
-                measured: self.formatMeasuredValue(of: $0.metric),
-                limit: $0.metric.formatValue($0.limit)
-            )
+    /// The verdict and the expectations, in the form that the views of runs render.
+    public var verdict: RunReport {
+        var report = RunReport()
+        report.title = self.plan.title
+        report.expectations = self.plan.expectations.map { expectation in
+            RunReport.Check {
+                $0.text = expectation.text
+                $0.result = self.meetsExpectation(expectation) ? .passed : .failed
+                $0.measured = self.formatMeasuredValue(of: expectation.metric)
+                guard $0.result == .failed else { return }
+                $0.failure = ExpectationFailureText.describeFailure(
+                    of: $0.text,
+                    relation: expectation.relation,
+                    measured: $0.measured,
+                    limit: expectation.metric.formatValue(expectation.limit)
+                )
+            }
         }
-        let count = self.plan.expectations.count
-        let reason =
+        let (failures, count) = (
+            report.expectations.compactMap(\.failure), report.expectations.count
+        )
+        report.verdict = failures.isEmpty ? .passed : .failed
+        report.reason =
             count == 0
             ? "no expectations were set"
             : failures.isEmpty
                 ? "all expectations met"
                 : ExpectationFailureText.summarizeFailures(failures, of: count)
-        let expectations = self.plan.expectations.map { expectation -> JSONValue in
+        return report
+    }
+
+    public var json: JSONValue {
+        let report = self.verdict
+        let expectations = report.expectations.map { check -> JSONValue in
             [
-                "text": .string(expectation.text),
-                "result": self.meetsExpectation(expectation) ? "held" : "broken",
-                "measured": .string(self.formatMeasuredValue(of: expectation.metric)),
+                "text": .string(check.text), "result": .string(check.result.rawValue),
+                "measured": .string(check.measured),
             ]
         }
         return [
             "name": .string(self.plan.name), "title": .string(self.plan.title), "host": "model",
-            "verdict": failures.isEmpty ? "held" : "broken", "reason": .string(reason),
+            "verdict": .string(report.verdict.rawValue), "reason": .string(report.reason),
             "expectations": .array(expectations), "totals": self.totals,
             "shortages": .array(self.shortages.map(Self.encodeShortage)),
             "activities": .array(self.outcome.activities.map(Self.encodeActivity)),

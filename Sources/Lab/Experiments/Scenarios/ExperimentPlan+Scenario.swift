@@ -51,9 +51,6 @@ extension ExperimentPlan {
             return ["The experiment has no expectations, so the scenario expects \(list)."]
         }
         var notes: [String] = []
-        if self.hasScenarioExpectations {
-            notes.append("The experiment replaces its expectations for this scenario.")
-        }
         if self.downtimeLimit == nil,
             !self.expectationsOfAllModes.contains(where: { $0.subject.metric == .availability })
         {

@@ -1,10 +1,9 @@
 import CommandKit
 import ExperimentMetrics
-import JSON
 import Primitives
+import RunReports
 import Simulation
 import SimulationHost
-import VerdictViews
 
 /// Runs an experiment with many seeds, and shrinks the first that fails an expectation.
 struct MultiSeedSimulation {
@@ -25,8 +24,8 @@ struct MultiSeedSimulation {
     func runSeeds(
         _ seeds: ClosedRange<UInt64>,
         identity: (_ seed: UInt64) -> RunMetadata
-    ) throws(ClusterError) -> [JSONValue] {
-        var reports: [JSONValue] = []
+    ) throws(ClusterError) -> [RunReport] {
+        var reports: [RunReport] = []
         var reported = 0
         var reportedAt = monotonicSeconds()
         var stop: StopSignalBlocker?
@@ -49,31 +48,22 @@ struct MultiSeedSimulation {
                     hint: "This is a bug in Atoll. Please report it with the experiment file."
                 )
             }
-            let verdict = ExperimentVerdict(self.run.plan, events, measures)
-            if verdict.result != .passed {
+            let record = RunRecord(plan: self.run.plan, events: events, measures: measures)
+            let result = record.makeReport(identity(seed))
+            if result.verdict != .passed {
                 reported += 1
                 if reported <= Self.reportedSeedsMax {
-                    let label = VerdictLabel(json: verdict.result.word).rawValue
-                    self.progress("seed \(seed): \(label): \(verdict.reason)")
+                    self.progress("seed \(seed): \(result.verdict.label): \(result.reason)")
                 } else if reported == Self.reportedSeedsMax + 1 {
                     self.progress("… and more; the report lists them all")
                 }
             }
-            reports.append(
-                ReportBuilder(
-                    identity: identity(seed),
-                    plan: self.run.plan,
-                    events: events,
-                    measures: measures,
-                    verdict: verdict,
-                    previous: nil
-                ).buildReport()
-            )
+            reports.append(result)
             stop = stop ?? StopSignalBlocker()
         }
         guard stop?.isPending == true else { return reports }
         self.progress("interrupted after \(reports.count) of \(seeds.count) seeds")
-        for index in reports.indices { reports[index]["isInterrupted"] = true }
+        for index in reports.indices { reports[index].isInterrupted = true }
         return reports
     }
 
@@ -133,7 +123,8 @@ private struct ExperimentShrinkTrialRunner: ShrinkTrialRunner {
         var trial = ShrinkTrialResult(report)
         trial.failure = nil
         guard let (events, measures) = self.run.measureResults(of: report) else { return trial }
-        let lines = ExperimentVerdict(self.run.plan, events, measures).lines
+        let lines = RunRecord(plan: self.run.plan, events: events, measures: measures)
+            .evaluateChecks()
         guard let line = lines.first(where: { $0.result == .failed }) else { return trial }
         trial.failure = SimulationFailure(
             source: .checker,

@@ -1,6 +1,7 @@
 import CommandKit
 import ExploreAnalysis
 import UserText
+import VerdictViews
 
 extension ExplorationReport {
     private static let style = """
@@ -20,48 +21,30 @@ extension ExplorationReport {
 
     /// One test case for each finding and note, and one for the exploration itself.
     public var junit: String {
-        func renderJUnitTestCase(
-            _ name: String,
-            _ finding: ExplorationFinding?,
-            _ element: String?,
-            _ lines: [String]
-        )
-            -> String
+        func makeCase(_ finding: ExplorationFinding, outcome: JUnitSuite.TestCase.Outcome)
+            -> JUnitSuite.TestCase
         {
-            let place = finding?.file.map {
-                " file=\"\(TextEscaper.escapeForXML($0))\" line=\"\(finding?.line ?? 0)\""
-            }
-            let body = element.map {
-                "<\($0) message=\"\(TextEscaper.escapeForXML(lines[0]))\">"
-                    + lines.map(TextEscaper.escapeForXML).joined(separator: "\n") + "</\($0)>"
-            }
-            return
-                "  <testcase classname=\""
-                + "\(TextEscaper.escapeForXML(finding?.test ?? "atoll explore"))\" "
-                + "name=\"\(TextEscaper.escapeForXML(name))\"\(place ?? "")>"
-                + "\(body ?? "")</testcase>\n"
+            var test = JUnitSuite.TestCase(
+                finding.fingerprint,
+                outcome: outcome,
+                lines: finding.details
+            )
+            test.className = finding.test
+            test.source = finding.file.map { ($0, finding.line ?? 0) }
+            return test
         }
-        let isInconclusive = self.verdict == .inconclusive
-        let skipped = self.accepted + self.notes
-        let cases =
-            [
-                renderJUnitTestCase(
-                    "exploration",
-                    nil,
-                    isInconclusive ? "error" : nil,
-                    [self.problem?.message ?? self.summary]
-                )
-            ]
-            + self.findings.map { renderJUnitTestCase($0.fingerprint, $0, "failure", $0.details) }
-            + skipped.map { renderJUnitTestCase($0.fingerprint, $0, "skipped", $0.details) }
-        return """
-            <?xml version="1.0" encoding="UTF-8"?>
-            <testsuite name="atoll explore" tests="\(cases.count)" \
-            failures="\(self.findings.count)" \
-            errors="\(isInconclusive ? 1 : 0)" skipped="\(skipped.count)" time="\(self.seconds)">
-            \(cases.joined())</testsuite>
-
-            """
+        var suite = JUnitSuite(name: "atoll explore")
+        suite.seconds = Double(self.seconds)
+        suite.cases.append(
+            JUnitSuite.TestCase(
+                "exploration",
+                outcome: self.verdict == .inconclusive ? .error : .passed,
+                lines: [self.problem?.message ?? self.summary]
+            )
+        )
+        suite.cases += self.findings.map { makeCase($0, outcome: .failure) }
+        suite.cases += (self.accepted + self.notes).map { makeCase($0, outcome: .skipped) }
+        return suite.bareXML
     }
 
     /// A page that needs no other file.

@@ -2,7 +2,9 @@ public import CommandKit
 import Experiments
 import JSON
 import Primitives
+import RunReports
 import UserText
+import VerdictViews
 
 /// Runs requests as the tasks of a campaign on Ray.
 ///
@@ -139,8 +141,8 @@ public final class CampaignExecutor: RunExecutor {
         var result = RunResult(key: key, directory: self.options.runDirectory(forKey: key))
         result.notes = (event.notes ?? []).map(Self.escape)
         if event.problem == nil,
-            let report = try? RunDirectory.readJSON(at: result.directory + "/report.json"),
-            Int(ReportFiles.exitCode(report)) == event.status
+            let report = try? RunDirectory.readReport(in: result.directory),
+            Int(report.verdict.exitCode) == event.status
         {
             result.report = report
         } else {
@@ -157,7 +159,7 @@ public final class CampaignExecutor: RunExecutor {
             output: String(decoding: output, as: UTF8.self)
         )
         if disturbance.hasPortConflict { return "found its port in use" }
-        return disturbance.isOverloaded && result.report?["verdict"] == "undecided"
+        return disturbance.isOverloaded && result.report?.verdict == .inconclusive
             ? "was inconclusive on a busy worker" : nil
     }
 

@@ -5,8 +5,10 @@ import Experiments
 import JSON
 import OperatingSystem
 import Primitives
+import RunReports
 import Topology
 import UserText
+import VerdictViews
 
 /// One `atoll run` process of a set.
 public final class ChildRun {
@@ -99,8 +101,8 @@ public final class ChildRun {
     func readResult() -> RunResult {
         var result = RunResult(key: self.request.key, directory: self.directory)
         if self.hasExitedNormally,
-            let report = try? RunDirectory.readJSON(at: self.directory + "/report.json"),
-            Int64(ReportFiles.exitCode(report)) == self.exit?.status
+            let report = try? RunDirectory.readReport(in: self.directory),
+            Int64(report.verdict.exitCode) == self.exit?.status
         {
             result.report = report
         } else {

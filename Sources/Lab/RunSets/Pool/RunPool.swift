@@ -1,7 +1,7 @@
 import CommandKit
 import EventLoop
-import JSON
 import Primitives
+import RunReports
 
 /// Runs requests side by side as child processes, and fewer at a time if they disturb each other.
 final class RunPool: RunExecutor {
@@ -163,12 +163,12 @@ final class RunPool: RunExecutor {
             return nil
         }
         guard disturbance.isOverloaded else { return result }
-        if report["verdict"] == "undecided" {
+        if report.verdict == .inconclusive {
             self.repeatRun(run, because: "was inconclusive on a busy machine")
             return nil
         }
         self.jobs = min(self.jobs, run.peakJobs - 1)
-        if report["verdict"] == "broken" {
+        if report.verdict == .failed {
             result.notes.append("\(result.key) failed on a busy machine; confirm it alone.")
         }
         return result
@@ -192,7 +192,7 @@ final class RunPool: RunExecutor {
     private func restartAll(after run: ChildRun, because reason: String) {
         self.queue = ([run] + self.running).map(\.request) + self.queue
         for exited in [run] + self.running.filter(\.hasExited) {
-            let hasFailed = exited.readResult().report?["verdict"] == "broken"
+            let hasFailed = exited.readResult().report?.verdict == .failed
             let (key, path) = (exited.request.key, self.keepAttempt(exited))
             guard hasFailed else { continue }
             let note = "\(key) failed while \(reason), so that run does not count (see \(path))."

@@ -1,6 +1,8 @@
 public import CommandKit
+import Experiments
 import JSON
 public import RunSetAnalysis
+import VerdictViews
 
 /// Writes a set's report as JSON, HTML and JUnit XML, and as a baseline to commit.
 public enum RunSetFiles {
@@ -8,16 +10,9 @@ public enum RunSetFiles {
         let page = RunSetPage(report: report) { self.link(to: $0, from: directory) }
         try self.write(report.json.prettyPrinted() + "\n", to: directory + "/report.json")
         try self.write(page.html, to: directory + "/report.html")
-        try self.write(RunSetJUnit(report).xml, to: directory + "/junit.xml")
+        try self.write(JUnitSuite(report).xml, to: directory + "/junit.xml")
         guard report.kind != .random else { return }
         try self.write(report.baselineText, to: directory + "/baseline.json")
-    }
-
-    /// Replaces the JUnit file with one in which only regressions fail, as with the exit code.
-    public static func write(_ comparison: ReportComparison, title: String, to directory: String)
-        throws(ClusterError)
-    {
-        try self.write(RunSetJUnit(comparison, title: title).xml, to: directory + "/junit.xml")
     }
 
     /// Returns the path of a run's page, relative if possible, so that the set can be moved.
@@ -29,8 +24,6 @@ public enum RunSetFiles {
     }
 
     private static func write(_ text: String, to path: String) throws(ClusterError) {
-        do { try Files.write(Array(text.utf8), to: path) } catch {
-            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
-        }
+        try ReportFiles.write(Array(text.utf8), to: path)
     }
 }

@@ -1,3 +1,4 @@
+import RunReports
 import RunSetAnalysis
 import UserText
 
@@ -10,7 +11,9 @@ struct RunSetPage {
     private func escape(_ text: String) -> String { TextEscaper.escapeForXML(text) }
 
     var html: String {
-        let (title, verdict) = (self.escape(self.report.title), self.report.verdict)
+        let title = self.escape(self.report.title)
+        let verdict = self.report.baseline?.verdict ?? self.report.verdict
+        let reason = self.report.baseline?.headline ?? self.report.reason
         return """
             <!doctype html>
             <html lang="en">
@@ -25,16 +28,17 @@ struct RunSetPage {
             <body><main>
             <header class="\(verdict.rawValue)">
             <p>\(title)</p>
-            <h1>\(self.label(verdict)): \(self.escape(self.report.reason))</h1>
+            <h1>\(self.label(verdict)): \(self.escape(reason))</h1>
             <code>\(self.escape(self.report.command))</code>
             </header>
-            \(self.ranking)
+            \(self.comparison)\(self.notices)\(self.ranking)
             <section class="results" tabindex="0" aria-label="Results"><table>
             <thead><tr><th>\(self.report.kind == .vary ? "Setting" : "Scenario")</th>
             <th>Verdict</th><th class="number">RTO</th><th class="number">RPO</th>
-            <th class="number">Lost writes</th><th>Audit</th><th>Runs</th></tr></thead>
+            <th class="number">Lost writes</th><th class="number">Failed calls</th>
+            <th>Audit</th><th>Runs</th></tr></thead>
             \(self.report.rows.map(self.render).joined())</table></section>
-            \(self.paragraphs(self.report.tableNotes))
+            \(self.causes)\(self.paragraphs(self.report.tableNotes))
             <small>RTO is the longest time without service. RPO is the age of the oldest write that
             was not replicated when its region failed. The audit is the verify command.</small>
             </main></body>
@@ -51,6 +55,36 @@ struct RunSetPage {
         texts.map { "<p>\(self.escape($0))</p>\n" }.joined()
     }
 
+    private var comparison: String {
+        guard let baseline = self.report.baseline else { return "" }
+        let changes = baseline.rows.flatMap { row in
+            row.regressions.map { "\(row.name): \($0.text)" }
+        }
+        return self.paragraphs(changes + baseline.notes)
+            + "<p>Without the baseline: \(self.label(self.report.verdict)): "
+            + "\(self.escape(self.report.reason))</p>\n"
+    }
+
+    private var notices: String {
+        self.report.warnings.map {
+            "<p><b class=\"undecided\">Warning:</b> \(self.escape($0))</p>\n"
+        }.joined()
+            + self.paragraphs(self.report.assumptions.map { "Assumed: " + $0 })
+    }
+
+    private var causes: String {
+        let blocks = self.report.rowsByCause.map { rows in
+            let first = rows[0]
+            let names = self.escape(rows.map(\.name).joined(separator: ", "))
+            let command = first.verdict == .notApplicable ? "" : self.escape(first.command)
+            return "<div class=\"cause\"><div class=\"\(first.verdict.rawValue)\">"
+                + "<p>\(self.label(first.verdict)) <b>\(names)</b></p>"
+                + self.paragraphs([RunSetRow.explain(rows)])
+                + "<code>\(command)</code></div></div>\n"
+        }
+        return blocks.isEmpty ? "" : "<h2>Causes</h2>\n" + blocks.joined()
+    }
+
     // MARK: Table
 
     private func render(_ row: RunSetRow) -> String {
@@ -58,17 +92,12 @@ struct RunSetPage {
             "<td class=\"number\">\(row.text(of: $0))</td>"
         }
         let title = [row.name, self.report.title].contains(row.title) ? "" : row.title
-        let command = row.verdict == .notApplicable ? "" : self.escape(row.command)
-        let cause = row.explanation.map {
-            "<tr><td colspan=\"7\" class=\"cause\"><div class=\"\(row.verdict.rawValue)\">"
-                + "<p>\(self.escape($0))</p><code>\(command)</code></div></td></tr>"
-        }
         return """
             <tbody><tr><th scope="row">\(self.escape(row.name))
             <small>\(self.escape(title))</small></th>
             <td>\(self.label(row.verdict))</td>\(metrics.joined())
-            <td>\(row.audit.map(self.label) ?? "–")</td><td>\(self.links(of: row))</td></tr>
-            \(cause ?? "")</tbody>
+            <td class="number">\(row.failedCallsText)</td>
+            <td>\(row.audit.map(self.label) ?? "–")</td><td>\(self.links(of: row))</td></tr></tbody>
 
             """
     }

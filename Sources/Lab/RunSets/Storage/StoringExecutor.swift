@@ -1,6 +1,7 @@
 import CommandKit
 import Experiments
 import JSON
+import RunReports
 
 /// Stores the results of another executor, and returns them instead of running a request again.
 final class StoringExecutor: RunExecutor {
@@ -56,7 +57,7 @@ final class StoringExecutor: RunExecutor {
         let path = self.options.runDirectory(forKey: request.key)
         guard let record: Record = try? RunDirectory.readJSON(at: path + "/result.json").decoded(),
             record.arguments == request.arguments,
-            let report = try? RunDirectory.readJSON(at: path + "/report.json")
+            let report = try? RunDirectory.readReport(in: path)
         else { return nil }
         var result = RunResult(key: request.key, directory: path, report: report)
         (result.notes, result.hadNeighbors) = (record.notes, record.hadNeighbors)
@@ -64,7 +65,7 @@ final class StoringExecutor: RunExecutor {
     }
 
     private func store(_ result: RunResult, of request: RunRequest) {
-        guard let report = result.report, report["isInterrupted"] != true else { return }
+        guard let report = result.report, !report.isInterrupted else { return }
         let record = Record(
             arguments: request.arguments,
             notes: result.notes,

@@ -104,4 +104,5 @@ public struct RouteSummary: Sendable {
     public var availability: MetricReading
     public var medianLatency: MetricReading
     public var latency99: MetricReading
+    public var isProbe = false
 }

@@ -160,7 +160,8 @@ extension RunMeasurements {
             rto: self.measureMetric(subject),
             availability: self.availability(of: calls),
             medianLatency: Self.latencyPercentile(500, of: calls.map(\.latencySample)),
-            latency99: Self.latencyPercentile(990, of: calls.map(\.latencySample))
+            latency99: Self.latencyPercentile(990, of: calls.map(\.latencySample)),
+            isProbe: true
         )
         return summaries + [probe]
     }

@@ -1,4 +1,4 @@
-public import JSON
+public import RunReports
 
 /// The differences between two runs or two sets; only a regression fails.
 public struct ReportComparison: Sendable {
@@ -6,6 +6,7 @@ public struct ReportComparison: Sendable {
     public let notes: [String]
     /// The reason why the comparison cannot pass even if its rows do.
     public let inconclusiveReason: String?
+    private let isSingleRun: Bool
 
     public init(before: ComparedReport, after: ComparedReport) throws(ReportError) {
         guard before.isSingleRun == after.isSingleRun else {
@@ -32,6 +33,7 @@ public struct ReportComparison: Sendable {
         self.inconclusiveReason =
             after.rows.contains(where: \.verdict.isConclusive)
             ? after.inconclusiveReason : "the later results have neither a PASS nor a FAIL"
+        self.isSingleRun = after.isSingleRun
         self.notes = Self.notes(before: before, after: after)
     }
 
@@ -76,10 +78,15 @@ public struct ReportComparison: Sendable {
         return parts.joined(separator: "; ")
     }
 
-    public var json: JSONValue {
-        [
-            "verdict": .string(self.verdict.rawValue), "reason": .string(self.reason),
-            "rows": .array(self.rows.map(\.json)), "notes": .array(self.notes.map { .string($0) }),
-        ]
+    /// Returns the form that reports store and views render; `source` names the earlier results.
+    public func result(source: String) -> BaselineResult {
+        BaselineResult {
+            $0.verdict = self.verdict
+            $0.reason = self.reason
+            $0.rows = self.rows.map(\.result)
+            $0.notes = self.notes
+            $0.source = source
+            $0.isSingleRun = self.isSingleRun
+        }
     }
 }

@@ -1,22 +1,6 @@
+import ExperimentMetrics
 import JSON
-
-/// One difference between the earlier and the later runs of a row.
-public struct RowChange: Equatable, Sendable {
-    public enum Kind: String, CaseIterable, Sendable {
-        case regression
-        /// The evidence cannot exclude a regression.
-        case unknown
-        /// Measurably worse, but within the tolerance.
-        case worse
-        case better
-        case note
-    }
-
-    public let kind: Kind
-    /// `row`, `verdict`, a metric's name or an expectation.
-    public let subject: String
-    public let text: String
-}
+public import RunReports
 
 /// The differences between the rows of one name in two reports.
 public struct RowComparison: Sendable {
@@ -124,10 +108,9 @@ public struct RowComparison: Sendable {
         }
         guard let before = MetricSpread(was.map(\.value)) else { return nil }
         let (after, unit) = (MetricSpread(now.map(\.value)), before.median.unit)
-        let tolerance = self.tolerance(unit, isLatency: check.text.contains("latency"))
+        let tolerance = self.tolerance(unit, isLatency: check.metric == .latency)
         var kind = tolerance.judge(before: before, after: after)
-        // An expectation can ask for the direction that is usually worse, as in `alarm > 5s`.
-        if let after, check.text.contains(unit == .share ? "<" : ">") {
+        if let after, check.isReversed(for: unit) {
             kind = tolerance.judge(before: after, after: before)
         }
         return kind.map { ($0, "still fails: \(before.text) → \(after?.text ?? "unknown")") }
@@ -161,18 +144,16 @@ public struct RowComparison: Sendable {
         }
     }
 
-    var json: JSONValue {
-        let changes = self.changes.map { change -> JSONValue in
-            [
-                "kind": .string(change.kind.rawValue), "subject": .string(change.subject),
-                "text": .string(change.text),
-            ]
+    var result: BaselineResult.Row {
+        BaselineResult.Row {
+            $0.name = self.name
+            $0.verdict = self.verdict
+            $0.changes = self.changes
+            $0.before = Self.encode(self.before)
+            $0.after = Self.encode(self.after)
+            $0.failure = self.after == nil ? "the row is missing" : self.after?.explanation
+            $0.command = self.after?.command ?? ""
         }
-        return [
-            "name": .string(self.name), "verdict": .string(self.verdict.rawValue),
-            "changes": .array(changes), "before": Self.encode(self.before),
-            "after": Self.encode(self.after),
-        ]
     }
 
     private static func encode(_ row: RunSetRow?) -> JSONValue {

@@ -1,3 +1,5 @@
+import RunReports
+
 extension RunSetRow {
     /// Whether a metric is measurably better here than in another row.
     ///

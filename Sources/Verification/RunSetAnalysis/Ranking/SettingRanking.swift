@@ -1,4 +1,5 @@
 import JSON
+import RunReports
 
 /// The answer to "which setting is best?" for a set that varies values.
 ///

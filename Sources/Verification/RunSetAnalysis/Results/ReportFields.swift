@@ -1,10 +1,5 @@
 import JSON
-
-/// A report that cannot be read, or two that cannot be compared.
-public struct ReportError: Error, Equatable, Sendable {
-    public let message: String
-    public var hint = "Use a report.json or baseline.json that atoll run wrote."
-}
+import RunReports
 
 /// Reads the members of a stored object strictly, because users edit and merge baselines.
 struct ReportFields {
@@ -34,6 +29,15 @@ struct ReportFields {
         }
         return try list.indices.map { index throws(ReportError) in
             try convert(ReportFields(json: list[index], path: "\(self.path)\(name)[\(index)]."))
+        }
+    }
+
+    /// Decodes a member that earlier releases or baselines omit.
+    func optional<Value: Decodable>(_ name: String) throws(ReportError) -> Value? {
+        do { return try (self.json[name] ?? .null).decoded() } catch {
+            let place =
+                self.path + name + (error.path.first?.isLetter == true ? "." : "") + error.path
+            throw ReportError(message: "\(place) \(error.problem)")
         }
     }
 

@@ -1,11 +1,15 @@
+import ExperimentMetrics
 import JSON
+import RunReports
 
 /// One expectation of a run, with its result.
 struct RunCheck: Equatable, Sendable {
-    static let auditText = "verify succeeds"
 
     let text: String
-    var result: RunVerdict
+    let kind: CheckKind
+    let metric: ExperimentMetric?
+    let relation: Expectation.Comparison?
+    let result: RunVerdict
     /// The measured value; nil if it is unknown, or if the expectation is not about a metric.
     let value: MetricBounds?
 
@@ -14,36 +18,54 @@ struct RunCheck: Equatable, Sendable {
 
     /// Whether reports have the line only if it fails, like that of a crashed service.
     var isListedOnlyOnFailure: Bool {
-        [" keeps running", "the program succeeds", "the template completes"]
-            .contains(where: self.text.hasSuffix)
+        switch self.kind {
+        case .metric, .verify: false
+        case .service, .program, .template: true
+        }
+    }
+
+    /// Whether the expectation asks for the direction that is usually worse, as in `alarm > 5s`.
+    func isReversed(for unit: MetricUnit) -> Bool {
+        guard let relation, relation != .equal else { return false }
+        return relation.isUpperBound == (unit == .share)
     }
 
     var json: JSONValue {
         var json: JSONValue = ["text": .string(self.text), "result": .string(self.result.rawValue)]
         if let value { (json["value"], json["unit"]) = (value.json, .string(value.unit.rawValue)) }
+        json["kind"] = .string(self.kind.rawValue)
+        json["figure"] = self.metric.map { .string($0.rawValue) }
+        json["relation"] = self.relation.map { .string($0.rawValue) }
         return json
     }
 }
 
 extension RunCheck {
-    init(reported line: JSONValue) {
-        let limit = line["limit"]?.string ?? ""
-        let unit: MetricUnit = limit.hasSuffix("%") ? .share : Int(limit) == nil ? .seconds : .count
-        self.text = line["text"]?.string ?? ""
-        self.result = RunVerdict(word: line["result"]?.string)
-        self.value = MetricBounds(reported: line, unit: unit)
+    init(_ check: RunReport.Check, result: RunVerdict) {
+        self.text = check.text
+        self.kind = check.kind
+        self.metric = check.metric
+        self.relation = check.relation
+        self.result = result
+        self.value = check.bounds
     }
 
     init(_ fields: ReportFields) throws(ReportError) {
-        self.text = try fields.read("text", as: "a string", \.string)
-        self.result = try fields.verdict("result")
-        guard fields.json["value"] != nil || fields.json["unit"] != nil else {
-            self.value = nil
-            return
+        var check = RunReport.Check()
+        check.text = try fields.read("text", as: "a string", \.string)
+        if let kind: CheckKind = try fields.optional("kind") {
+            check.kind = kind
+            check.figure = try fields.optional("figure") ?? ""
+            check.relation = try fields.optional("relation")
+        } else {
+            check = ReleasedReport.check(fromText: check.text)
         }
-        let unit = try fields.read("unit", as: "seconds, count or share") {
-            $0.string.flatMap(MetricUnit.init)
+        if fields.json["value"] != nil || fields.json["unit"] != nil {
+            let unit = try fields.read("unit", as: "seconds, count or share") {
+                $0.string.flatMap(MetricUnit.init(rawValue:))
+            }
+            check.bounds = try fields.bounds("value", unit: unit)
         }
-        self.value = try fields.bounds("value", unit: unit)
+        self.init(check, result: try fields.verdict("result"))
     }
 }

@@ -1,4 +1,5 @@
 public import JSON
+public import RunReports
 
 /// The results of a set of runs, from which every view is rendered.
 public struct RunSetReport: Equatable, Sendable {
@@ -15,6 +16,8 @@ public struct RunSetReport: Equatable, Sendable {
     public var inconclusiveReason: String?
     /// The details of a random search.
     public var search: JSONValue?
+    /// The comparison of `--baseline`, which decides the exit status of the set.
+    public var baseline: BaselineResult?
 
     private static let format = 1
 
@@ -49,35 +52,10 @@ public struct RunSetReport: Equatable, Sendable {
             + (self.inconclusiveReason.map { "; " + $0 } ?? "")
     }
 
-    /// The notes, and what a reader must know to interpret the table.
-    public var tableNotes: [String] {
-        let own = self.rows.filter { $0.runs.contains(where: \.hasOwnExpectations) }
-        var notes = Set(own.map { $0.scenario ?? $0.name }).sorted().map {
-            "\($0) was judged by its own expectations."
-        }
-        let losing = self.rows.filter { row in
-            row.verdict == .passed && row.runs.contains { $0.metrics[.lost]?.low ?? 0 > 0 }
-        }
-        if !losing.isEmpty {
-            let names = losing.map(\.name).joined(separator: ", ")
-            notes.append("Passed, but lost acknowledged writes: \(names).")
-        }
-        let runs = self.rows.flatMap(\.runs)
-        if self.rows.contains(where: { $0.runs.count > 1 }) {
-            notes.append("A range covers all runs of its row.")
-        } else if runs.contains(where: { $0.metrics[.rto]?.text.contains("–") == true }) {
-            notes.append("A range means that the requests do not show the exact value.")
-        }
-        return notes + Set(runs.flatMap(\.warnings)).sorted() + self.notes
-    }
-
     // MARK: Stored form
 
-    /// Whether a report is that of a set, as opposed to a run.
-    public static func isSet(_ json: JSONValue) -> Bool { json["kind"] != nil }
-
     public var json: JSONValue {
-        [
+        var json: JSONValue = [
             "format": .integer(Self.format), "kind": .string(self.kind.rawValue),
             "title": .string(self.title), "verdict": .string(self.verdict.rawValue),
             "reason": .string(self.reason), "command": .string(self.command),
@@ -85,7 +63,11 @@ public struct RunSetReport: Equatable, Sendable {
             "rows": .array(self.rows.map(\.json)), "notes": .array(self.notes.map { .string($0) }),
             "inconclusiveReason": .stringOrNull(self.inconclusiveReason),
             "search": self.search ?? .null, "ranking": SettingRanking(self)?.json ?? .null,
+            "warnings": JSONValue(encoding: self.warnings),
+            "assumptions": JSONValue(encoding: self.assumptions),
         ]
+        json["baseline"] = self.baseline.map(JSONValue.init(encoding:))
+        return json
     }
 
     /// The JSON to commit as a baseline: only what a comparison needs, and one row on each line.
@@ -103,7 +85,7 @@ public struct RunSetReport: Equatable, Sendable {
     /// Reads ``json`` or a baseline, and computes the verdicts of the rows and the set again.
     public init(json: JSONValue) throws(ReportError) {
         let fields = ReportFields(json: json)
-        try Self.checkFormat(fields)
+        try ReportError.checkFormat(of: json)
         self.init(
             title: json["title"]?.string ?? "",
             kind: try fields.read("kind", as: "scenarios, vary or random") {
@@ -116,17 +98,7 @@ public struct RunSetReport: Equatable, Sendable {
         )
         self.inconclusiveReason = json["inconclusiveReason"]?.string
         self.search = json["search"].flatMap { $0 == .null ? nil : $0 }
-    }
-
-    static func checkFormat(_ fields: ReportFields) throws(ReportError) {
-        guard let format = fields.json["format"]?.int else {
-            throw ReportError(message: "this is not the report of a run or a set")
-        }
-        guard format == self.format else {
-            throw ReportError(
-                message: "the report has format \(format), but this version reads \(self.format)",
-                hint: "Use the version of Atoll that wrote it."
-            )
-        }
+        // Earlier releases printed a comparison without its source, and never read it again.
+        if json["baseline"]?["source"] != nil { self.baseline = try fields.optional("baseline") }
     }
 }

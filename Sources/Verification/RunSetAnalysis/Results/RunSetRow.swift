@@ -1,4 +1,5 @@
 import JSON
+public import RunReports
 
 /// One scenario or setting of a set, with its finished runs.
 public struct RunSetRow: Equatable, Sendable {
@@ -78,6 +79,12 @@ public struct RunSetRow: Equatable, Sendable {
         return (parts + [self.notRunReason].compactMap { $0 }).joined(separator: "; ")
     }
 
+    /// Explains rows that share a cause, with the figures of the first one.
+    public static func explain(_ rows: [RunSetRow]) -> String {
+        let text = rows[0].explanation ?? ""
+        return rows.allSatisfy { $0.explanation == text } ? text : "In \(rows[0].name), \(text)"
+    }
+
     public func spread(of metric: RunMetric) -> MetricSpread? {
         MetricSpread(self.runs.map { $0.metrics[metric] })
     }
@@ -85,6 +92,14 @@ public struct RunSetRow: Equatable, Sendable {
     /// Returns a metric as tables show it.
     public func text(of metric: RunMetric) -> String {
         self.runs.isEmpty ? "–" : self.spread(of: metric)?.text ?? "unknown"
+    }
+
+    /// The number of failed calls, or its range over repeated runs.
+    public var failedCallsText: String {
+        let counts = self.runs.compactMap(\.failedCalls)
+        guard counts.count == self.runs.count else { return "unknown" }
+        guard let low = counts.min(), let high = counts.max() else { return "–" }
+        return low == high ? "\(low)" : "\(low)–\(high)"
     }
 
     // MARK: Stored form
@@ -109,7 +124,7 @@ public struct RunSetRow: Equatable, Sendable {
             "scenario": .stringOrNull(self.scenario), "title": .string(self.title),
             "values": self.valuesJSON, "verdict": .string(self.verdict.rawValue),
             "reason": .stringOrNull(self.explanation),
-            "cause": self.decidingRun?.cause?.storedJSON ?? .null,
+            "cause": JSONValue(encoding: self.decidingRun?.cause),
             "command": .string(self.command), "plannedRuns": .integer(self.plannedRuns),
             "notRunReason": .stringOrNull(self.notRunReason),
             "notApplicableReason": .stringOrNull(self.notApplicableReason),

@@ -1,4 +1,6 @@
-public import JSON
+import ExperimentMetrics
+import JSON
+public import RunReports
 
 /// The part of one run's report that a set keeps.
 public struct RunSummary: Equatable, Sendable {
@@ -12,8 +14,10 @@ public struct RunSummary: Equatable, Sendable {
     /// The known metrics.
     public private(set) var metrics: [RunMetric: MetricBounds] = [:]
     let checks: [RunCheck]
-    /// The conditions that make the metrics unrealistic, as sentences.
-    let warnings: [String]
+    /// Nil in the sets of earlier releases.
+    let failedCalls: Int?
+    /// The sentences of the warnings and assumptions that the table does not show.
+    let warnings, assumptions: [String]
     /// Whether part of the run is missing or inconclusive, which a failed verdict would hide.
     let isPartial: Bool
     /// The smallest difference in seconds that the run's traffic can show.
@@ -21,82 +25,55 @@ public struct RunSummary: Equatable, Sendable {
 
     /// The result of `verify`; nil if the experiment has none.
     public var audit: RunVerdict? {
-        let results = self.checks.filter { $0.text.hasSuffix(RunCheck.auditText) }.map(\.result)
+        let results = self.checks.filter { $0.kind == .verify }.map(\.result)
         return results.isEmpty ? nil : RunVerdict(worstOf: results)
     }
 
     public var failedChecks: [String] { self.checks.filter { $0.result == .failed }.map(\.text) }
 
-    public init(report: JSONValue, directory: String) {
-        let verdict = RunVerdict(word: report["verdict"]?.string)
-        let parts = report["kinds"]?.array ?? [report]
-        self.verdict = verdict
-        self.reason = report["reason"]?.string ?? "the run gave no verdict"
+    public init(report: RunReport, directory: String) {
+        let parts = report.parts
+        self.verdict = report.verdict
+        self.reason = report.reason
         self.directory = directory
-        self.cause = FailureCause.explain(report)
-        self.hasOwnExpectations = parts.contains { $0["scenario"]?["ownExpectations"] == true }
-        self.checks = report.arrayMember("expectations").map { line in
-            var check = RunCheck(reported: line)
-            // The run was invalid, for example because a fault began late.
-            if verdict == .inconclusive, check.result == .failed { check.result = .inconclusive }
-            return check
+        self.cause = report.cause
+        self.hasOwnExpectations = parts.contains { $0.scenario?.ownExpectations == true }
+        self.checks = report.expectations.map {
+            RunCheck($0, result: report.effectiveResult(of: $0))
         }
-        self.warnings = parts.flatMap(Self.warnings)
+        self.failedCalls = parts.compactMap(\.failedCalls).max()
         self.isPartial = parts.contains(where: Self.isPartial)
         self.resolution = parts.map(Self.resolution).max() ?? 0
         for metric in RunMetric.allCases {
             self.metrics[metric] = MetricSpread(parts.map { Self.read(metric, from: $0) })?.range
         }
+        // The set has one line for all rows that lost writes, and one for own expectations.
+        let hasLost = self.metrics[.lost]?.low ?? 0 > 0
+        self.warnings = report.warnings.filter { $0.kind != .losses || !hasLost }.map(\.text)
+        self.assumptions = report.assumptions.filter { $0.kind != .ownExpectations }.map(\.text)
     }
 
-    private static func warnings(of report: JSONValue) -> [String] {
-        var warnings: [String] = []
-        if let model = report["replication"], let warning = model["warning"]?.string {
-            warnings.append("Replication: \(model["text"]?.string ?? "unknown"). \(warning)")
-        }
-        if report["isOptimized"] == false, report["host"] != "simulation" {
-            warnings.append("Measured on an unoptimized build; run scripts/build first.")
-        }
-        return warnings
-    }
-
-    private static func isPartial(_ report: JSONValue) -> Bool {
-        report["isInterrupted"] == true
-            || report.arrayMember("runs").contains { $0["verdict"] == "undecided" }
-            || report.arrayMember("steps").contains {
-                $0["problem"]?.string != nil || $0["from"] == .null
-            }
+    private static func isPartial(_ report: RunReport) -> Bool {
+        report.isInterrupted || (report.runs ?? []).contains { $0.verdict == .inconclusive }
+            || report.steps.contains { $0.problem != nil || $0.from == nil }
     }
 
     /// Each end of a period is uncertain by the gap between requests, and by at least 0.1 s.
-    private static func resolution(of report: JSONValue) -> Double {
-        let before = self.phaseBeforeFaults(in: report)
-        let requests = (before ?? report["traffic"])?["requests"]?.quantity ?? 0
-        let length = (before?["until"] ?? report["end"])?.quantity ?? 0
-        return (200 * max(0.1, length / max(1, requests))).rounded() / 100
+    private static func resolution(of report: RunReport) -> Double {
+        let before = report.phases.first { $0.name == .before }
+        let requests = before?.requests ?? report.traffic?.requests ?? 0
+        let length = before?.until ?? report.end ?? 0
+        return (200 * max(0.1, length / Double(max(1, requests)))).rounded() / 100
     }
 
-    private static func phaseBeforeFaults(in report: JSONValue) -> JSONValue? {
-        report.arrayMember("phases").first { $0["name"] == "before" }
-    }
-
-    private static func read(_ metric: RunMetric, from report: JSONValue) -> MetricBounds? {
-        if metric == .writeLatency { return self.writeLatency(in: report) }
-        let row = report.arrayMember("figures").first {
-            $0["name"]?.string == metric.rawValue && $0["scope"] != "writes"
-        }
-        let cell = metric == .latency ? self.phaseBeforeFaults(in: report)?["p50"] : row
-        return MetricBounds(reported: cell, unit: metric.unit)
-    }
-
-    /// Returns the median of the slowest region that had writes before the first fault.
-    private static func writeLatency(in report: JSONValue) -> MetricBounds? {
-        let texts = (report["consistency"]?.arrayMember("rows") ?? [])
-            .filter { $0["label"]?.string?.hasPrefix("write in ") == true }
-            .compactMap { $0["text"]?.string }
-        let isOpen = texts.contains { $0.hasPrefix("≥") }
-        return texts.compactMap(MetricUnit.parse).max().map {
-            MetricBounds(unit: .seconds, low: $0, high: isOpen ? nil : $0)
+    private static func read(_ metric: RunMetric, from report: RunReport) -> MetricBounds? {
+        switch metric {
+        case .rto: report.metric(.rto)?.bounds
+        case .rpo: report.figures.first { $0.metric == .rpo && $0.unit == .seconds }?.bounds
+        case .lost: report.metric(.lost)?.bounds
+        case .availability: report.metric(.availability)?.bounds
+        case .latency: report.phases.first { $0.name == .before }?.p50.bounds
+        case .writeLatency: report.consistency?.writeLatency
         }
     }
 
@@ -117,9 +94,11 @@ public struct RunSummary: Equatable, Sendable {
     var json: JSONValue {
         self.baselineJSON.addingMembers([
             "audit": .stringOrNull(self.audit?.rawValue), "reason": .string(self.reason),
-            "cause": self.cause?.storedJSON ?? .null, "directory": .string(self.directory),
+            "cause": JSONValue(encoding: self.cause), "directory": .string(self.directory),
             "ownExpectations": .bool(self.hasOwnExpectations),
-            "warnings": .array(self.warnings.map { .string($0) }),
+            "warnings": JSONValue(encoding: self.warnings),
+            "assumptions": JSONValue(encoding: self.assumptions),
+            "failedCalls": JSONValue(encoding: self.failedCalls),
         ])
     }
 
@@ -128,12 +107,12 @@ public struct RunSummary: Equatable, Sendable {
         self.verdict = try fields.verdict("verdict")
         self.reason = json["reason"]?.string ?? ""
         self.directory = json["directory"]?.string ?? ""
-        self.cause = json["cause"]?["sentence"]?.string.map {
-            FailureCause(kind: json["cause"]?["kind"]?.string ?? "", sentence: $0)
-        }
+        self.cause = try fields.optional("cause")
+        self.failedCalls = try fields.optional("failedCalls")
         self.hasOwnExpectations = json["ownExpectations"] == true
         self.checks = try fields.objects("expectations", RunCheck.init(_:))
         self.warnings = json.stringArrayMember("warnings")
+        self.assumptions = json.stringArrayMember("assumptions")
         self.isPartial = json["isPartial"] == true
         self.resolution = try fields.read("resolution", as: "a number of seconds", \.quantity)
         for metric in RunMetric.allCases {
@@ -143,8 +122,4 @@ public struct RunSummary: Equatable, Sendable {
             throw ReportError(message: "\(fields.path)verdict is held, but an expectation is not")
         }
     }
-}
-
-extension FailureCause {
-    var storedJSON: JSONValue { ["kind": .string(self.kind), "sentence": .string(self.sentence)] }
 }

@@ -1,3 +1,5 @@
+import RunReports
+
 /// The state of a random search: a run without faults, drawn schedules until one fails, and then
 /// the shrinking of that one.
 ///

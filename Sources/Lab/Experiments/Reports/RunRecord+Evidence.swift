@@ -1,0 +1,126 @@
+import DNSFailover
+import ExperimentMetrics
+import History
+import RunReports
+import ServiceRouting
+
+/// The observations from which `FailureCause` explains a failed run.
+extension RunRecord {
+    private static let groupsMax = 100
+
+    func evidence(for checks: [RunReport.Check]) -> RunReport.Evidence {
+        var evidence = RunReport.Evidence()
+        evidence.expectations = zip(self.plan.expectations, checks)
+            .filter { $1.result != .passed && $0.forbidsHarm }.map { self.makeUnmetCheck($0.0) }
+        evidence.routing = self.plan.router.map { router in
+            .init {
+                $0.interval = RunMetricFormat.seconds(router.routing.interval)
+                $0.timeout = RunMetricFormat.seconds(router.routing.timeout)
+                $0.ttl = RunMetricFormat.seconds(router.routing.timeToLive)
+            }
+        }
+        evidence.hasGlobalEndpoint = self.measures.routes != nil && evidence.routing == nil
+        evidence.hasDNSChanged = self.measures.hasDNSChanged
+        evidence.requests = self.makeTraffic(self.measures.requestGroups.filter { $0.failed > 0 })
+        self.addWrites(to: &evidence)
+        return evidence
+    }
+
+    private func addWrites(to evidence: inout RunReport.Evidence) {
+        evidence.unwrittenCalls = self.measures.unwrittenCalls().prefix(Self.groupsMax).map {
+            calls in
+            .init {
+                $0.route = calls.route
+                $0.region = calls.region
+                $0.table = calls.table
+                $0.count = calls.count
+                $0.withFailedWrite = calls.withFailedWrite
+                $0.period = self.makePeriod(calls.span)
+            }
+        }
+        evidence.returns = self.measures.trafficReturns().prefix(Self.groupsMax).map { event in
+            .init {
+                $0.region = event.region
+                $0.missingWrites = event.missingWrites
+                $0.staleReads = event.staleReads
+                $0.staleWrites = event.staleWrites
+                $0.lost = event.lost
+                $0.age = RunMetricFormat.seconds(event.age)
+                $0.period = self.makePeriod(event.span)
+            }
+        }
+        evidence.losses = self.measures.lossGroups().prefix(Self.groupsMax).map { group in
+            .init {
+                $0.kind = group.kind
+                $0.table = group.table
+                $0.keyPattern = group.keyPattern
+                $0.region = group.region
+                $0.winningRegion = group.winningRegion
+                $0.count = group.count
+                $0.time = RunMetricFormat.seconds(group.time)
+            }
+        }
+        evidence.repeatedWrites = self.measures.repeatedWrites().prefix(Self.groupsMax).map {
+            group in
+            .init {
+                $0.table = group.table
+                $0.keyPattern = group.keyPattern
+                $0.count = group.count
+            }
+        }
+    }
+
+    private func makeUnmetCheck(_ expectation: Expectation) -> RunReport.Evidence.UnmetCheck {
+        .init {
+            $0.text = expectation.text
+            $0.region = expectation.subject.region
+            $0.destination = expectation.subject.destination
+            $0.service = expectation.subject.service
+            guard let traffic = self.measures.trafficEvidence(for: expectation.subject) else {
+                return
+            }
+            $0.period = self.makePeriod(traffic.period)
+            $0.calls = self.makeTraffic(traffic.calls)
+            $0.requests = self.makeTraffic(traffic.requests)
+        }
+    }
+
+    private func makeTraffic(_ groups: [TrafficGroup]) -> [RunReport.Evidence.Traffic] {
+        groups.sorted { $0.failed > $1.failed }.prefix(Self.groupsMax).map { group in
+            .init {
+                $0.region = group.region
+                $0.caller = group.caller
+                $0.target = group.target
+                $0.isRead = group.isRead
+                $0.count = group.count
+                $0.earlier = group.earlier
+                $0.failed = group.failed
+                $0.slow = group.slow
+                $0.unanswered = group.unanswered
+                $0.error = group.error
+                $0.failing = group.failing.map(self.makePeriod)
+                $0.longestWait = group.longestWait.map(self.makePeriod)
+            }
+        }
+    }
+
+    private func makePeriod(_ interval: HistoryInterval) -> ReportPeriod {
+        let end = self.measures.watchedSpan.until
+        return ReportPeriod(
+            from: self.reportTime(min(interval.from, end)),
+            until: self.reportTime(min(interval.until, end))
+        )
+    }
+}
+
+extension Expectation {
+    /// Whether only harm can break the expectation, unlike `lost > 0`, which demonstrates harm.
+    fileprivate var forbidsHarm: Bool {
+        let isShare = self.subject.unit == .share
+        return switch self.relation {
+        case .below, .atMost: !isShare
+        case .above, .atLeast: isShare
+        case .equal: self.limit == (isShare ? 1_000_000 : 0)
+        }
+    }
+}

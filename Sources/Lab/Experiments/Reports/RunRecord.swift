@@ -1,0 +1,87 @@
+import ExperimentMetrics
+import History
+import Primitives
+import RunReports
+import Services
+import Topology
+
+/// The plan, the events and the measurements of a finished run, from which its report is made.
+///
+/// It is a class because these values take several kilobytes.
+final class RunRecord: Sendable {
+    let plan: ExperimentPlan
+    let events: ExperimentRunEvents
+    let measures: RunMeasurements
+    /// The split of the replication lag; nil for a simulated run.
+    let overhead: ReplicationLagBreakdown?
+
+    /// The maximum number of writes and of periods that a report lists.
+    static let listedMax = 200
+
+    init(plan: ExperimentPlan, events: ExperimentRunEvents, measures: RunMeasurements) {
+        self.plan = plan
+        self.events = events
+        self.measures = measures
+        self.overhead = ReplicationLagBreakdown(measures, events: events)
+    }
+
+    private var origin: Nanoseconds { self.events.firstRequest ?? self.measures.span.from }
+
+    /// Converts a time on the history's clock to the report's.
+    func reportTime(_ time: Nanoseconds) -> Seconds {
+        Double((Int64(time) - Int64(self.origin)) / 1_000) / 1e6
+    }
+
+    func makeReport(_ identity: RunMetadata) -> RunReport {
+        var report = RunReport()
+        report.atoll = identity.atoll
+        report.host = identity.seed == nil ? .real : .simulation
+        report.seed = identity.seed.map { "\($0)" }
+        report.startedAt = identity.startedAt
+        report.repeat = identity.repeatCommands
+        report.originNs = self.origin
+        ExperimentVerdict(self).write(to: &report)
+        self.addSetup(to: &report)
+        self.addMeasurements(to: &report)
+        self.addNotices(to: &report)
+        if report.verdict != .passed { report.evidence = self.evidence(for: report.expectations) }
+        report.addConclusions()
+        return report
+    }
+
+    private func addMeasurements(to report: inout RunReport) {
+        report.end = self.reportTime(self.measures.span.until)
+        if let healedAt = self.measures.healedAt, !report.faults.isEmpty {
+            report.healedAt = self.reportTime(healedAt)
+            if case .known(let span) = self.measures.measureMetric(MetricSelector(.converged)) {
+                report.convergedAt = self.reportTime(healedAt + span)
+            }
+        }
+        report.figures = self.metrics
+        report.consistency = self.consistency
+        report.lagOverhead = self.overhead?.summary
+        let phases =
+            self.events.observation.controlPeriod == nil ? self.measures.splitIntoPhases() : []
+        report.summary = self.summary(totalDowntime: phases.map(\.downtime).reduce(0, +))
+        report.lossSummary = self.lossSummary
+        self.addWrites(to: &report, phases: phases)
+        let timeline = self.measures.makeTimeline()
+        self.addTimeline(timeline, phases: phases, to: &report)
+        self.addApplication(to: &report, timeline: timeline)
+    }
+
+    private func addNotices(to report: inout RunReport) {
+        let gaps =
+            self.measures.recoveryNotes
+            + self.measures.notes(onServices: self.plan.services.map(\.name))
+        report.warnings =
+            gaps.map { ReportNotice(.measurement, $0) }
+            + self.events.warnings.map { ReportNotice(.application, $0) }
+        report.assumptions = self.events.notes.map { ReportNotice(.setup, $0) }
+        if report.scenario?.ownExpectations == true {
+            let text = "The experiment replaces its expectations for this scenario."
+            report.assumptions.append(ReportNotice(.ownExpectations, text))
+        }
+        report.notes = (report.warnings + report.assumptions).map(\.text)
+    }
+}

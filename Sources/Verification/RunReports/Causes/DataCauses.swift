@@ -1,0 +1,78 @@
+/// Explains replication lag and failed audits.
+struct DataCauses {
+    let run: RunEvidence
+
+    /// A younger backlog is ordinary replication lag.
+    static let backlogAgeMin: Seconds = 2
+    /// A request that outlasts the last heal by this time is stuck.
+    private static let overrunMin: Seconds = 2
+
+    /// Returns an observation that can leave wrong data behind, if there is one.
+    func explainAudit() -> FailureCause? {
+        if let calls = self.run.observed.unwrittenCalls.first {
+            return Self.describeUnwrittenCalls(calls)
+        }
+        let requests = self.run.traffic(self.run.observed.requests)
+        return requests.compactMap(self.explainStuckRequest).first
+            ?? requests.compactMap(\.missingTable).first
+            ?? LossCauses(run: self.run).explain(includingVanished: true) ?? self.repeatedWrites
+    }
+
+    func explainBacklog(_ subject: RunReport.Evidence.UnmetCheck) -> FailureCause? {
+        let links = (self.run.report.timeline?.behind ?? []).filter {
+            [nil, $0.from].contains(subject.region) && [nil, $0.to].contains(subject.destination)
+        }
+        let peak = { (link: RunReport.BacklogSeries) in link.age.max() ?? 0 }
+        guard let link = links.max(by: { peak($0) < peak($1) }), peak(link) >= Self.backlogAgeMin
+        else { return nil }
+        return FailureCause(
+            kind: .replicationBacklog,
+            sentence: "replication from \(link.from) to \(link.to) fell "
+                + "\(CauseText.duration(peak(link))) behind, with up to "
+                + "\(CauseText.count(link.changes.max() ?? 0, of: "write")) waiting"
+        )
+    }
+
+    private func explainStuckRequest(_ group: ReportedTraffic) -> FailureCause? {
+        guard let wait = group.longestWait, let heal = self.run.report.healedAt,
+            group.unanswered > 0, wait.from < heal, wait.until >= heal + Self.overrunMin,
+            wait.from == group.failing?.until,
+            self.run.stoppedTime(of: group.caller, during: wait) == 0
+        else { return nil }
+        return group.describeHang(wait)
+    }
+
+    private var repeatedWrites: FailureCause? {
+        self.run.observed.repeatedWrites.first.map {
+            FailureCause(
+                kind: .repeatedWrite,
+                subject: [$0.table],
+                sentence: "\(CauseText.count($0.count, of: "update")) of \($0.keyPattern) "
+                    + "in the table \($0.table) took effect without a response, "
+                    + "and the same request then took effect again"
+            )
+        }
+    }
+
+    static func describeUnwrittenCalls(_ calls: RunReport.Evidence.UnwrittenCalls) -> FailureCause {
+        let finding =
+            calls.withFailedWrite == calls.count
+            ? "while writes to the table \(calls.table) failed"
+            : "without the usual write to the table \(calls.table)"
+        return FailureCause(
+            kind: .hiddenErrors,
+            subject: [calls.route],
+            sentence: "\(CauseText.count(calls.count, of: "call")) to \(calls.route) succeeded in "
+                + "\(calls.region) \(finding)"
+        )
+    }
+
+    static func describeReturn(_ event: RunReport.Evidence.Return, effect: String) -> FailureCause {
+        FailureCause(
+            kind: .staleFailback,
+            sentence: "traffic returned to \(event.region) while it was "
+                + "\(CauseText.count(event.missingWrites, of: "write")) and "
+                + "\(CauseText.duration(event.age)) behind, and \(effect)"
+        )
+    }
+}

@@ -1,0 +1,97 @@
+import DNSFailover
+
+/// The reasons why a router kept sending customers to a region that failed them.
+extension DowntimeCauses {
+    var noHealthyRegion: FailureCause? {
+        let regions = self.run.routedRegions
+        let time = regions.reduce([self.period]) { parts, region in
+            parts.flatMap { self.run.unhealthyParts(of: $0, in: region) }
+        }.map(\.length).reduce(0, +)
+        guard !regions.isEmpty, self.isSubstantial(time) else { return nil }
+        return FailureCause(
+            kind: .noHealthyRegion,
+            sentence: "health checks failed in \(regions.joined(separator: " and ")), which left "
+                + "no healthy region for \(CauseText.duration(time))"
+        )
+    }
+
+    /// Explains the calls to the region that failed for the longest time.
+    var misroutedCalls: FailureCause? {
+        guard let group = self.calls.max(by: { $0.failing?.length ?? 0 < $1.failing?.length ?? 0 }),
+            let failing = group.failing, self.isSubstantial(failing.length)
+        else { return nil }
+        if let unhealthy = self.run.unhealthyParts(of: failing, in: group.region).first {
+            return self.explainSwitch(from: group.region, failing: failing, unhealthy: unhealthy)
+        }
+        let requests = self.requests.first {
+            $0.home == group.region && $0.mostlyFailed && 2 * $0.failed >= group.failed
+        }
+        let stale = self.run.observed.returns.first {
+            $0.region == group.region && 2 * $0.staleReads > group.failed
+                && self.isSubstantial($0.period?.intersection(failing).length ?? 0)
+        }
+        if let stale, requests == nil {
+            return DataCauses.describeReturn(stale, effect: group.failures)
+        }
+        return self.explainHealth(
+            of: group,
+            failing: failing,
+            failures: (requests ?? group).failures
+        )
+    }
+
+    /// Explains failures in a region that the router considered healthy throughout.
+    private func explainHealth(of group: ReportedTraffic, failing: ReportPeriod, failures: String)
+        -> FailureCause?
+    {
+        guard let routing = self.run.observed.routing else { return nil }
+        let (interval, timeout) = (routing.interval, routing.timeout)
+        let (region, time) = (group.region, CauseText.duration(failing.length))
+        let hasFailedCheck = self.run.eventTimes(.checkFailed, in: region).contains {
+            failing.from - interval <= $0 && $0 <= failing.until
+        }
+        // Passed checks leave no event, so one must have been due and have had time to fail.
+        guard !hasFailedCheck, failing.length > interval + timeout else {
+            return FailureCause(
+                kind: .slowDetection,
+                sentence: "health checks every \(CauseText.duration(interval)) did not mark "
+                    + "\(region) unhealthy while \(failures) for \(time)"
+            )
+        }
+        for requests in self.requests where requests.home == region {
+            guard let hang = self.explainLongWait(of: requests) else { continue }
+            return hang.appending(", while its health checks passed")
+        }
+        let isStandby =
+            group.earlier == 0 && self.calls.contains { $0.region != region && $0.earlier > 0 }
+        return FailureCause(
+            kind: isStandby ? .standbyFailed : .checksPassed,
+            sentence: (isStandby
+                ? "customers moved to \(region), whose health checks"
+                : "health checks in \(region)")
+                + " passed while \(failures) for \(time)"
+        )
+    }
+
+    /// Splits the failures at the moment when the router marked the region unhealthy.
+    private func explainSwitch(from region: String, failing: ReportPeriod, unhealthy: ReportPeriod)
+        -> FailureCause
+    {
+        let (detection, rest) = (unhealthy.from - failing.from, failing.until - unhealthy.from)
+        guard detection < rest else {
+            return FailureCause(
+                kind: .slowDetection,
+                sentence: "calls failed for \(CauseText.duration(detection)) before health checks "
+                    + "marked \(region) unhealthy, and for \(CauseText.duration(rest)) after"
+            )
+        }
+        // A TTL that is much shorter than the delay does not explain it.
+        let ttl = self.run.observed.routing.flatMap { 2 * $0.ttl >= rest ? $0.ttl : nil }
+        return FailureCause(
+            kind: .slowRedirection,
+            sentence: "calls still went to \(region) for \(CauseText.duration(rest)) after health "
+                + "checks marked it unhealthy"
+                + (ttl.map { " (TTL \(CauseText.duration($0)))" } ?? "")
+        )
+    }
+}

@@ -1,0 +1,92 @@
+import ExperimentMetrics
+
+/// The reason why a run failed or was inconclusive, as far as its report shows.
+public struct FailureCause: Codable, Equatable, Sendable {
+    public enum Kind: String, ReportEnum {
+        /// These kinds have no evidence beyond the verdict's own reason.
+        case expectation, audit, crash, inconclusive
+
+        case checksPassed = "checks-passed"
+        case clockSkew = "clock-skew"
+        case concurrentUpdates = "concurrent-updates"
+        case conditionRace = "condition-race"
+        case crossRegionDependency = "cross-region-dependency"
+        case hangingRequests = "hanging-requests"
+        case hiddenErrors = "hidden-errors"
+        case missingTable = "missing-table"
+        case noFailover = "no-failover"
+        case noHealthyRegion = "no-healthy-region"
+        case repeatedWrite = "repeated-write"
+        case replicationBacklog = "replication-backlog"
+        case severalRegionsFailed = "several-regions-failed"
+        case slowDetection = "slow-detection"
+        case slowRedirection = "slow-redirection"
+        case staleFailback = "stale-failback"
+        case standbyFailed = "standby-failed"
+        case stoppedCopy = "stopped-copy"
+        case unreplicatedWrites = "unreplicated-writes"
+    }
+
+    public var kind: Kind
+    /// The tables, keys, copies or expectation that distinguish two causes of one kind.
+    ///
+    /// It is nil if only the sentence distinguishes them.
+    public var subject: [String]? = []
+    /// The observations, without a final period. Users' text in it is not escaped.
+    public var sentence: String
+
+    /// Whether the sentence tells more than the reason of the verdict.
+    public var isExplanation: Bool {
+        ![.expectation, .audit, .crash, .inconclusive].contains(self.kind)
+    }
+
+    /// The key that is equal for runs that failed in the same way.
+    public var identity: [String] { [self.kind.rawValue] + (self.subject ?? [self.sentence]) }
+
+    /// Returns the cause that a run's report shows, or nil if the run passed.
+    ///
+    /// The cause belongs to the first failed expectation that the evidence explains. Without
+    /// evidence, the sentence only repeats what failed.
+    public static func explain(_ report: RunReport) -> FailureCause? {
+        guard report.verdict != .passed else { return nil }
+        let run = RunEvidence(report)
+        guard report.verdict == .failed else {
+            let check = report.expectations.first { $0.text == report.inconclusiveExpectation }
+            return check.flatMap { DowntimeCauses(run, check: $0)?.hiddenErrors }
+                ?? FailureCause(kind: .inconclusive, subject: nil, sentence: report.reason)
+        }
+        let failed = report.expectations.filter { $0.result == .failed }
+        let crash = failed.first { $0.kind == .service }
+        for check in failed where crash == nil {
+            if let cause = self.explain(check, in: run) { return cause }
+        }
+        let check = crash ?? failed.first
+        return FailureCause(
+            kind: crash != nil ? .crash : check?.kind == .verify ? .audit : .expectation,
+            // An audit or a program can fail for any reason, which only its output shows.
+            subject: check.flatMap { $0.kind == .metric ? [$0.text] : nil },
+            sentence: check?.failure ?? report.reason
+        )
+    }
+
+    private static func explain(_ check: RunReport.Check, in run: RunEvidence) -> FailureCause? {
+        let data = DataCauses(run: run)
+        if check.kind == .verify {
+            // A report of several runs has the evidence of only one.
+            guard run.report.verify?.result == .failed else { return nil }
+            // Atoll cannot know what an audit checks, so the sentence keeps both observations.
+            return data.explainAudit()?.appending("; \(check.failure ?? "")")
+        }
+        guard let evidence = run.evidence(for: check) else { return nil }
+        return switch check.metric {
+        case .lost, .discarded: LossCauses(run: run).explain(includingVanished: true)
+        case .overwritten, .conflicts: LossCauses(run: run).explain(includingVanished: false)
+        case .lag, .exposure: data.explainBacklog(evidence)
+        default: DowntimeCauses(run, check: check)?.explain()
+        }
+    }
+
+    func appending(_ text: String) -> FailureCause {
+        FailureCause(kind: self.kind, subject: self.subject, sentence: self.sentence + text)
+    }
+}

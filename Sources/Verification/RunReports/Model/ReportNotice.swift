@@ -1,0 +1,28 @@
+/// A warning or an assumption, which every view shows beside the verdict.
+public struct ReportNotice: Codable, Hashable, Sendable {
+    public enum Kind: String, ReportEnum {
+        /// The run passed, but lost data that its expectations allow or ignore.
+        case losses
+        /// The replication lag that the run assumed.
+        case replication
+        case fastReplication = "fast-replication"
+        case unoptimizedBuild = "unoptimized-build"
+        /// The metrics may miss some harm, or the run left something untested.
+        case measurement
+        /// A program or a service did something that the verdict does not reflect.
+        case application
+        /// Atoll added something to the experiment, or left a part of it out.
+        case setup
+        /// The scenario has its own expectations.
+        case ownExpectations = "own-expectations"
+    }
+
+    public var kind: Kind
+    /// One or more sentences. Users' text in them is not escaped.
+    public var text: String
+
+    public init(_ kind: Kind, _ text: String) {
+        self.kind = kind
+        self.text = text
+    }
+}

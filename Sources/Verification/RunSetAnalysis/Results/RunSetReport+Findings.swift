@@ -1,0 +1,53 @@
+import RunReports
+
+/// The causes, warnings and assumptions of a set. Each appears once, with its rows.
+extension RunSetReport {
+    /// The rows that did not pass, grouped by their cause.
+    public var rowsByCause: [[RunSetRow]] {
+        self.rows.filter { $0.verdict != .passed }.groupedInOrder { row -> [String] in
+            // The explanation of an unfinished or inconsistent row has more than its cause.
+            let isUniform = row.isComplete && Set(row.runs.map(\.verdict)).count == 1
+            let cause = isUniform ? row.decidingRun?.cause?.identity : nil
+            return [row.verdict.rawValue] + (cause ?? [row.explanation ?? ""])
+        }
+    }
+
+    public var warnings: [String] {
+        let losing = self.rows.filter { row in
+            row.verdict == .passed && row.runs.contains { $0.metrics[.lost]?.low ?? 0 > 0 }
+        }
+        let names = losing.map(\.name).joined(separator: ", ")
+        return (losing.isEmpty ? [] : ["Passed, but lost acknowledged writes: \(names)."])
+            + self.mergeNotices(\.warnings)
+    }
+
+    public var assumptions: [String] {
+        let own = self.rows.filter { $0.runs.contains(where: \.hasOwnExpectations) }
+        return self.mergeNotices(\.assumptions)
+            + Set(own.map { $0.scenario ?? $0.name }).sorted().map {
+                "\($0) was judged by its own expectations."
+            }
+    }
+
+    /// The notes, and what a reader must know to interpret the table.
+    public var tableNotes: [String] {
+        if self.rows.contains(where: { $0.runs.count > 1 }) {
+            return ["A range covers all runs of its row."] + self.notes
+        }
+        let times = self.rows.flatMap(\.runs).compactMap { $0.metrics[.rto] }
+        guard times.contains(where: \.isShownAsRange) else { return self.notes }
+        return ["A range means that the requests do not show the exact value."] + self.notes
+    }
+
+    /// Names the rows of each distinct sentence, unless all rows have it.
+    private func mergeNotices(_ sentences: (RunSummary) -> [String]) -> [String] {
+        let finished = self.rows.filter { !$0.runs.isEmpty }
+        let all = finished.flatMap { row in
+            row.runs.flatMap(sentences).groupedInOrder { $0 }.map { (row: row.name, text: $0[0]) }
+        }
+        return all.groupedInOrder { $0.text }.map { group in
+            let names = group.map { $0.row }.joined(separator: ", ")
+            return group.count == finished.count ? group[0].text : "\(names): \(group[0].text)"
+        }
+    }
+}
