@@ -123,6 +123,16 @@ public struct FailoverRouter: Sendable {
 
     public func isOn(_ region: String) -> Bool { self.regionState(named: region)?.isOn == true }
 
+    /// Returns the regions that the name server offers to a location, which need not be a target.
+    public func advertisedRegions(to location: RoutingTargetRegion) -> [String] {
+        self.candidateRegions(from: location.name, roundTrips: location.roundTrips).map(\.name)
+    }
+
+    /// Whether a connection that reached its region at `time` must still send its requests there.
+    public func keepsConnection(since time: Instant, now: Instant) -> Bool {
+        self.settings.keepAlive.map { now < time + $0 } ?? false
+    }
+
     /// Resolves a name for a client in `origin`, or returns nil for an empty response.
     ///
     /// The global name is an alias of the chosen region's name, so it is empty if that record is.
@@ -165,11 +175,12 @@ public struct FailoverRouter: Sendable {
     // MARK: Policies
 
     /// The regions that the policy may choose for a client: one, unless they are weighted.
-    private func candidateRegions(from origin: String) -> [RegionState] {
+    private func candidateRegions(from origin: String, roundTrips: [String: Nanoseconds]? = nil)
+        -> [RegionState]
+    {
         let fit = self.members.matchingOrAllIfNone(\.isOn).matchingOrAllIfNone(\.health.isHealthy)
-        let (order, trips) = (
-            self.settings.order, self.regionState(named: origin)?.region.roundTrips ?? [:]
-        )
+        let order = self.settings.order
+        let trips = roundTrips ?? self.regionState(named: origin)?.region.roundTrips ?? [:]
         switch self.settings.policy {
         case .latency:
             return fit.keepingOnlyMinimum { $0.name == origin ? 0 : (trips[$0.name] ?? 0) + 1 }

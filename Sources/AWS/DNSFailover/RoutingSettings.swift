@@ -31,6 +31,9 @@ public struct RoutingSettings: Equatable, Sendable {
     /// The weights of the `weighted` policy; unlisted regions have weight 1.
     public var weights: [String: Int] = [:]
 
+    /// How long a connection stays with its region; nil if each request follows DNS.
+    public var keepAlive: Nanoseconds?
+
     public init() {}
 
     public func weight(of region: String) -> Int { self.weights[region] ?? 1 }

@@ -43,7 +43,7 @@ extension Topology {
 extension RoutingSettings {
     static let keys = [
         "policy", "interval", "timeout", "threshold", "table", "ttl", "negative-ttl", "order",
-        "weights",
+        "weights", "keep-alive",
     ]
 
     /// `failover, interval 30s, timeout 2s, threshold 3, ttl 60s`, and what is unusual.
@@ -57,6 +57,7 @@ extension RoutingSettings {
         if self.negativeTimeToLive != self.timeToLive {
             parts.append("negative-ttl \(time(self.negativeTimeToLive))")
         }
+        if let keepAlive = self.keepAlive { parts.append("keep-alive \(time(keepAlive))") }
         if let table = self.table { parts.append("table \(table)") }
         if !self.order.isEmpty { parts.append("order " + self.order.joined(separator: " ")) }
         let weights = self.weights.map { "\($0)=\($1)" }.sorted()
@@ -105,6 +106,18 @@ extension YAMLConfigReader {
         }
         if let span = self.readTimeToLive(fields, key: "negative-ttl") {
             settings.negativeTimeToLive = span
+        }
+        if let node = fields["keep-alive"] {
+            let allowed = "0s to 24h, or follow-dns"
+            settings.keepAlive =
+                node.text == "follow-dns"
+                ? nil
+                : self.readDuration(
+                    fields,
+                    key: "keep-alive",
+                    in: 0...Nanoseconds.seconds(86_400),
+                    rangeText: allowed
+                )
         }
         if let order = fields["order"] {
             settings.order = self.readFailoverOrder(order, among: regions)

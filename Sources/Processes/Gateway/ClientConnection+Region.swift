@@ -39,7 +39,11 @@ extension ClientConnection {
     private func routeViaGlobalEndpoint(from scope: ArraySlice<UInt8>) -> Region? {
         let regions = self.gateway.regions
         let origin = regions.first { $0.nameBytes.elementsEqual(scope) }
-        let name = self.gateway.global?.selectRegion(from: origin, connectedTo: self.routedTo)
+        let name = self.gateway.global?.selectRegion(
+            from: origin,
+            connectedTo: self.routedTo,
+            routedAt: &self.routedAt
+        )
         self.routedTo = regions.first { $0.name == name }
         // A DNS name without an address causes a connection failure, not an HTTP error.
         if self.routedTo == nil {

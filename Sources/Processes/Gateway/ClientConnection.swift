@@ -1,6 +1,7 @@
 import ControlAPI
 import EventLoop
 import HTTP
+import Primitives
 import RequestFaults
 import SigV4
 import TLS
@@ -38,6 +39,7 @@ final class ClientConnection: NodeRequestSender {
     let caller: CallerConnection?
     /// The region to which the proxy routed the latest request.
     var routedTo: Region?
+    var routedAt = Instant(nanoseconds: 0)
     /// Whether the current request is signed for another name of the default region.
     @exclusivity(unchecked) var isSignedForAlias = false
     @exclusivity(unchecked) private(set) var parser = RequestParser()

@@ -89,7 +89,15 @@ final class GlobalEndpoint {
     }
 
     /// Returns the region for a request to the proxy, or nil if the name does not resolve.
-    func selectRegion(from origin: Region?, connectedTo: Region?) -> String? {
+    ///
+    /// `routedAt` is the time of the connection's last lookup.
+    func selectRegion(from origin: Region?, connectedTo: Region?, routedAt: inout Instant)
+        -> String?
+    {
+        if let connectedTo, self.router.keepsConnection(since: routedAt, now: self.now) {
+            return connectedTo.name
+        }
+        routedAt = self.now
         let origin = origin?.name ?? self.homeRegion
         return self.router.chooseRegion(from: origin, connectedTo: connectedTo?.name, now: self.now)
     }

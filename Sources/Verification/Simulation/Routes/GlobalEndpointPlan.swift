@@ -31,7 +31,7 @@ extension GlobalEndpointPlan {
     var json: JSONValue {
         let settings = self.settings
         let weights = settings.weights.sorted { $0.key < $1.key }
-        return [
+        var json: JSONValue = [
             "policy": .string(settings.policy.rawValue), "interval": .integer(settings.interval),
             "timeout": .integer(settings.timeout), "threshold": .integer(settings.threshold),
             "ttl": .integer(settings.timeToLive),
@@ -48,6 +48,8 @@ extension GlobalEndpointPlan {
                 }
             ),
         ]
+        json["keepAlive"] = settings.keepAlive.map { .integer($0) }
+        return json
     }
 
     init(json: JSONValue, regions count: Int) throws(ScenarioError) {
@@ -61,6 +63,7 @@ extension GlobalEndpointPlan {
         settings.threshold = Int(clamping: try json.requireUInt64("threshold"))
         settings.timeToLive = try json.requireUInt64("ttl")
         settings.negativeTimeToLive = try json.requireUInt64("negativeTtl")
+        if json["keepAlive"] != nil { settings.keepAlive = try json.requireUInt64("keepAlive") }
         settings.order = (json["order"]?.array ?? []).compactMap(\.string)
         for entry in json["weights"]?.array ?? [] {
             settings.weights[entry["region"]?.string ?? ""] = try entry.requireIndex(

@@ -25,7 +25,7 @@ final class SimulatedGlobalEndpoint {
     private let names: [String]
     private var router: FailoverRouter
     /// The region that each origin's persistent connections lead to.
-    private var connected: [String?]
+    private var connected: [(region: String, since: Instant)?]
     private var requests: [GlobalEndpointReport.Request] = []
     /// By region: how many faults keep its record empty.
     private var emptied: [Int]
@@ -68,12 +68,15 @@ final class SimulatedGlobalEndpoint {
         let origin = drawn.region
         let isNew = self.scheduler.random.randomBool(self.plan.reconnectPercent, outOf: 100)
         let kept = isNew ? nil : self.connected[origin]
-        let region = self.router.chooseRegion(
-            from: self.names[origin],
-            connectedTo: kept,
-            now: self.now
-        )
-        if !isNew { self.connected[origin] = region }
+        var region = kept?.region
+        if kept.map({ self.router.keepsConnection(since: $0.since, now: self.now) }) != true {
+            region = self.router.chooseRegion(
+                from: self.names[origin],
+                connectedTo: region,
+                now: self.now
+            )
+            if !isNew { self.connected[origin] = region.map { ($0, self.now) } }
+        }
         self.requests.append(
             GlobalEndpointReport.Request(
                 at: self.now,
