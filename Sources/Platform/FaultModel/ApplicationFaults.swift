@@ -4,12 +4,17 @@ public struct ApplicationFaults: Sendable {
     var copies: [(fault: Int, copy: String, effect: ProcessFaultEffect)] = []
     /// The outages of whole regions, by name.
     var outages: [(fault: Int, region: String, outage: Outage)] = []
+    /// The partitions that only services meet.
+    var cuts: [(fault: Int, pair: RegionPair)] = []
 
-    var faults: [Int] { self.copies.map(\.fault) + self.outages.map(\.fault) }
+    var faults: [Int] {
+        self.copies.map(\.fault) + self.outages.map(\.fault) + self.cuts.map(\.fault)
+    }
 
     mutating func remove(fault: Int) {
         self.copies.removeAll { $0.fault == fault }
         self.outages.removeAll { $0.fault == fault }
+        self.cuts.removeAll { $0.fault == fault }
     }
 
     /// Returns a fault that keeps a copy from starting again: a freeze, or its region's outage.

@@ -12,7 +12,8 @@ extension Fault {
             let nodes = topology.presentNodes.filter { $0.region == region.id }
             return RecordedFault.Region(name: region.name, nodes: nodes.map { $0.name })
         }
-        let ranks = Array(self.regions) + [self.endpoint?.region].compactMap { $0 }
+        var ranks = Array(self.regions) + [self.endpoint?.region].compactMap { $0 }
+        for pair in self.serviceCuts { ranks += [pair.source, pair.target] }
         let regions = ranks.map { cluster[$0].name }
         if self.spec.kind == .regionDown {
             // The shape implies the links, whose other ends have not failed.

@@ -35,6 +35,8 @@ public struct Fault: Sendable {
     public private(set) var wipes = false
     public private(set) var isForced = false
     public private(set) var links: [DirectedLink: LinkSettings] = [:]
+    /// The directions in which services cannot reach another region, although nodes can.
+    private(set) var serviceCuts: Set<RegionPair> = []
     public private(set) var clocks: [Int: ClockSettings] = [:]
     public private(set) var paused: Set<RegionPair> = []
     /// The region that loses its permission to replicate.
@@ -71,14 +73,7 @@ public struct Fault: Sendable {
             try self.applyWipeOptions(options)
         case .freeze(let options):
             try self.stopProcesses(of: options.target, effect: .stopped, targets: targets)
-        case .partition(let options):
-            try self.changeLinks(
-                between: options.a,
-                and: options.b,
-                oneWay: options.oneWay,
-                to: .cut,
-                targets: targets
-            )
+        case .partition(let options): try self.cutLinks(options, targets: targets)
         case .slow(let options): try self.slowLinks(options, targets: targets)
         case .clock(let options): try self.skewClocks(options, targets: targets)
         case .pauseReplication(let options):
@@ -172,6 +167,7 @@ public struct Fault: Sendable {
     /// Enters the effects on processes and endpoints, which a membership change preserves.
     public func addProcessAndEndpointEffects(_ id: Int, into plan: inout FaultPlan) {
         if let (region, effect) = self.endpoint { plan.add(fault: id, endpoint: region, effect) }
+        plan.application.cuts += self.serviceCuts.map { (id, $0) }
         if let (region, outage) = self.regionOutage {
             plan.application.outages.append((id, region, outage))
         }
@@ -266,6 +262,30 @@ public struct Fault: Sendable {
                 if !oneWay { self.links[DirectedLink(from: target, to: source)] = effect }
             }
         }
+    }
+
+    private mutating func cutLinks(
+        _ options: FaultSpec.NetworkPartition,
+        targets: FaultTargetResolver
+    ) throws(FaultError) {
+        try self.changeLinks(
+            between: options.a,
+            and: options.b,
+            oneWay: options.oneWay,
+            to: .cut,
+            targets: targets
+        )
+        guard options.servicesOnly else { return }
+        // A copy of a service belongs to no zone, so both sides must be regions.
+        for side in [options.a, options.b] where side != "rest" {
+            _ = try targets.resolveRegion(side)
+        }
+        let rank = { (node: Int) in Int(targets.topology.nodes[node].region.rank) }
+        self.serviceCuts = Set(
+            self.links.keys.map { RegionPair(from: rank($0.source), to: rank($0.target)) }
+        )
+        self.links = [:]
+        self.title += " for services only"
     }
 
     private mutating func slowLinks(_ options: FaultSpec.SlowNetwork, targets: FaultTargetResolver)

@@ -47,7 +47,10 @@ extension FaultPlan {
         // The plan lacks the nodes that have just joined.
         let nodes = topology.presentNodes.filter { Int($0.id.index) < links.nodeCount }
         let regions = topology.presentRegions.map { region in
-            (name: region.name, nodes: nodes.filter { $0.region == region.id }.map(\.id.index))
+            (
+                name: region.name, rank: Int(region.id.rank),
+                nodes: nodes.filter { $0.region == region.id }.map(\.id.index)
+            )
         }
         var result = GatewayAPI.CallerLinks()
         for source in regions {
@@ -57,7 +60,8 @@ extension FaultPlan {
                 }
                 let open = paths.filter { !$0.isCut }
                 var link = GatewayAPI.CallerLink { ($0.from, $0.to) = (source.name, target.name) }
-                link.cut = open.isEmpty
+                let pair = RegionPair(from: source.rank, to: target.rank)
+                link.cut = open.isEmpty || self.application.cuts.contains { $0.pair == pair }
                 link.delayUs = ((link.cut ? paths : open).map(\.latency).min() ?? 0) / 1_000
                 result.links.append(link)
             }

@@ -320,6 +320,9 @@ public struct FaultPlan: Sendable {
             regions.formUnion(pause.pairs.map(\.target))
         }
         for rule in self.rules where rule.fault == fault { regions.formUnion(rule.regions) }
+        for cut in self.application.cuts where cut.fault == fault {
+            regions.formUnion([cut.pair.source, cut.pair.target])
+        }
         return regions.union(self.affectedComponents(of: fault).regions)
     }
 
@@ -348,7 +351,8 @@ public struct FaultPlan: Sendable {
         }
         scope.endpoints = Set(self.endpoints.filter { $0.fault == fault }.map(\.region))
         scope.dax = self.dax.all.filter { $0.fault == fault }
-        scope.hasServices = self.application.faults.contains(fault)
+        scope.hasServices =
+            self.application.faults.contains(fault) || !self.links.nodes(touchedBy: fault).isEmpty
         return scope
     }
 

@@ -72,6 +72,7 @@ extension FaultLineParser {
         A: a region, a zone, a node or "leader"
         B: a region, a zone, a node, or "rest" for everything else
         --one-way: drop only traffic from A to B
+        --services-only: cut the calls of an experiment's services, but not replication
         \(duration)
         \(leader)
         \(clusterAndJSON)

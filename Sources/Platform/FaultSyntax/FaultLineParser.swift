@@ -51,6 +51,7 @@ public enum FaultLineParser {
                 ($0.a, $0.b, $0.oneWay) = (first, second ?? "", oneWay)
             }
             cut.leader = try self.parseLeaderTarget(command)
+            cut.servicesOnly = command.hasOption("--services-only")
             return .partition(cut)
         case .slow: return .slow(try self.parseSlowNetwork(command))
         case .clock:

@@ -307,7 +307,8 @@ def test_run_makes_what_a_scenario_needs_and_measures_it(tmp_path):
     status, report, said = run(tmp_path, TEMPLATES / "cross-region.json", "--minute", "20ms")
     assert (status, report["verdict"], report["regions"]) == (0, "held", [HOME, AWAY])
     assert sorted(step["title"] for step in report["steps"] if step["kind"] == "fault") == [
-        *[f"partition {HOME} ⇄ {AWAY}"] * 2, f"pause-replication {HOME} ⇄ all others of atoll-load"]
+        f"partition {HOME} ⇄ {AWAY}", f"partition {HOME} ⇄ {AWAY} for services only",
+        f"pause-replication {HOME} ⇄ all others of atoll-load"]
     # Writes of the first half of the cut replicate only after it.
     cut = report["faults"][0]
     (lag,) = [figure["value"] for figure in report["figures"] if figure["name"] == "lag"]

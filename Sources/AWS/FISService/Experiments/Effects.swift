@@ -59,7 +59,7 @@ public enum FISInjectedFault: Equatable, Sendable {
     /// Partitions a zone from the rest of the network.
     case isolate(zone: String)
     /// Partitions two regions from each other.
-    case cut(String, from: String)
+    case cut(String, from: String, servicesOnly: Bool = false)
     case errors(ErrorInjectionSpec, in: String)
 }
 

@@ -201,10 +201,14 @@ struct Experiment: Sendable {
             self.runs[index].fault = fault
             let id = fault["id"]?.string ?? ""
             self.logEvent("\(name) is \(id)")
-            if case .disruptRegions = self.runs[index].action.intent {
+            if case .disruptRegions(_, let servicesOnly) = self.runs[index].action.intent {
+                let effect =
+                    servicesOnly
+                    ? "stops the calls of an experiment's services, but not other clients"
+                    : "stops replication but not clients, the opposite of AWS"
                 self.logEvent(
-                    "warning: \(name) stops replication but not clients, the opposite of AWS; to "
-                        + "block clients: atoll fault endpoint REGION --shape silent"
+                    "warning: \(name) \(effect); to block clients: "
+                        + "atoll fault endpoint REGION --shape silent"
                 )
             }
             guard !isStopping else { return self.effects.append(.heal(self.actionID(at: index))) }

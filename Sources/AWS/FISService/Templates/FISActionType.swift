@@ -3,7 +3,9 @@ import JSON
 /// A FIS action that Atoll supports.
 struct FISActionType: Sendable {
     enum Kind: Equatable, Sendable {
-        case wait, assertAlarms, pauseReplication, disrupt, disruptRegions, automation
+        case wait, assertAlarms, pauseReplication, disrupt, automation
+        /// Route tables belong to a VPC, through which replication does not pass.
+        case disruptRegions(servicesOnly: Bool)
         case apiError(String)
     }
 
@@ -105,7 +107,7 @@ struct FISActionType: Sendable {
     ) -> FISActionType {
         FISActionType(
             id: "aws:network:\(word)-disrupt-cross-region-connectivity",
-            kind: .disruptRegions,
+            kind: .disruptRegions(servicesOnly: type == .subnet),
             description: "Cuts the network between this Region and another.",
             required: [.duration, .region],
             target: (key, type)

@@ -96,6 +96,9 @@ struct SimulatedFaultTranslator {
             if let faults = self.makeDaxFaults(of: options.target, freezes: true) { return faults }
             return try targets.resolveNodes(options.target).map { .freeze(node: $0) }
         case .partition(let options):
+            if options.servicesOnly {
+                throw FaultError.notSimulated("a simulation has no services")
+            }
             let (a, b) = try targets.resolvePartitionSides(options.a, options.b)
             let there = a.flatMap { from in b.map { Simulation.Fault.cut(from: from, to: $0) } }
             let back = b.flatMap { from in a.map { Simulation.Fault.cut(from: from, to: $0) } }

@@ -68,6 +68,8 @@ public enum FaultSpec: Equatable, Sendable {
         public var b = ""
         @OmitIfNil public var leader: LeaderTarget?
         @ZeroIfAbsent public var oneWay = false
+        /// Cuts only the calls of services between the regions, so that replication continues.
+        @ZeroIfAbsent public var servicesOnly = false
         public init() {}
     }
 
