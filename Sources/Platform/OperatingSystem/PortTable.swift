@@ -3,6 +3,7 @@ public enum PortTable {
     /// One line of `/proc/net/tcp` or a similar table.
     package struct Row {
         package let port: UInt16
+        let remotePort: UInt16?
         package let isListening: Bool
         package let inode: String
 
@@ -13,6 +14,7 @@ public enum PortTable {
                 let port = UInt16(columns[1].split(separator: ":").last ?? "", radix: 16)
             else { return nil }
             (self.port, self.isListening, self.inode) = (port, columns[3] == "0A", columns[9])
+            self.remotePort = UInt16(columns[2].split(separator: ":").last ?? "", radix: 16)
         }
     }
 
@@ -27,6 +29,24 @@ public enum PortTable {
             process.descriptors.contains {
                 targets.contains(linkTarget(process.link(to: $0)) ?? "")
             }
+        }
+    }
+
+    /// Returns the TCP connections to `ports` that processes or their descendants hold right now.
+    public static func connections(to ports: Set<UInt16>, below roots: [Int32]) -> [(
+        root: Int32, port: UInt16
+    )] {
+        var owners: [String: Int32] = [:]
+        var pending = roots.map { (root: $0, process: SystemProcess($0)) }
+        while let (root, process) = pending.popLast() {
+            pending += process.children.map { (root, SystemProcess($0)) }
+            for descriptor in process.descriptors {
+                if let target = linkTarget(process.link(to: descriptor)) { owners[target] = root }
+            }
+        }
+        return self.rows(of: "tcp", while: { _ in true }).compactMap { row in
+            guard let port = row.remotePort, ports.contains(port) else { return nil }
+            return owners["socket:[\(row.inode)]"].map { ($0, port) }
         }
     }
 

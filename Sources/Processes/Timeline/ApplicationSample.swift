@@ -38,13 +38,23 @@ extension ApplicationStatus {
                 "calls": calls.map { .integer($0) } ?? .null,
             ]
         }
+        let flows = router.flows.compactMap { flow -> JSONValue? in
+            guard let from = regions.firstIndex(of: flow.from),
+                let to = regions.firstIndex(of: flow.to)
+            else { return nil }
+            return [
+                "from": .integer(from), "to": .integer(to),
+                "calls": .integer(Int(flow.callsPerSecond.rounded())),
+                "failures": .integer(Int(flow.failuresPerSecond.rounded())),
+            ]
+        }
         let target = regions.firstIndex { $0 == router.target }
         return [
             "copies": .array(copies),
             "router": [
                 "url": .string(router.url), "service": .string(router.service),
                 "policy": .string(router.policy), "regions": .array(states),
-                "target": target.map { .integer($0) } ?? .null,
+                "target": target.map { .integer($0) } ?? .null, "flows": .array(flows),
             ],
         ]
     }

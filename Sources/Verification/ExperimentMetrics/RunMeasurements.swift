@@ -159,10 +159,11 @@ public struct RunMeasurements: Sendable {
             self.outages = (self.outages + evacuations).sorted { $0.from < $1.from }
         }
         self.routed = calls.map { RoutedTraffic($0, in: self) }
-        if let routed = self.routed, let name = self.observation.routedCalls?.service,
+        if let routed = self.routed, let services = self.observation.routedCalls?.services,
+            !services.isEmpty,
             self.observation.bug != .responsesTrusted
         {
-            self.hiddenFailures = HiddenWriteFailures(routed, service: name, in: self)
+            self.hiddenFailures = HiddenWriteFailures(routed, services: services, in: self)
         }
         self.firstArrivals = Dictionary(
             (self.routed?.attempts ?? arrived).lazy.map { ($0.region, $0.start) },

@@ -71,11 +71,11 @@ extension ExperimentRun {
 
     private func failedCalls(since time: Nanoseconds) -> [RoutedCall]? {
         let faultAt = self.steps.results.compactMap(\.begunAt).min() ?? self.manualFaultAt
-        return self.application?.router?.calls.failedCalls(
+        return self.application?.router?.calls.recentCalls(
             since: time,
             now: self.loop.now,
             faultAt: faultAt
-        )
+        ).filter { !$0.isServed }.map(\.call)
     }
 
     /// Keeps everything running until Ctrl-C, which then does not count as an interruption.

@@ -42,6 +42,17 @@ public struct ApplicationStatus: ControlAPIMessage, Equatable {
         public var regions: [RouterRegion] = []
         /// The region that gets new calls; nil if there is none.
         public var target: String?
+        /// The calls of the last second, by their customers' location and their region.
+        @ZeroIfAbsent public var flows: [CustomerFlow] = []
+        public init() {}
+    }
+
+    public struct CustomerFlow: ControlAPIMessage, Equatable {
+        public var from = ""
+        public var to = ""
+        public var callsPerSecond: Double = 0
+        /// The calls that ended without a whole response, or with a status of 500 or more.
+        public var failuresPerSecond: Double = 0
         public init() {}
     }
 
@@ -113,5 +124,7 @@ public struct ApplicationDesiredState: ControlAPIMessage, Equatable {
     public var regions: [Region] = []
     /// The regions whose routing controls are off.
     public var routingOff: [String] = []
+    /// The network between the regions' copies; nil from a supervisor of an earlier release.
+    public var links: [GatewayAPI.CallerLink]?
     public init() {}
 }

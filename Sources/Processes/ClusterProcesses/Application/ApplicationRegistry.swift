@@ -114,6 +114,7 @@ import Topology
             plan.customerAccess(to: $0, in: topology)
         }
         next.routingOff = self.processes.routes.controls.off
+        next.links = plan.callerLinks(in: topology).links
         guard next != self.desired else { return }
         next.generation += 1
         self.desired = next

@@ -27,6 +27,14 @@ extension ApplicationStatus {
         guard Set(self.copies.map(\.name)).count == self.copies.count,
             Set(routed).count == routed.count
         else { throw APIError(400, "a copy, or a region of the router, is listed twice") }
+        let flows = self.router?.flows ?? []
+        let areValid = flows.allSatisfy { flow in
+            [flow.from, flow.to].allSatisfy(known.contains)
+                && [flow.callsPerSecond, flow.failuresPerSecond].allSatisfy((0.0...1e9).contains)
+        }
+        guard areValid, flows.count <= known.count * known.count else {
+            throw APIError(400, "each flow needs its own pair of known regions, and valid rates")
+        }
         for region in self.router?.regions ?? [] where !(0...1e9).contains(region.callsPerSecond) {
             throw APIError(400, "\"callsPerSecond\" must be between 0 and one billion")
         }

@@ -22,6 +22,8 @@ public struct TrafficGroup: Sendable {
     public let failing: HistoryInterval?
     /// The longest wait of a failed request.
     public let longestWait: HistoryInterval?
+    /// The part of ``failing`` in which only open connections kept calls in the region.
+    public fileprivate(set) var stuck: HistoryInterval?
 
     /// Summarizes attempts that share their region and caller, in the order of their starts.
     init(
@@ -80,8 +82,12 @@ extension RunMeasurements {
             worst?.0.source == .probe
             ? traffic.probeRoutes : traffic.routes.map { $0.route } + traffic.probeRoutes
         let calls = routes.filter { worst?.0.route ?? $0.name == $0.name }.flatMap { route in
-            route.attempts.grouped { $0.region }.map {
-                TrafficGroup($0, target: route.name, during: period, in: self)
+            route.attempts.grouped { $0.region }.map { attempts -> TrafficGroup in
+                var group = TrafficGroup(attempts, target: route.name, during: period, in: self)
+                group.stuck = group.failing.flatMap {
+                    route.stuckPart(of: $0, in: attempts[0].region)
+                }
+                return group
             }
         }
         let own = self.selectedAttempts(subject) + self.routedServiceAttempts
@@ -99,7 +105,7 @@ extension RunMeasurements {
 
     /// The DynamoDB requests of the service behind the router.
     var routedServiceAttempts: [ClientAttempt] {
-        self.observation.routedCalls?.service.map { self.attempts(of: $0) } ?? []
+        (self.observation.routedCalls?.services ?? []).flatMap { self.attempts(of: $0) }
     }
 
     func tableNames(of attempt: ClientAttempt) -> String {

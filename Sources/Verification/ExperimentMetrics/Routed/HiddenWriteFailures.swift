@@ -10,7 +10,8 @@ struct HiddenWriteFailures: Sendable {
     private(set) var unservedShare = 0.0
     let reason: String
 
-    init(_ routed: RoutedTraffic, service: String, in run: RunMeasurements) {
+    init(_ routed: RoutedTraffic, services: [String], in run: RunMeasurements) {
+        let service = services.joined(separator: " or ")
         self.reason =
             "the DynamoDB writes of \(service) failed or stopped while its customers got "
             + "successful responses; if customers do not depend on them, "
@@ -18,7 +19,7 @@ struct HiddenWriteFailures: Sendable {
         let end = run.observedUntil
         var (writes, unreported) = ([ClientAttempt](), [ClientAttempt]())
         for calls in routed.attempts.grouped(by: { $0.region }) {
-            let name = "\(service)@\(run.names.regions[Int(calls[0].region)])"
+            let copies = services.map { "\($0)@\(run.names.regions[Int(calls[0].region)])" }
             let serving = calls.times(until: end, lingering: Downtime.second) {
                 $0.outcome != .failed
             }
@@ -26,7 +27,7 @@ struct HiddenWriteFailures: Sendable {
             let succeeding = calls.times(until: end) { $0.tookEffect }
             for write in run.serviceAttempts
             where !write.isRead && write.start <= end
-                && write.caller.map({ run.names.displayName($0) }) == name
+                && write.caller.map({ copies.contains(run.names.displayName($0)) }) == true
             {
                 let span = HistoryInterval(write.start, min(write.end, end) + 1)
                 guard serving.overlaps(span) || failing.overlaps(span) else { continue }

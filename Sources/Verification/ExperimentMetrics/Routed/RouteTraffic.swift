@@ -95,11 +95,11 @@ extension RoutedCallLog {
     private static let sampleMax = 500
     private static let recentMax = 20_000
 
-    /// Returns recent calls that are overdue, or that failed at or after `time`.
+    /// Returns the calls that are overdue or that ended at or after `time`, with their results.
     ///
     /// The run's first calls show each route's usual statuses.
-    public func failedCalls(since time: HistoryTime, now: HistoryTime, faultAt: HistoryTime?)
-        -> [RoutedCall]
+    public func recentCalls(since time: HistoryTime, now: HistoryTime, faultAt: HistoryTime?)
+        -> [(call: RoutedCall, route: String, isServed: Bool)]
     {
         let isRecent = { (call: RoutedCall) in
             call.outcome == .open
@@ -110,9 +110,9 @@ extension RoutedCallLog {
         let window = IntervalSet(faultAt.map { [HistoryInterval($0, .max)] } ?? [])
         return RouteClassifier.classify(sample).flatMap { route in
             let traffic = RouteTraffic(route, regions: [], window: window, bug: nil)
-            return zip(traffic.calls, traffic.attempts).filter { isRecent($0) && !$1.isGood }.map(
-                \.0
-            )
+            return zip(traffic.calls, traffic.attempts).filter { isRecent($0.0) }.map {
+                ($0, route.name, $1.isGood)
+            }
         }
     }
 }

@@ -13,6 +13,21 @@ public struct RoutedCall: Equatable, Sendable {
         case open
     }
 
+    /// The place of a call's customer, and how that customer came to the call's region.
+    public struct Origin: Equatable, Sendable {
+        public var location: String
+        /// The time since which the customer, or its connection, has used only this region.
+        public var routedSince: HistoryTime
+        /// Whether an open connection kept the call from the region that DNS gives the customer.
+        public var isStuck: Bool
+
+        public init(location: String, routedSince: HistoryTime, isStuck: Bool = false) {
+            self.location = location
+            self.routedSince = routedSince
+            self.isStuck = isStuck
+        }
+    }
+
     /// The time from the request to the outcome, on the history's clock.
     public var span: HistoryInterval
     public var method: String
@@ -24,6 +39,8 @@ public struct RoutedCall: Equatable, Sendable {
     public var outcome: Outcome
     /// Whether the experiment's probe made the call.
     public var isProbe: Bool
+    /// Nil if the call reached no region, or if its customer is unknown.
+    public var origin: Origin?
 
     public init(
         span: HistoryInterval,
@@ -48,6 +65,8 @@ public struct RoutedCall: Equatable, Sendable {
 public struct RoutedCallLog: Sendable {
     /// The name of the service behind the router.
     public var service: String?
+    /// The other services, which get the calls to some paths.
+    public var pathServices: [String] = []
     public private(set) var calls: [RoutedCall] = []
     /// The start of the earliest call that did not fit.
     ///
@@ -62,6 +81,8 @@ public struct RoutedCallLog: Sendable {
         self.service = service
         self.capacity = capacity
     }
+
+    var services: [String] { (self.service.map { [$0] } ?? []) + self.pathServices }
 
     /// Adds a call, in any order, and returns its index, or nil if the log is full.
     @discardableResult

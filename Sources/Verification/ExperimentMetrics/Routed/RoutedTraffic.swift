@@ -54,10 +54,18 @@ struct RoutedTraffic: Sendable {
             )
         }
         self.downtimes = self.routes.map { $0.downtime }
+        for route in routes + self.probeRoutes where route.hasOrigins {
+            self.downtimes += route.customerDowntimes(
+                faults: context.faults,
+                until: run.observedUntil
+            )
+        }
         // The probe cannot see that all the calls of one region failed, if they are a minority.
         for route in self.probeRoutes
-        where Set(route.attempts.prefix { $0.start < context.faults.start }.map { $0.region }).count
-            > 1
+        where !route.hasOrigins
+            && Set(route.attempts.prefix { $0.start < context.faults.start }.map { $0.region })
+                .count
+                > 1
         {
             self.downtimes.append(
                 RouteAnalysis(

@@ -19,6 +19,14 @@ extension RunMeasurements {
         }
     }
 
+    /// The router's calls during the measurement, each with whether it was served in time.
+    public var judgedCalls: [(call: RoutedCall, isServed: Bool)] {
+        guard let routed = self.routed else { return [] }
+        return (routed.routes.map { $0.route } + routed.probeRoutes).flatMap { route in
+            zip(route.calls, route.attempts).map { ($0, $1.isGood) }
+        }
+    }
+
     /// Returns the run with ``customerAttempts`` as its requests, unless others are selected.
     func customerView(for subject: MetricSelector) -> RunMeasurements {
         guard self.selectsRouter(subject) else { return self }
@@ -213,7 +221,8 @@ extension RunMeasurements {
             "\($0.route.name) had no call during a fault, so the run did not test it."
         }
         let services = Set(self.serviceAttempts.compactMap { $0.caller }).map(self.serviceName)
-        for name in Set(services).sorted() where name != self.observation.routedCalls?.service {
+        for name in Set(services).sorted()
+        where self.observation.routedCalls?.services.contains(name) != true {
             var subject = MetricSelector(.rto)
             subject.service = name
             guard

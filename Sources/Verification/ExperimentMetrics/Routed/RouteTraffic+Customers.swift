@@ -1,0 +1,79 @@
+import Checkers
+import History
+
+/// The downtime of the customers who were routed to a failing region, however few they were.
+///
+/// The router records since when each customer has used its region. A customer whose call failed
+/// has therefore had no service since then, or since the region began to fail, whichever is later.
+extension RouteTraffic {
+    /// Fewer failures may be scattered errors.
+    private static let failuresMin = 3
+
+    var hasOrigins: Bool { self.calls.contains { $0.origin != nil } }
+
+    /// Returns the downtime in each region that had any, and that of each location of a probe.
+    func customerDowntimes(faults: FaultPeriods, until end: HistoryTime) -> [Downtime] {
+        let indexes = self.calls.indices.filter { self.calls[$0].origin != nil }
+        var downtimes = indexes.grouped { self.attempts[$0].region }.map {
+            self.regionDowntime(of: $0, faults: faults, until: end)
+        }
+        let locations = indexes.grouped { self.calls[$0].origin?.location }
+        // A location's customers can move from one failing region to the next.
+        for own in locations where locations.count > 1 && self.calls[own[0]].isProbe {
+            downtimes.append(self.mostlyFailingPeriods(of: own, faults: faults))
+        }
+        return downtimes.filter { !$0.periods.isEmpty }
+    }
+
+    private func mostlyFailingPeriods(of indexes: [Int], faults: FaultPeriods) -> Downtime {
+        let results = indexes.map {
+            (start: self.attempts[$0].start, isSuccess: self.attempts[$0].isGood)
+        }
+        var downtime = Downtime(.router, scheduled: results, faults: faults)
+        downtime.route = self.name
+        return downtime
+    }
+
+    private func regionDowntime(of indexes: [Int], faults: FaultPeriods, until end: HistoryTime)
+        -> Downtime
+    {
+        let failures = indexes.filter { !self.attempts[$0].isGood }.map { self.calls[$0] }
+        var spans: [HistoryInterval] = []
+        let periods = self.mostlyFailingPeriods(of: indexes, faults: faults).periods
+        // Once customers have left, a region gets no call that could show its recovery.
+        for period in periods.flatMap({ faults.episodes.parts(in: $0) }) {
+            let first = failures.partitionPoint { $0.span.from < period.from }
+            let failed = failures[first...].prefix { $0.span.from <= period.until }
+            guard failed.count >= Self.failuresMin else { continue }
+            let start = failures[first].span.from
+            spans += failed.map {
+                HistoryInterval(max(start, $0.origin?.routedSince ?? 0), $0.span.from)
+            }
+        }
+        var downtime = Downtime(source: .router)
+        downtime.route = self.name
+        for span in IntervalSet(spans).intervals { downtime.addPeriod(span) }
+        downtime.certain = IntervalSet(downtime.periods)
+        // A call that hangs is only known to have failed after the timeout.
+        if let last = downtime.periods.last, last.until + 2 * ClientAttempt.timeout > end,
+            !self.attempts[indexes[indexes.count - 1]].isGood
+        {
+            downtime.unfinished = last
+        }
+        return downtime
+    }
+
+    /// Returns the part of a period in which calls failed on connections that DNS could not move.
+    func stuckPart(of period: HistoryInterval, in region: RegionRank) -> HistoryInterval? {
+        var part: HistoryInterval?
+        for (call, attempt) in zip(self.calls, self.attempts)
+        where attempt.region == region && !attempt.isGood && period.from <= attempt.start
+            && attempt.start <= period.until
+        {
+            part =
+                call.origin?.isStuck == true
+                ? HistoryInterval(part?.from ?? attempt.start, attempt.start) : nil
+        }
+        return part
+    }
+}
