@@ -38,7 +38,7 @@ extension ApplicationStatus {
                 "calls": calls.map { .integer($0) } ?? .null,
             ]
         }
-        let flows = router.flows.compactMap { flow -> JSONValue? in
+        let flows = (router.flows ?? []).compactMap { flow -> JSONValue? in
             guard let from = regions.firstIndex(of: flow.from),
                 let to = regions.firstIndex(of: flow.to)
             else { return nil }

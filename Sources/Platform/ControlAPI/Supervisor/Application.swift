@@ -43,7 +43,7 @@ public struct ApplicationStatus: ControlAPIMessage, Equatable {
         /// The region that gets new calls; nil if there is none.
         public var target: String?
         /// The calls of the last second, by their customers' location and their region.
-        @ZeroIfAbsent public var flows: [CustomerFlow] = []
+        public var flows: [CustomerFlow]?
         public init() {}
     }
 
