@@ -747,10 +747,11 @@ let lab = folder(
         tests(
             "ExperimentsTests",
             [
-                "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "Dashboard",
-                "DataCommands", "DemoCatalog", "DemoCommands", "ExperimentMetrics", "Experiments",
-                "FaultModel", "History", "JSON", "LabCommands", "Primitives", "Replays",
-                "RunReports", "SimCommands", "Simulation", "Topology", "VerdictViews",
+                "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "DNSFailover",
+                "Dashboard", "DataCommands", "DemoCatalog", "DemoCommands", "ExperimentMetrics",
+                "Experiments", "FaultModel", "History", "JSON", "LabCommands", "Primitives",
+                "Replays", "RunReports", "ServiceRouting", "SimCommands", "Simulation", "Topology",
+                "VerdictViews",
             ]
         ),
         tests(

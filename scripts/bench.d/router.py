@@ -24,6 +24,7 @@ PLAN = {
     "topology": "local",
     "services": {"api": {"command": "./answer response $PORT", "health": "/"}},
     "router": {"service": "api", "interval": "1s", "ttl": "1s"},
+    "customers": {"count": 1000},
     "probe": {"url": "/", "rate": "1/s"},
     "steps": [{"at": "0s", "run": HOLD}],
     "expect": ["availability > 99%"],

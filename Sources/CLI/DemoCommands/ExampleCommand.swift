@@ -14,12 +14,18 @@ public enum ExampleCommand {
         """
     )
 
-    /// Each example is a folder of `scripts/examples` with an experiment of the same name.
+    /// Each example is a folder of `scripts/examples`; `start` names its first experiment.
     private static let examples = [
         (
-            name: "shop", summary: "an API, a stream worker and an audit in two regions",
+            name: "shop", start: "shop",
+            summary: "an API, a stream worker and an audit in two regions",
             requirements: "Python 3.9 or later, and boto3: pip install 'boto3>=1.28'"
-        )
+        ),
+        (
+            name: "write-modes", start: "any-region",
+            summary: "AWS's three write modes, each with its typical flaw and its fix",
+            requirements: "Python 3.9 or later, and boto3: pip install 'boto3>=1.28'"
+        ),
     ]
 
     public static var names: [String] { self.examples.map(\.name) }
@@ -41,7 +47,7 @@ public enum ExampleCommand {
             throw UsageError("--output needs a folder", hint: "For example: --output \(name)")
         }
         let files = try self.copy(name, into: folder)
-        let experiment = (folder.hasPrefix("-") ? "./" : "") + "\(folder)/\(name).yaml"
+        let experiment = (folder.hasPrefix("-") ? "./" : "") + "\(folder)/\(example.start).yaml"
         console.print(
             """
             Copied \(files.joined(separator: ", ")).

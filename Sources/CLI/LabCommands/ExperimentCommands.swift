@@ -15,7 +15,7 @@ public enum ExperimentCommands {
         -- PROGRAM …: the program to test; replaces the file's program
         --cluster NAME: use a cluster started with --record (default: start a new one)
         --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
-        --scenarios LIST: one run for each failure: standard, random, names, files or folders
+        --scenarios LIST: one run each: standard, extended, random, names, files or folders
         --vary NAME=A,B: one run for each value of a parameter or setting; may be repeated
         --replication DELAY: added replication lag: aws, none, 400ms or 400ms+300ms
         --probe URL: measure RTO, availability and latency by calling this URL or command

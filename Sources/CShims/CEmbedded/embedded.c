@@ -431,6 +431,15 @@ END
 BEGIN("experiments/scenarios/evacuation.yaml")
 #embed "../../../scripts/experiments/scenarios/evacuation.yaml"
 END
+BEGIN("experiments/scenarios/failover-in-partition.yaml")
+#embed "../../../scripts/experiments/scenarios/failover-in-partition.yaml"
+END
+BEGIN("experiments/scenarios/failover-with-lag.yaml")
+#embed "../../../scripts/experiments/scenarios/failover-with-lag.yaml"
+END
+BEGIN("experiments/scenarios/failover-with-skew.yaml")
+#embed "../../../scripts/experiments/scenarios/failover-with-skew.yaml"
+END
 BEGIN("experiments/scenarios/flapping.yaml")
 #embed "../../../scripts/experiments/scenarios/flapping.yaml"
 END
@@ -490,6 +499,24 @@ BEGIN("examples/shop/table.json")
 END
 BEGIN("examples/shop/worker.py")
 #embed "../../../scripts/examples/shop/worker.py"
+END
+BEGIN("examples/write-modes/any-region.yaml")
+#embed "../../../scripts/examples/write-modes/any-region.yaml"
+END
+BEGIN("examples/write-modes/api.py")
+#embed "../../../scripts/examples/write-modes/api.py"
+END
+BEGIN("examples/write-modes/one-region.yaml")
+#embed "../../../scripts/examples/write-modes/one-region.yaml"
+END
+BEGIN("examples/write-modes/runbook.py")
+#embed "../../../scripts/examples/write-modes/runbook.py"
+END
+BEGIN("examples/write-modes/table.json")
+#embed "../../../scripts/examples/write-modes/table.json"
+END
+BEGIN("examples/write-modes/your-region.yaml")
+#embed "../../../scripts/examples/write-modes/your-region.yaml"
 END
 BEGIN("adapters/go/driver_binaries.go")
 #embed "../../Lab/Explore/Adapters/go/driver_binaries.go"

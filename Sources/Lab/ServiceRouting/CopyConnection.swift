@@ -12,12 +12,13 @@ final class CopyConnection {
     /// The socket; nil until it is connected.
     private(set) var tcp: TCPConnection?
     private(set) var isClosed = false
-    private let link: Int
+    private let port: UInt16
     private var lastRead: Nanoseconds = 0
     private var onChange: (() -> Void)?
 
-    init(link: Int, port: UInt16, on loop: EventLoop, onChange: @escaping () -> Void) {
-        (self.link, self.onChange) = (link, onChange)
+    init(port: UInt16, on loop: EventLoop, onChange: @escaping () -> Void) {
+        self.port = port
+        self.onChange = onChange
         loop.connect(to: .localhost, port: port) { result in
             guard case .success(let tcp) = result else { return self.didClose(isOrderly: false) }
             guard self.onChange != nil else { return tcp.abort() }
@@ -33,8 +34,8 @@ final class CopyConnection {
         }
     }
 
-    func isReusable(for link: Int, now: Nanoseconds) -> Bool {
-        link == self.link && self.tcp?.isOpen == true && self.responses.unreadBytes == 0
+    func isReusable(for port: UInt16, now: Nanoseconds) -> Bool {
+        port == self.port && self.tcp?.isOpen == true && self.responses.unreadBytes == 0
             && now - self.lastRead < Self.idleMax
     }
 

@@ -15,7 +15,7 @@ final class CustomerConnection {
         /// The index in the log.
         let index: Int
         let link: Int
-        /// The timer that holds the request for the link's delay.
+        /// The timer that holds the request for the round trip and the link's delay.
         var delay: LoopTimer?
         /// The call's only connection to a copy.
         var copy: CopyConnection?
@@ -39,6 +39,9 @@ final class CustomerConnection {
     private let tcp: TCPConnection
     private let shared: SharedRoutingState
     private let loop: EventLoop
+    /// The index of the location whose port accepted the connection; nil for the common port.
+    private let location: Int?
+    private var route: RoutingState.Route?
     private var requests = MessageStream()
     private var call: Call?
     /// The previous call's connection, if the copy keeps it open.
@@ -46,7 +49,8 @@ final class CustomerConnection {
     private var isClosing = false
     private var lastActivity: Nanoseconds
 
-    init(_ tcp: TCPConnection, shared: SharedRoutingState, on loop: EventLoop) {
+    init(_ tcp: TCPConnection, location: Int?, shared: SharedRoutingState, on loop: EventLoop) {
+        self.location = location
         (self.tcp, self.shared, self.loop, self.lastActivity) = (tcp, shared, loop, loop.now)
     }
 
@@ -95,11 +99,18 @@ final class CustomerConnection {
             return nil
         }
         let now = self.loop.now
-        let (link, index, delay) = self.shared.state.withLock {
-            let link = $0.chooseLink(now: now)
-            return (link, $0.startCall(request, link: link, now: now), $0.links[link].delay)
+        let (route, index, delay) = self.shared.state.withLock {
+            let route = $0.route(
+                after: self.route,
+                location: self.location,
+                isProbe: request.isProbe,
+                now: now
+            )
+            let delay = route.roundTrip + $0.links[route.link].delay
+            return (route, $0.startCall(request, route: route, now: now), delay)
         }
-        let call = Call(request, index: index, link: link)
+        self.route = route
+        let call = Call(request, index: index, link: route.link)
         self.call = call
         guard delay > 0 else { return call }
         call.delay = self.loop.startTimer(afterNanoseconds: delay) {
@@ -128,7 +139,7 @@ final class CustomerConnection {
         let link = self.shared.link(call.link)
         guard link.reachability != .refused else { return self.reset() }
         guard link.reachability == .reachable, call.delay == nil else { return }
-        let copy = call.copy ?? self.connectToCopy(link: call.link, port: link.port)
+        let copy = call.copy ?? self.connectToCopy(port: link.port(for: call.request.target))
         call.copy = copy
         do throws(HTTPError) { try self.relayRequest(of: call, to: copy) } catch {
             return self.fail(status: error.status, because: "the request has \(error.cause)")
@@ -143,12 +154,12 @@ final class CustomerConnection {
         if self.call != nil, copy.isClosed { self.reset() }
     }
 
-    private func connectToCopy(link: Int, port: UInt16) -> CopyConnection {
+    private func connectToCopy(port: UInt16) -> CopyConnection {
         if let copy = self.idleCopy.take() {
-            if copy.isReusable(for: link, now: self.loop.now) { return copy }
+            if copy.isReusable(for: port, now: self.loop.now) { return copy }
             copy.close()
         }
-        return CopyConnection(link: link, port: port, on: self.loop) { self.handleActivity() }
+        return CopyConnection(port: port, on: self.loop) { self.handleActivity() }
     }
 
     private func relayRequest(of call: Call, to copy: CopyConnection) throws(HTTPError) {
@@ -178,6 +189,11 @@ final class CustomerConnection {
                 call.keepsAlive =
                     call.request.keepsAlive && !self.requests.isInBody
                     && (copy.responses.hasKnownLength || !isHTTP10)
+                if let closesAt = self.route?.closesAt,
+                    head.requestsClose || self.loop.now >= closesAt
+                {
+                    call.keepsAlive = false
+                }
             } else if isHTTP10 {
                 continue
             }
@@ -205,7 +221,7 @@ final class CustomerConnection {
     func reject(_ request: MessageHead?, status: Int, because cause: String) {
         let now = self.loop.now
         self.shared.state.withLock {
-            let index = $0.startCall(request, link: nil, now: now)
+            let index = $0.startCall(request, route: nil, now: now)
             $0.finishCall(index, outcome: .failed, status: status, now: now)
         }
         self.fail(status: status, because: cause)

@@ -27,8 +27,10 @@ struct MessageHead {
 
     private static let optionsMax = 32
 
+    var requestsClose: Bool { self.options.contains("close") }
+
     var keepsAlive: Bool {
-        !self.options.contains("close") && (!self.isHTTP10 || self.options.contains("keep-alive"))
+        !self.requestsClose && (!self.isHTTP10 || self.options.contains("keep-alive"))
     }
 
     // MARK: Reading

@@ -4,7 +4,7 @@ import Primitives
 
 /// The thread of a ``ReverseProxy``, which stops when this object is released.
 final class ProxyThread {
-    let port: UInt16
+    let ports: [UInt16]
     /// This end of a socket pair; the proxy reads the other.
     private let control: Int32
 
@@ -21,7 +21,7 @@ final class ProxyThread {
                 control: ends[1],
                 clockOrigin: clockOrigin
             )
-            (self.port, self.control) = (try Self.detach(proxy), ends[0])
+            (self.ports, self.control) = (try Self.detach(proxy), ends[0])
         } catch {
             for end in ends { close(end) }
             throw error
@@ -36,9 +36,9 @@ final class ProxyThread {
         _ = send(self.control, "!", 1, Int32(MSG_NOSIGNAL))
     }
 
-    /// Hands the proxy to a new thread, which alone may use it afterwards, and returns its port.
-    private static func detach(_ proxy: ReverseProxy) throws(LoopError) -> UInt16 {
-        let port = proxy.port
+    /// Hands the proxy to a new thread, which alone may use it afterwards, and returns its ports.
+    private static func detach(_ proxy: ReverseProxy) throws(LoopError) -> [UInt16] {
+        let ports = proxy.ports
         let thread = startThread(context: Unmanaged.passRetained(proxy).toOpaque()) { pointer in
             guard let pointer else { return nil }
             Unmanaged<ReverseProxy>.fromOpaque(pointer).takeRetainedValue().run()
@@ -46,7 +46,7 @@ final class ProxyThread {
         }
         guard let thread else { throw Self.systemError(errno) }
         pthread_detach(thread)
-        return port
+        return ports
     }
 
     private static func systemError(_ code: Int32) -> LoopError {

@@ -8,7 +8,8 @@ final class ReverseProxy {
     /// The number of further connections that stay open to read their rejection.
     private static let rejectionsMax = 256
 
-    private(set) var port: UInt16 = 0
+    /// The common port, and then one for each location.
+    private(set) var ports: [UInt16] = []
     private let loop: EventLoop
     private let shared: SharedRoutingState
     private var listeners: [TCPListener] = []
@@ -27,14 +28,21 @@ final class ReverseProxy {
     ) throws(LoopError) {
         (self.loop, self.shared) = (try EventLoop(), shared)
         self.loop.origin = clockOrigin
-        let accept = { [unowned self] (tcp: TCPConnection) in self.accept(tcp) }
+        let accept = { [unowned self] (tcp: TCPConnection) in self.accept(tcp, location: nil) }
         if let port = settings.port {
             self.listeners = try self.loop.listenOnLocalhost(port: port, onAccept: accept)
         } else {
             // A port that the kernel picks on 127.0.0.1 may be taken on `::1`.
             self.listeners = [try self.loop.listen(port: 0, onAccept: accept)]
         }
-        self.port = self.listeners[0].port
+        self.ports = [self.listeners[0].port]
+        for location in settings.customers.regions.indices {
+            let listener = try self.loop.listen(port: 0) { [unowned self] in
+                self.accept($0, location: location)
+            }
+            self.listeners.append(listener)
+            self.ports.append(listener.port)
+        }
         self.monitor = try self.loop.onReadable(control) { [unowned self] in
             var byte: UInt8 = 0
             guard read(control, &byte, 1) != 0 else { return self.stop(closing: control) }
@@ -49,14 +57,19 @@ final class ReverseProxy {
         let sweep = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: .seconds(5)) {
             for connection in self.connections.values { connection.closeIfIdle() }
         }
-        self.timers = [checker.start(), sweep]
+        self.timers = settings.hasChecks ? [checker.start(), sweep] : [sweep]
     }
 
     /// Returns when the proxy has stopped and its last health check has ended.
     func run() { withExtendedLifetime(self) { self.loop.run() } }
 
-    private func accept(_ tcp: TCPConnection) {
-        let connection = CustomerConnection(tcp, shared: self.shared, on: self.loop)
+    private func accept(_ tcp: TCPConnection, location: Int?) {
+        let connection = CustomerConnection(
+            tcp,
+            location: location,
+            shared: self.shared,
+            on: self.loop
+        )
         let key = ObjectIdentifier(connection)
         self.connections[key] = connection
         connection.start { self.connections[key] = nil }

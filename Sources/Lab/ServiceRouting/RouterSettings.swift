@@ -1,4 +1,5 @@
 public import DNSFailover
+import Primitives
 public import Topology
 public import YAML
 
@@ -6,24 +7,49 @@ public import YAML
 public struct RouterSettings: Equatable, Sendable {
     /// The name of the service that gets the calls.
     public var service: String
-    public var routing = RoutingSettings()
+    public var routing = Self.defaultRouting
     /// The path of the health checks; nil for the service's own.
     public var healthPath: String?
     /// The port to listen on; nil for any free one.
     public var port: UInt16?
+    /// Without health checks, only routing controls move customers.
+    public var hasChecks = true
+    /// The services that get the calls at and below a path, in place of ``service``.
+    public var routes: [String: String] = [:]
+    public var customers = CustomerSettings()
+
+    public var pathServices: [String] {
+        Set(self.routes.values).subtracting([self.service]).sorted()
+    }
 
     /// The most nanoseconds from a change in a copy's health until customers follow it.
-    public var switchTime: UInt64 { self.routing.switchTime }
+    public var switchTime: UInt64 {
+        self.hasChecks ? self.routing.switchTime : self.routing.redirectionTime
+    }
+
+    /// A connection lasts for an hour, as on an Application Load Balancer.
+    fileprivate static var defaultRouting: RoutingSettings {
+        var settings = RoutingSettings()
+        settings.keepAlive = .seconds(3_600)
+        return settings
+    }
 
     fileprivate static let routingKeys = [
-        "policy", "interval", "timeout", "threshold", "ttl", "order", "weights",
+        "policy", "interval", "timeout", "threshold", "ttl", "order", "weights", "keep-alive",
     ]
 }
 
 extension RoutingSettings {
     /// The most nanoseconds from a change in a region's health until clients follow it.
     public var switchTime: UInt64 {
-        self.interval * UInt64(self.threshold + 1) + self.timeout + self.timeToLive
+        self.interval * UInt64(self.threshold + 1) + self.timeout + self.redirectionTime
+    }
+
+    /// The most nanoseconds from a DNS change until clients follow it.
+    ///
+    /// No run waits for connections that may stay open for over five minutes.
+    public var redirectionTime: UInt64 {
+        self.timeToLive + (self.keepAlive.flatMap { $0 <= .seconds(300) ? $0 : nil } ?? 0)
     }
 }
 
@@ -38,12 +64,12 @@ extension YAMLConfigReader {
             return self.readString(node, of: "router", allowed: allowed)
                 .map { RouterSettings(service: $0) }
         }
-        let known = ["service", "health", "port"] + RouterSettings.routingKeys
+        let known = ["service", "health", "port", "checks", "routes"] + RouterSettings.routingKeys
         guard let fields = self.readFields(node, of: "router", known: known) else { return nil }
         let shared = fields.entries.filter { RouterSettings.routingKeys.contains($0.key) }
         let routing = self.readRoutingSettings(
             YAMLNode(line: node.line, content: .mapping(shared)),
-            overriding: nil,
+            overriding: RouterSettings.defaultRouting,
             regions: regions
         )
         let port = self.readInteger(fields["port"], of: "port", in: 1...65_535).map { UInt16($0) }
@@ -53,7 +79,55 @@ extension YAMLConfigReader {
         }
         let service = self.readString(fields["service"], of: "service", allowed: "a service's name")
         guard let service, let routing else { return nil }
-        return RouterSettings(service: service, routing: routing, healthPath: path, port: port)
+        return RouterSettings(
+            service: service,
+            routing: routing,
+            healthPath: path,
+            port: port,
+            hasChecks: self.readHasChecks(fields),
+            routes: self.readPathRoutes(fields["routes"])
+        )
+    }
+
+    private mutating func readHasChecks(_ fields: YAMLFields) -> Bool {
+        guard let node = fields["checks"] else { return true }
+        if node.text != "none" {
+            let found = Self.describeNode(node)
+            self.reportError(line: node.line, "checks is \(found); write none, or omit the key")
+        }
+        for key in ["health", "interval", "timeout", "threshold"]
+        where fields[key] != nil && node.text == "none" {
+            self.reportError(
+                line: fields[key]?.line,
+                "\(key) configures health checks, but checks is none; remove one of them"
+            )
+        }
+        return false
+    }
+
+    private mutating func readPathRoutes(_ node: YAMLNode?) -> [String: String] {
+        guard let node, let entries = self.readEntries(node, of: "routes", under: " under routes")
+        else { return [:] }
+        if entries.count > 100 { self.reportError(line: node.line, "routes has over 100 paths") }
+        var routes: [String: String] = [:]
+        for entry in entries.prefix(100) {
+            let isPlain = entry.key.utf8.allSatisfy {
+                $0 > 0x20 && $0 < 0x7F && !"*?{".utf8.contains($0)
+            }
+            if !isPlain || !entry.key.hasPrefix("/") || entry.key.hasSuffix("/") {
+                self.reportError(
+                    line: entry.line,
+                    "routes has \(Self.quoted(entry.key)); expected a path such as /cart, "
+                        + "which includes the paths below it"
+                )
+            }
+            routes[entry.key] = self.readString(
+                entry.value,
+                of: "a route",
+                allowed: "a service's name"
+            )
+        }
+        return routes
     }
 
     private mutating func readRouterHealthPath(_ node: YAMLNode?) -> String? {

@@ -10,10 +10,29 @@ struct RoutingState: Sendable {
     struct Link: Sendable {
         let region: String
         let port: UInt16
+        /// The ports of the services with their own paths, the longest path first.
+        let routes: [(path: [UInt8], port: UInt16)]
         var reachability = ApplicationDesiredState.Reachability.reachable
         var delay: Nanoseconds = 0
         /// The number of calls that were routed to the region.
         var calls = 0
+
+        func port(for target: ArraySlice<UInt8>) -> UInt16 {
+            self.routes.first { path, _ in
+                target.starts(with: path)
+                    && target.dropFirst(path.count).first.map("/?".utf8.contains) ?? true
+            }?.port ?? self.port
+        }
+    }
+
+    /// The customer of a connection, and the region that the connection leads to.
+    struct Route: Sendable {
+        let customer: Int
+        let link: Int
+        var origin: RoutedCall.Origin
+        let roundTrip: Nanoseconds
+        /// The time after which the next response closes the connection; nil if it follows DNS.
+        let closesAt: Nanoseconds?
     }
 
     enum CallUpdate: Sendable {
@@ -24,40 +43,96 @@ struct RoutingState: Sendable {
     static let callsMax = 2_000_000
     private static let pathBytesMax = 200
 
-    var router: FailoverRouter
+    private(set) var router: FailoverRouter
     var links: [Link]
-    /// The customers' region.
-    let origin: String
+    var customers: CustomerPopulation
+    let paysDistance: Bool
+    /// The events that the run has yet to take.
+    var events: [RouteEvent] = []
+    /// The time of the DNS change that each location's customers have yet to follow.
+    private(set) var pendingRedirections: [Int: Nanoseconds] = [:]
+    /// The number of connections so far, by their port's location and by their client.
+    private(set) var connectionCounts: [Int?: (probe: Int, other: Int)] = [:]
     /// The changes that the run has yet to apply to its log.
     ///
     /// With a shared log, the proxy would have to copy it after each of the run's snapshots.
     var updates: [CallUpdate] = []
     private(set) var callCount = 0
 
-    /// Returns the index of the link for a new call.
-    mutating func chooseLink(now: Nanoseconds) -> Int {
-        let now = Instant(nanoseconds: now)
-        let region = self.router.chooseRegion(from: self.origin, connectedTo: nil, now: now)
-        guard let index = self.links.firstIndex(where: { $0.region == region }) else {
+    /// Applies a health check or a routing control, and passes its result on to the customers.
+    mutating func updateRouter(now: Nanoseconds, _ change: (inout FailoverRouter, Instant) -> Void)
+    {
+        let former = self.customers.advertised
+        change(&self.router, Instant(nanoseconds: now))
+        self.events += self.router.takeEvents()
+        self.customers.follow(self.router, now: now)
+        for (location, regions) in self.customers.advertised.enumerated()
+        where self.callCount > 0 && !former[location].allSatisfy(regions.contains) {
+            self.pendingRedirections[location] = now
+        }
+    }
+
+    /// Returns the route of a connection's next call; `former` is that of its previous one.
+    mutating func route(after former: Route?, location: Int?, isProbe: Bool, now: Nanoseconds)
+        -> Route
+    {
+        let index = former?.customer ?? self.dealCustomer(in: location, isProbe: isProbe)
+        let customer = self.customers.resolve(index, now: now)
+        if var route = former, route.closesAt != nil {
+            route.origin.isStuck = self.links[route.link].region != customer.region
+            return route
+        }
+        guard let link = self.links.firstIndex(where: { $0.region == customer.region }) else {
             preconditionFailure("a service's DNS record is never empty")
         }
-        return index
+        let home = self.customers.locations[customer.location]
+        if let changedAt = self.pendingRedirections[customer.location],
+            customer.routedSince >= changedAt
+        {
+            self.pendingRedirections[customer.location] = nil
+            self.events.append(
+                RouteEvent(
+                    at: Instant(nanoseconds: now),
+                    .redirected,
+                    customer.region,
+                    origin: home.name
+                )
+            )
+        }
+        let isDistant = self.paysDistance && home.name != customer.region
+        return Route(
+            customer: index,
+            link: link,
+            origin: RoutedCall.Origin(location: home.name, routedSince: customer.routedSince),
+            roundTrip: isDistant ? home.roundTrips[customer.region] ?? 0 : 0,
+            closesAt: self.router.settings.keepAlive.map { now + $0 }
+        )
+    }
+
+    private mutating func dealCustomer(in location: Int?, isProbe: Bool) -> Int {
+        var counts = self.connectionCounts[location] ?? (probe: 0, other: 0)
+        let customer = self.customers.deal(isProbe ? counts.probe : counts.other, in: location)
+        if isProbe { counts.probe += 1 } else { counts.other += 1 }
+        self.connectionCounts[location] = counts
+        return customer
     }
 
     /// Records the start of a call and returns its index; `request` is nil if it was unreadable.
-    mutating func startCall(_ request: MessageHead?, link: Int?, now: Nanoseconds) -> Int {
+    mutating func startCall(_ request: MessageHead?, route: Route?, now: Nanoseconds) -> Int {
+        let link = route?.link
         defer { self.callCount += 1 }
         if let link { self.links[link].calls += 1 }
         // The first call beyond the limit marks the log as full.
         guard self.callCount <= Self.callsMax else { return self.callCount }
         let path = request?.target.prefix(Self.pathBytesMax)
-        let call = RoutedCall(
+        var call = RoutedCall(
             span: HistoryInterval(now, now),
             method: request?.method ?? "UNKNOWN",
             path: path.map { String(decoding: $0, as: UTF8.self) } ?? "/",
             region: link.map { self.links[$0].region },
             isProbe: request?.isProbe ?? false
         )
+        call.origin = route?.origin
         self.updates.append(.started(call))
         return self.callCount
     }

@@ -45,9 +45,11 @@ struct ServiceHealthChecker {
         let passed = passed && link.reachability == .reachable
         let wait = link.reachability == .silent ? deadline - min(deadline, self.loop.now) : 0
         self.loop.startTimer(afterNanoseconds: wait) {
-            let now = Instant(nanoseconds: self.loop.now)
+            let now = self.loop.now
             self.shared.state.withLock {
-                $0.router.recordHealthCheck(link.region, passed: passed, now: now)
+                $0.updateRouter(now: now) {
+                    $0.recordHealthCheck(link.region, passed: passed, now: $1)
+                }
             }
         }
     }

@@ -16,38 +16,67 @@ public import Topology
 
     /// The port on `localhost`; zero before ``start()``.
     public private(set) var port: UInt16 = 0
+    /// The address for the customers of each location.
+    public private(set) var locationURLs: [String: String] = [:]
     private var settings: RouterSettings
     private let shared: SharedRoutingState
     private let loop: EventLoop
     private var thread: ProxyThread?
     private var timer: LoopTimer?
+    private var rates = RecentCallRates()
     private var log: RoutedCallLog
     private var routeEvents: [RouteEvent] = []
     /// The links' call counts over the last second, oldest first.
     private var samples: [(at: Nanoseconds, calls: [Int])] = []
 
-    /// Creates a router for the copies at `ports`, by region, of which there must be at least one.
+    /// Creates a router for the copies at `ports`, by region and service.
     ///
     /// `healthPath` is the service's, and applies unless the settings have one.
     public init(
         _ settings: RouterSettings,
         topology: Topology,
-        ports: [String: UInt16],
+        ports: [String: [String: UInt16]],
         healthPath: String?,
         on loop: EventLoop
-    ) {
-        let regions = topology.routedRegions.filter { ports[$0.name] != nil }
+    ) throws(ClusterError) {
+        let regions = topology.routedRegions.filter { ports[$0.name]?[settings.service] != nil }
         let now = Instant(nanoseconds: loop.now)
         let router = FailoverRouter(settings.routing, regions: regions, seed: loop.now, now: now)
-        let links = regions.compactMap { region in
-            ports[region.name].map { RoutingState.Link(region: region.name, port: $0) }
+        let paths = settings.routes.sorted { $0.key.utf8.count > $1.key.utf8.count }
+        let links = regions.compactMap { region -> RoutingState.Link? in
+            let own = ports[region.name] ?? [:]
+            let routes = paths.compactMap { path, service in
+                own[service].map { (Array(path.utf8), $0) }
+            }
+            return own[settings.service].map {
+                .init(region: region.name, port: $0, routes: routes)
+            }
         }
-        // Customers are in the default region, or else in the nearest one that has a copy.
-        let home = topology.region(topology.defaultRegion).name
-        let nearest = regions.min { ($0.roundTrips[home] ?? 0) < ($1.roundTrips[home] ?? 0) }
-        let origin = ports[home] == nil ? nearest?.name ?? home : home
-        self.shared = SharedRoutingState(RoutingState(router: router, links: links, origin: origin))
+        var locations: [RoutingTargetRegion] = []
+        for name in settings.customers.regions {
+            guard let location = topology.routedRegions.first(where: { $0.name == name }) else {
+                throw ClusterError(
+                    "customers are in \(name), but the cluster has no such region",
+                    hint: "List the cluster's regions, as in customers: {regions: [NAME]}"
+                )
+            }
+            locations.append(location)
+        }
+        let customers = CustomerPopulation(
+            count: settings.customers.count,
+            locations: locations,
+            router: router
+        )
+        self.shared = SharedRoutingState(
+            RoutingState(
+                router: router,
+                links: links,
+                customers: customers,
+                paysDistance: settings.customers.paysDistance
+            )
+        )
         self.log = RoutedCallLog(service: settings.service, capacity: RoutingState.callsMax)
+        self.log.pathServices = settings.pathServices
         (self.settings, self.loop) = (settings, loop)
         self.settings.healthPath = settings.healthPath ?? healthPath
     }
@@ -59,7 +88,10 @@ public import Topology
         do throws(LoopError) {
             let origin = self.loop.origin
             let thread = try ProxyThread(self.settings, shared: self.shared, clockOrigin: origin)
-            (self.thread, self.port) = (thread, thread.port)
+            (self.thread, self.port) = (thread, thread.ports[0])
+            for (location, port) in zip(self.settings.customers.regions, thread.ports.dropFirst()) {
+                self.locationURLs[location] = "http://127.0.0.1:\(port)"
+            }
         } catch {
             throw ClusterError(
                 "the router cannot start: \(error.description)",
@@ -69,6 +101,7 @@ public import Topology
         let interval = Self.collectInterval
         self.timer = self.loop.startTimer(afterNanoseconds: 0, everyNanoseconds: interval) {
             self.collect()
+            self.rates.takeSample(now: self.loop.now)
             let calls = self.shared.state.withLock { $0.links.map(\.calls) }
             self.samples = self.samples.suffix(10) + [(self.loop.now, calls)]
         }
@@ -96,23 +129,28 @@ public import Topology
     }
 
     public func setRoutingControls(off: [String]) {
-        let now = Instant(nanoseconds: self.loop.now)
-        self.shared.state.withLock { $0.router.setRoutingControls(off: off, now: now) }
+        let now = self.loop.now
+        self.shared.state.withLock {
+            $0.updateRouter(now: now) { $0.setRoutingControls(off: off, now: $1) }
+        }
     }
 
     // MARK: Observations
 
-    public var status: ApplicationStatus.Router {
-        // A lookup in this copy of the state leaves the customers' DNS cache alone.
-        var state = self.shared.state.withLock {
-            RoutingState(router: $0.router, links: $0.links, origin: $0.origin)
-        }
+    /// The regions to which new connections can lead.
+    public var targets: [String] {
         let now = self.loop.now
-        let target = state.chooseLink(now: now)
+        return self.shared.state.withLock { $0.customers.cachedRegions(now: now) }
+    }
+
+    public var status: ApplicationStatus.Router {
+        let state = self.shared.state.withLock { (router: $0.router, links: $0.links) }
+        let now = self.loop.now
         var status = ApplicationStatus.Router()
         (status.url, status.service) = (self.url, self.settings.service)
         status.policy = self.settings.routing.policy.rawValue
-        status.target = state.links[target].region
+        status.target = self.targets.first
+        status.flows = self.rates.flows
         for (index, link) in state.links.enumerated() {
             var region = ApplicationStatus.RouterRegion()
             region.region = link.region
@@ -142,15 +180,18 @@ public import Topology
     private func collect() {
         guard self.thread != nil else { return }
         let (updates, events) = self.shared.state.withLock { state in
-            defer { state.updates = [] }
-            return (state.updates, state.router.takeEvents())
+            defer { (state.updates, state.events) = ([], []) }
+            return (state.updates, state.events)
         }
         self.routeEvents += events.prefix(Self.eventsMax - self.routeEvents.count)
         for update in updates {
             switch update {
-            case .started(let call): self.log.append(call)
+            case .started(let call):
+                self.log.append(call)
+                self.rates.add(call)
             case .finished(let index, let time, let outcome, let status):
                 self.log.finish(index, at: time, outcome: outcome, status: status)
+                self.rates.add(self.log.calls[index])
             }
         }
     }

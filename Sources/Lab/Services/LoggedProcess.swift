@@ -15,7 +15,7 @@ import UserText
     var onExit: () -> Void = {}
     private let loop: EventLoop
     private let socket: Int32
-    private var group: Int32 = 0
+    private(set) var group: Int32 = 0
     private var unacknowledged = 1
 
     public init(

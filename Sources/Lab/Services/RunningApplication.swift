@@ -14,6 +14,7 @@ public import Topology
     private let cluster: TestClusterHandle
     private let registration: ApplicationRegistration
     private let log: (String) -> Void
+    private let network: CopyNetwork
     private var copies: [ServiceCopy] = []
     private var reservations: [PortReservation] = []
     private var routerSettings: RouterSettings?
@@ -28,11 +29,15 @@ public import Topology
 
     public init(cluster: TestClusterHandle, log: @escaping (String) -> Void) {
         (self.cluster, self.log) = (cluster, log)
+        self.network = CopyNetwork(on: cluster.loop)
         self.registration = ApplicationRegistration(cluster)
     }
 
     /// The reason that the copies may have missed a fault or lost their endpoints, if any.
     public var problem: String? { self.registration.problem }
+
+    /// Describes a call that bypassed the network between the regions, if one was seen.
+    public var directCall: String? { self.network.directCalls.min() }
 
     public var outcomes: [ServiceCopyOutcome] {
         self.copies.map {
@@ -45,6 +50,9 @@ public import Topology
     /// The URLs of the router and of each copy, for commands outside the regions.
     public var variables: [String: String] {
         var variables: [String: String] = [:]
+        for (location, url) in self.router?.locationURLs ?? [:] {
+            variables[VariableText.urlName("service", location)] = url
+        }
         for copy in self.copies {
             variables[VariableText.urlName(copy.outcome.service, copy.outcome.region)] = copy.url
         }
@@ -102,6 +110,7 @@ public import Topology
         environment: ClientEnvironment,
         isInterrupted: () -> Bool
     ) async throws(ClusterError) {
+        try self.network.connect(self.copies)
         try await self.registration.register(
             status: { self.status },
             apply: {
@@ -121,6 +130,7 @@ public import Topology
             let endpoint = try await self.registration.openEndpoint(for: copy.outcome)
             let mustListen =
                 settings.name == self.routerSettings?.service || !settings.fixedPorts.isEmpty
+                || self.routerSettings?.pathServices.contains(settings.name) == true
                 || settings.healthPath != nil || settings.readyPath != nil
             self.log("starting \(name)" + (mustListen ? "  \(copy.url)" : ""))
             copy.start(
@@ -151,9 +161,14 @@ public import Topology
         for other in self.copies where other.outcome.region == region {
             variables[VariableText.urlName(other.outcome.service)] = other.url
         }
+        // A supervisor of an earlier release reports no links, so these calls would miss faults.
+        for other in self.copies where self.desired.links != nil {
+            let name = VariableText.urlName(other.outcome.service, other.outcome.region)
+            variables[name] = self.network.url(of: other, from: region)
+        }
         let own = copy.settings.environment
         for name in copy.settings.extraPorts { variables[name] = own[name] }
-        // A direct call to another region's copy would bypass the faults.
+        // The addresses that commands use would bypass the faults.
         let result = self.variables.keys.reduce(base) { $0.removingVariable($1) }.merging(variables)
         return result.merging(own.mapValues { VariableText.expand($0) { result[$0] } })
     }
@@ -188,10 +203,12 @@ public import Topology
     {
         guard let settings = self.routerSettings, !isInterrupted() else { return }
         let copies = self.routedCopies
-        let router = ServiceRouter(
+        let router = try ServiceRouter(
             settings,
             topology: topology,
-            ports: copies.reduce(into: [:]) { $0[$1.outcome.region] = $1.outcome.port },
+            ports: self.copies.reduce(into: [:]) {
+                $0[$1.outcome.region, default: [:]][$1.outcome.service] = $1.outcome.port
+            },
             healthPath: copies.first?.settings.healthPath,
             on: self.loop
         )
@@ -199,8 +216,9 @@ public import Topology
         self.router = router
         self.log("router  \(router.url)")
         await self.registration.awaitSync()
-        await self.awaitRouter(isInterrupted: isInterrupted) { status, healthy in
-            status.regions.allSatisfy { $0.healthy == healthy.contains($0.region) }
+        await self.awaitRouter(isInterrupted: isInterrupted) { router, healthy in
+            !settings.hasChecks
+                || router.status.regions.allSatisfy { $0.healthy == healthy.contains($0.region) }
         }
     }
 
@@ -217,16 +235,16 @@ public import Topology
             if !isInTime { return "after the heal, " + copy.timeoutMessage }
         }
         guard !self.desired.routingOff.isEmpty else { return nil }
-        await self.awaitRouter(isInterrupted: isInterrupted) { status, _ in
-            !self.desired.routingOff.contains(status.target ?? "")
+        await self.awaitRouter(isInterrupted: isInterrupted) { router, _ in
+            !router.targets.contains(where: self.desired.routingOff.contains)
         }
         return nil
     }
 
     /// Waits until the router sends calls to a healthy copy, for at most one failover.
     public func awaitHealthyRoute(isInterrupted: () -> Bool) async {
-        await self.awaitRouter(isInterrupted: isInterrupted) { status, healthy in
-            healthy.isEmpty || healthy.contains(status.target ?? "")
+        await self.awaitRouter(isInterrupted: isInterrupted) { router, healthy in
+            healthy.isEmpty || router.targets.allSatisfy(healthy.contains)
         }
     }
 
@@ -236,7 +254,7 @@ public import Topology
 
     private func awaitRouter(
         isInterrupted: () -> Bool,
-        until isMet: (ApplicationStatus.Router, _ healthyRegions: [String]) -> Bool
+        until isMet: (ServiceRouter, _ healthyRegions: [String]) -> Bool
     ) async {
         guard let router = self.router, let settings = self.routerSettings else { return }
         let deadline = self.loop.now + settings.switchTime
@@ -248,7 +266,7 @@ public import Topology
                 let failure = await copy.check(settings.healthPath ?? copy.settings.healthPath)
                 if failure == nil { healthy.append(copy.outcome.region) }
             }
-            if isMet(router.status, healthy) { return }
+            if isMet(router, healthy) { return }
             if !hasLogged { self.log("waiting for the router's health checks and TTL") }
             hasLogged = true
             await self.loop.sleep(milliseconds: 250)
@@ -272,6 +290,7 @@ public import Topology
 
     private func applyDesiredState() async {
         guard !self.isStopped else { return }
+        self.network.apply(self.desired)
         self.router?.setReachability(self.desired.regions)
         self.router?.setRoutingControls(off: self.desired.routingOff)
         for var desired in self.desired.copies {
@@ -294,6 +313,7 @@ public import Topology
         for copy in self.copies { copy.beginStop() }
         await self.loop.wait(atMost: Self.stopGrace) { !self.copies.contains(where: \.isAlive) }
         for copy in self.copies { await copy.process?.killAndWait() }
+        self.network.stop()
         self.reservations = []
         await self.registration.unregister()
     }

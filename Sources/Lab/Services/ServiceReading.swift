@@ -1,5 +1,6 @@
 import ControlAPI
 import Primitives
+import ServiceRouting
 public import Topology
 public import YAML
 
@@ -51,7 +52,7 @@ extension YAMLConfigReader {
         }
         let known = [
             "command", "health", "ready", "env", "regions", "restart", "start-timeout", "directory",
-            "port", "extra-ports",
+            "port", "extra-ports", "direct-calls",
         ]
         guard let fields = self.readFields(entry.value, of: name, known: known) else {
             return service
@@ -65,6 +66,7 @@ extension YAMLConfigReader {
         service.readyPath = self.readURLPath(fields["ready"], of: "ready")
         service.environment = self.readVariables(fields["env"], of: "env")
         service.restartsOnExit = self.readBoolean(fields, key: "restart")
+        service.allowsDirectCalls = self.readBoolean(fields, key: "direct-calls")
         service.startTimeout =
             self.readDuration(fields["start-timeout"], of: "start-timeout", max: .seconds(3_600))
             ?? service.startTimeout
@@ -126,30 +128,6 @@ extension YAMLConfigReader {
             )
         }
         return path
-    }
-
-    /// Reads one name or a list, without repetitions.
-    private mutating func readNames(
-        _ node: YAMLNode,
-        of key: String,
-        allowed: String,
-        isValid: (String) -> Bool
-    ) -> [String] {
-        let items = node.text == nil ? node.elements : [node]
-        guard (1...64).contains(items.count) else {
-            self.reportError(line: node.line, "\(key) must be a list of 1 to 64 names")
-            return []
-        }
-        var names: [String] = []
-        for item in items {
-            guard let name = item.text, isValid(name) else {
-                let found = Self.describeNode(item)
-                self.reportError(line: item.line, "\(key) has \(found); expected \(allowed)")
-                continue
-            }
-            if !names.contains(name) { names.append(name) }
-        }
-        return names
     }
 
     private mutating func readFixedPorts(_ node: YAMLNode?, regions: [String]) -> [String: UInt16] {

@@ -19,6 +19,8 @@ public struct ServiceSettings: Equatable, Sendable {
     var directory: String?
     /// The ports of a program that ignores `PORT`, by region.
     public var fixedPorts: [String: UInt16] = [:]
+    /// Whether copies in other regions may bypass the network by calling a fixed port.
+    public var allowsDirectCalls = false
     /// The variables that each get another free port.
     var extraPorts: [String] = []
 

@@ -25,7 +25,7 @@ public enum VariableText {
     }
 
     /// Returns `ATOLL_API_US_EAST_1_URL` for `api` and `us-east-1`.
-    static func urlName(_ words: String...) -> String {
+    public static func urlName(_ words: String...) -> String {
         let name = (["atoll"] + words + ["url"]).joined(separator: "_").uppercased()
         return String(name.map { $0 == "-" ? "_" : $0 })
     }

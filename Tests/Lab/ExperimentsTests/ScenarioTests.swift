@@ -20,7 +20,7 @@ import Testing
         return try loader.loadPlan(named: path)
     }
 
-    @Test("every standard scenario replaces the steps", arguments: ScenarioCatalog.standardNames)
+    @Test("every built-in scenario replaces the steps", arguments: ScenarioCatalog.extendedNames)
     func standard(name: String) throws {
         let plan = try self.plan(
             Self.services + "router: api\nsteps: [{at: 1s, run: own}]",

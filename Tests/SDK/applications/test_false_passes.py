@@ -25,6 +25,7 @@ def test_a_service_that_never_calls_the_cluster(tmp_path: Path) -> None:
 def test_an_evacuation_that_ends_within_the_ttl(tmp_path: Path) -> None:
     plan = SHOP | {
         "router": {"service": "api", "interval": "1s", "ttl": "60s"},
+        "customers": "single",
         "steps": [{"at": "2s", "do": f"route off {US}"}, {"at": "4s", "do": f"route on {US}"}],
         "expect": ["rto < 60s"],
     }

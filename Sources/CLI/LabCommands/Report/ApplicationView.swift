@@ -14,7 +14,8 @@ struct ApplicationView {
 
     /// Returns where the calls went, their routes, and the states of the copies.
     func traffic(of report: RunReport) -> String {
-        (report.router.map { self.customers(of: $0) + self.routes(of: $0) } ?? "")
+        (report.router.map { self.customers(of: $0) + self.locations(of: $0) + self.routes(of: $0) }
+            ?? "")
             + report.regions.map { self.copies(report.services, in: $0) }.joined()
     }
 
@@ -45,6 +46,18 @@ struct ApplicationView {
             "routed calls: " + (shares.isEmpty ? "none" : shares.joined(separator: ", "))
                 + (moves.isEmpty ? "" : "; moved " + NameListFormatter.format(moves, max: 3))
         )
+    }
+
+    private func locations(of router: RunReport.Router) -> String {
+        let flows = (router.customers ?? []).groupedInOrder(by: \.location).map { flows in
+            let parts = flows.map { "\($0.calls) to \($0.region) (\($0.failed) failed)" }
+            return "  from \(flows[0].location): " + parts.joined(separator: ", ")
+        }
+        let actions = (router.operatorActions ?? []).map {
+            "the operator began to fail \($0.isFailback ? "back to" : "over from") \($0.region) "
+                + "at \(ReportView.tenths($0.at)) s"
+        }
+        return (flows + actions).map(ReportView.line).joined()
     }
 
     /// Returns one line for the copies of a region that share a history.

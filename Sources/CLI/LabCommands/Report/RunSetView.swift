@@ -8,21 +8,44 @@ struct RunSetView {
     private let report: RunSetReport
     private let style: TextStyle
     private let nameWidth: Int
-    private let verdictWidth = RunVerdict.inconclusive.label.count
+    private let verdictWidth: Int
     private let metricWidths: [Int]
+    /// The regions that the table refers to by number; empty while rows are printed one by one.
+    private let regions: [String]
 
-    private static let metrics: [RunMetric] = [.rto, .rpo, .lost]
+    private static let headings = ["RTO", "RPO", "lost", "failed calls", "served", "wrote"]
+
+    private static func cells(of row: RunSetRow, regions: [String]) -> [String] {
+        let numbers = { (names: [String]?) -> String in
+            guard let names else { return "–" }
+            let texts = regions.indices.filter { names.contains(regions[$0]) }.map { "\($0 + 1)" }
+            return texts.isEmpty ? "none" : texts.joined(separator: "+")
+        }
+        return [RunMetric.rto, .rpo, .lost].map(row.text)
+            + [
+                row.failedCallsText, numbers(row.usedRegions?.served),
+                numbers(row.usedRegions?.wrote),
+            ]
+    }
 
     /// The columns leave room for later results, so that rows printed one by one line up.
-    init(report: RunSetReport, style: TextStyle) {
+    init(report: RunSetReport, style: TextStyle, isFinal: Bool = true) {
         (self.report, self.style) = (report, style)
         let rows = report.rows
-        self.metricWidths =
-            Self.metrics.map { metric in
-                let least = metric == .lost ? 7 : 11
-                return rows.map { $0.text(of: metric).count }.reduce(least, max)
-            } + [rows.map(\.failedCallsText.count).reduce("failed calls".count, max)]
-        let room = style.pageWidth - self.metricWidths.reduce(self.verdictWidth + 21, +)
+        let used = rows.compactMap(\.usedRegions).flatMap { $0.served + $0.wrote }
+        let regions = isFinal ? used.groupedInOrder { $0 }.map { $0[0] } : []
+        let lines = [Self.headings] + rows.map { Self.cells(of: $0, regions: regions) }
+        self.regions = regions
+        self.metricWidths = (regions.isEmpty ? [9, 9, 4, 0] : [7, 7, 4, 0, 0, 0]).enumerated().map {
+            column,
+            least in
+            lines.map { $0[column].count }.reduce(least, max)
+        }
+        self.verdictWidth =
+            isFinal
+            ? rows.map(\.verdict.label.count).reduce(7, max) : RunVerdict.inconclusive.label.count
+        let room =
+            style.pageWidth - self.metricWidths.map { $0 + 2 }.reduce(self.verdictWidth + 13, +)
         let longest = rows.map { TerminalText.displayWidth(of: Self.escape($0.name)) }.max()
         self.nameWidth = max(8, min(longest ?? 16, room))
     }
@@ -57,7 +80,7 @@ struct RunSetView {
             self.line(
                 name: name,
                 verdict: "verdict",
-                metrics: ["RTO", "RPO", "lost", "failed calls"],
+                metrics: Self.headings,
                 audit: "audit"
             )
         ) + "\n"
@@ -69,7 +92,7 @@ struct RunSetView {
         return self.line(
             name: row.name,
             verdict: self.style.colored(row.verdict.label, as: row.verdict),
-            metrics: Self.metrics.map(row.text) + [row.failedCallsText],
+            metrics: Self.cells(of: row, regions: self.regions),
             audit: self.style.colored(audit, as: row.audit)
         ) + "\n"
     }
@@ -78,7 +101,9 @@ struct RunSetView {
     ///
     /// Unless `isVerbose` is set, the rows that share a cause share its explanation.
     func render(isVerbose: Bool) -> String {
-        let table = self.header + self.report.rows.map(self.render).joined()
+        var table = self.header + self.report.rows.map(self.render).joined()
+        let legend = self.regions.enumerated().map { "\($0 + 1) = \($1)" }.joined(separator: ", ")
+        if !legend.isEmpty { table += self.style.paragraph("Regions: " + legend, indent: 2) }
         let verdict =
             self.style.headline(self.report.verdict, reason: self.report.reason)
             + self.style.notices(

@@ -75,7 +75,9 @@ struct RunSetCommand {
         // The first view keeps the columns of all rows under its header.
         var firstView: RunSetView?
         let printRow = { (report: RunSetReport, row: RunSetRow) in
-            let view = firstView ?? RunSetView(report: report, style: self.console.errorStyle)
+            let view =
+                firstView
+                ?? RunSetView(report: report, style: self.console.errorStyle, isFinal: false)
             self.progress.clearStatus()
             self.console.printToStandardError(
                 (firstView == nil ? view.header : "") + view.render(row)

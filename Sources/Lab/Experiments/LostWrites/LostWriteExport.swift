@@ -3,6 +3,7 @@ import EventLoop
 import ExperimentMetrics
 import OperatingSystem
 import RunReports
+import Services
 import TemporaryClusters
 import Topology
 

@@ -80,21 +80,21 @@ extension FaultTargetResolver {
 }
 
 extension ExperimentReader {
-    /// Reads `services`, `router`, `after-start` and `verify`.
+    /// Reads `services`, `router`, `customers`, `operator`, `after-start` and `verify`.
     mutating func readApplication(_ fields: YAMLFields, into plan: inout ExperimentPlan) {
         let regions = plan.topology.regions.map(\.name)
         plan.services = self.readServices(fields["services"], regions: regions)
         let routed = plan.services.first { $0.name == fields["router"]?["service"]?.text }
         plan.router = self.readRouter(fields["router"], regions: routed?.regions ?? regions)
-        let names = plan.services.map(\.name)
-        if let name = plan.router?.service, !names.contains(name) {
-            let hint =
-                self.suggestionSuffix(for: name, among: names, otherwise: "; add it to services")
-            self.reportError(
-                line: fields["router"]?.line,
-                "router: unknown service \(Self.quoted(name))\(hint)"
-            )
+        for key in ["customers", "operator"] where fields[key] != nil && fields["router"] == nil {
+            self.reportError(line: fields[key]?.line, "\(key) needs a router; add router: SERVICE")
         }
+        if let router = plan.router {
+            self.checkServices(of: router, among: plan.services, line: fields["router"]?.line)
+            let customers = self.readCustomers(fields["customers"], of: router, in: plan.topology)
+            plan.router?.customers = customers
+        }
+        plan.failoverOperator = fields["operator"].flatMap { self.readOperator($0) }
         plan.afterStart =
             self.readString(fields["after-start"], of: "after-start", allowed: "a command")
         if let node = fields["after-start"], fields["services"] == nil {
@@ -103,6 +103,32 @@ extension ExperimentReader {
         plan.verify = fields["verify"].flatMap { self.readVerify($0) }
         self.serviceCopies = plan.services.flatMap(\.copyNames)
         self.hasRouter = fields["router"] != nil
+    }
+
+    private mutating func checkServices(
+        of router: RouterSettings,
+        among services: [ServiceSettings],
+        line: Int?
+    ) {
+        let regions = services.first { $0.name == router.service }?.regions ?? []
+        for name in [router.service] + router.pathServices {
+            guard let service = services.first(where: { $0.name == name }) else {
+                let hint = self.suggestionSuffix(
+                    for: name,
+                    among: services.map(\.name),
+                    otherwise: "; add it to services"
+                )
+                self.reportError(line: line, "router: unknown service \(Self.quoted(name))\(hint)")
+                continue
+            }
+            guard let missing = regions.first(where: { !service.regions.contains($0) }) else {
+                continue
+            }
+            self.reportError(
+                line: line,
+                "router: DNS sends all paths to one region, so \(name) needs a copy in \(missing)"
+            )
+        }
     }
 
     private mutating func readVerify(_ node: YAMLNode) -> ExperimentPlan.VerifyCommand? {

@@ -114,6 +114,7 @@ public struct ExperimentPlan: Sendable {
     var setup: String?
     var services: [ServiceSettings] = []
     var router: RouterSettings?
+    var failoverOperator: OperatorSettings?
     /// A shell command that runs once the services are up, and is not measured.
     var afterStart: String?
     var verify: VerifyCommand?

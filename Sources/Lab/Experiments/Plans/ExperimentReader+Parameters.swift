@@ -8,6 +8,7 @@ extension ExperimentReader {
     private static let commandPaths = [
         ["setup"], ["after-start"], ["program"], ["verify"], ["verify", "command"],
         ["probe", "command"], ["steps", "run"], ["services", "*"], ["services", "*", "command"],
+        ["operator", "run"], ["operator", "failback", "run"],
     ]
     private static let expandedBytesMax = 1 << 20
 

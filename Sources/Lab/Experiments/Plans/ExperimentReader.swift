@@ -13,7 +13,8 @@ public struct ExperimentReader: YAMLConfigReader {
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
         "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
-        "add-replicas", "parameters", "services", "router", "after-start", "verify",
+        "add-replicas", "parameters", "services", "router", "after-start", "verify", "customers",
+        "operator",
         "template-parameters", "scenarios",
     ]
 

@@ -39,6 +39,13 @@ extension RunRecord {
                 + Self.quoteLastLine(of: exit.lastOutput)
             checks.append(check)
         }
+        if let action = self.events.operatorActions.first(where: { $0.problem != nil }) {
+            var check = self.makeFailure(.operator, measured: "failed", at: action.startedAt)
+            check.text = "the operator succeeds"
+            check.limit = "exit 0"
+            check.failure = action.problem
+            checks.append(check)
+        }
         if let audit = self.events.verify { checks.append(Self.evaluate(audit)) }
         return checks
     }

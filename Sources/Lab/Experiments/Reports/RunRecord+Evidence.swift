@@ -17,6 +17,8 @@ extension RunRecord {
                 $0.interval = RunMetricFormat.seconds(router.routing.interval)
                 $0.timeout = RunMetricFormat.seconds(router.routing.timeout)
                 $0.ttl = RunMetricFormat.seconds(router.routing.timeToLive)
+                $0.hasChecks = router.hasChecks
+                $0.hasOperator = self.plan.failoverOperator != nil
             }
         }
         evidence.hasGlobalEndpoint = self.measures.routes != nil && evidence.routing == nil
@@ -99,6 +101,7 @@ extension RunRecord {
                 $0.unanswered = group.unanswered
                 $0.error = group.error
                 $0.failing = group.failing.map(self.makePeriod)
+                $0.stuck = group.stuck.map(self.makePeriod)
                 $0.longestWait = group.longestWait.map(self.makePeriod)
             }
         }

@@ -44,6 +44,7 @@ final class RunRecord: Sendable {
         self.addSetup(to: &report)
         self.addMeasurements(to: &report)
         self.addNotices(to: &report)
+        self.addCustomers(to: &report)
         if report.verdict != .passed { report.evidence = self.evidence(for: report.expectations) }
         report.addConclusions()
         return report

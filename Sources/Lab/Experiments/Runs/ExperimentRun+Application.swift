@@ -70,12 +70,39 @@ extension ExperimentRun {
     }
 
     private func failedCalls(since time: Nanoseconds) -> [RoutedCall]? {
+        self.recentCalls(since: time)?.filter { !$0.isServed }.map { $0.call }
+    }
+
+    func recentCalls(since time: Nanoseconds) -> [(
+        call: RoutedCall, route: String, isServed: Bool
+    )]? {
         let faultAt = self.steps.results.compactMap(\.begunAt).min() ?? self.manualFaultAt
         return self.application?.router?.calls.recentCalls(
             since: time,
             now: self.loop.now,
             faultAt: faultAt
-        ).filter { !$0.isServed }.map(\.call)
+        )
+    }
+
+    func startOperator() {
+        guard let settings = self.plan.failoverOperator, let router = self.application?.router,
+            self.events.firstRequest != nil
+        else { return }
+        self.steps.failoverOperator = FailoverOperator(settings, router: router, run: self)
+    }
+
+    /// Waits for a runbook that is running, and for the failback.
+    func awaitOperator() async {
+        while self.steps.failoverOperator?.hasWork == true, !self.isInterrupted,
+            !self.cluster.isGone
+        {
+            await self.sleepAndPollTraffic()
+        }
+    }
+
+    func stopOperator() async {
+        await self.steps.failoverOperator?.stop()
+        self.events.operatorActions = self.steps.failoverOperator?.actions ?? []
     }
 
     /// Keeps everything running until Ctrl-C, which then does not count as an interruption.
@@ -126,6 +153,7 @@ extension ExperimentRun {
         self.events.services = application.outcomes
         self.events.applicationProblem = application.problem ?? self.events.applicationProblem
         if application.problem != nil { self.events.hasStalled = true }
+        self.events.applicationProblem = self.events.applicationProblem ?? application.directCall
         for copy in self.events.services where copy.mayExit && copy.exitCount > 0 {
             self.events.warnings.append(
                 "\(copy.name) exited by itself \(DisplayFormat.pluralize(copy.exitCount, "time")), "

@@ -15,9 +15,11 @@ extension ExperimentRun {
         if !hasFaults {
             await self.awaitServices()
             await self.awaitConvergence()
+            await self.awaitOperator()
             await self.awaitClientRecovery()
         }
         await self.stopTraffic()
+        await self.stopOperator()
         self.events = self.addingRouterObservations(to: self.events)
         if isInUse, !hasFaults { hasFaults = await self.steps.hasActiveFaults { _ in true } }
         guard hasFaults else { return }
@@ -87,7 +89,11 @@ extension ExperimentRun {
     /// Keeps the traffic going until the clients have recovered and failed back, within limits.
     private func awaitClientRecovery() async {
         guard self.events.firstRequest != nil else { return }
-        let wait = RecoveryWaitPolicy(self.plan, since: self.loop.now)
+        let wait = RecoveryWaitPolicy(
+            self.plan,
+            since: self.loop.now,
+            isEvacuated: self.steps.failoverOperator?.evacuated.isEmpty == false
+        )
         var checkAt = wait.earliestEnd
         var reason: String?
         while !self.isInterrupted, !self.hasWorkloadEnded, !self.cluster.isGone {

@@ -1,5 +1,6 @@
 import CommandKit
 import EventLoop
+import Services
 import TableTemplates
 import TemporaryClusters
 import Topology
@@ -71,7 +72,8 @@ extension ExperimentRun {
         }
     }
 
-    func startShell(_ line: String, isClient: Bool = false) throws(ClusterError)
+    func startShell(_ line: String, isClient: Bool = false, variables: [String: String] = [:])
+        throws(ClusterError)
         -> ManagedChildProcess
     {
         try ManagedChildProcess(
@@ -79,7 +81,7 @@ extension ExperimentRun {
             isLine: true,
             isSupervised: isClient,
             in: self.plan.directory,
-            isClient ? self.environment.program : self.environment.commands,
+            (isClient ? self.environment.program : self.environment.commands).merging(variables),
             output: self.progress.programOutput,
             on: self.loop
         )

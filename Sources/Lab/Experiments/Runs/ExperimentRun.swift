@@ -119,6 +119,7 @@ import UserText
             self.progress.console.warnOfNoRequests()
         }
         self.state = .running
+        self.startOperator()
         if self.events.firstRequest != nil { await self.runSteps() }
         // Without any request, the barriers are still being removed.
         while self.inFlight > 0 { await self.sleepAndPollTraffic() }

@@ -98,6 +98,7 @@ struct ExperimentRunEvents: Sendable {
     /// The changes of the router or the global endpoint; nil without either.
     var routes: [RouteChange]?
     var routerEvents: [RouteEvent] = []
+    var operatorActions: [OperatorAction] = []
     var observation = ExperimentRunMetadata()
     /// The number of the probe's failed calls, by cause.
     var probeFailures: [String: Int] = [:]

@@ -4,6 +4,7 @@ import EventLoop
 import ExperimentMetrics
 import Primitives
 import RunReports
+import Services
 import TemporaryClusters
 import UserText
 

@@ -19,14 +19,14 @@ struct RecoveryWaitPolicy: Sendable {
     private static let failbackMax: Nanoseconds = .seconds(10)
     private static let routerDelayMax: Nanoseconds = .seconds(300)
 
-    init(_ plan: ExperimentPlan, since start: Nanoseconds) {
+    init(_ plan: ExperimentPlan, since start: Nanoseconds, isEvacuated: Bool) {
         let subjects = plan.expectations.map(\.subject).filter { $0.metric == .rto }
         self.routerDelay = min(plan.router?.switchTime ?? 0, Self.routerDelayMax)
         self.start = start + self.routerDelay
         self.subjects =
             subjects + (plan.probe == nil && plan.router == nil ? [] : [MetricSelector(.rto)])
         self.limit = plan.recoveryLimit ?? 0
-        self.mayFailBack = !plan.hasLoad && plan.lostRegions.isEmpty
+        self.mayFailBack = !plan.hasLoad && plan.lostRegions.isEmpty && !isEvacuated
         // A program's availability needs the whole 2 s after the heal in the record.
         let delay = plan.hasLoad ? 0 : LiveVerdictPublisher.recordingDelay
         let afterLoss = max(Self.leastAfterLoss, plan.scenario?.sufficientOutage ?? 0)

@@ -29,6 +29,8 @@ import TemporaryClusters
 
     /// The generated load; nil if a program supplies the traffic.
     var load: LoadGenerator?
+    /// The operator, who also executes the steps that switch a region.
+    var failoverOperator: FailoverOperator?
 
     private static let silentMax = 5
     /// How long a fault that the run heals itself would outlast a run that is killed.
@@ -107,6 +109,9 @@ import TemporaryClusters
             case .failOver(let from, let to):
                 guard let load = self.load else { throw ClusterError(Self.noLoadMessage, hint: "") }
                 try load.failOver(from: from, to: to)
+            case .route(let region, let isOn) where self.failoverOperator != nil:
+                let outcome = await self.failoverOperator?.switchRegion(region, isOn: isOn)
+                self.results[index].outcome = outcome
             case .route(let region, let isOn):
                 let request = RegionRoutingToggle { ($0.region, $0.on) = (region, isOn) }
                 try await self.cluster.callControlAPI(SupervisorAPI.switchRoute, request)
@@ -284,5 +289,8 @@ import TemporaryClusters
     func stopPrograms() async { for program in self.programs { await program.stop() } }
 
     /// Kills all commands without waiting, before this process exits.
-    func killPrograms() { for program in self.programs { program.kill() } }
+    func killPrograms() {
+        for program in self.programs { program.kill() }
+        self.failoverOperator?.killRunbooks()
+    }
 }

@@ -9,10 +9,14 @@ public enum ScenarioCatalog {
         "region-slow", "dynamodb-down", "writes-fail", "standby-down", "partition", "one-way-cut",
         "slow-replication", "early-failback", "flapping", "clock-skew", "evacuation", "region-lost",
     ]
+    /// The standard scenarios, and those in which a single writer moves under bad conditions.
+    public static let extendedNames =
+        standardNames + ["failover-in-partition", "failover-with-lag", "failover-with-skew"]
+
     static let folder = BuiltInFiles.experiments + "/scenarios/"
     private static let countMax = 1_000
 
-    /// Loads `no-fault` and then each selection: `standard`, a name, a file or a folder.
+    /// Loads `no-fault` and then each selection: a built-in set, a name, a file or a folder.
     public static func resolve(_ selection: [String]) throws(UsageError) -> [FailureScenario] {
         var arguments = [self.standardNames[0]]
         for word in selection { arguments += try self.expand(word) }
@@ -39,6 +43,7 @@ public enum ScenarioCatalog {
 
     private static func expand(_ word: String) throws(UsageError) -> [String] {
         if word == "standard" { return self.standardNames }
+        if word == "extended", !Files.exists(word) { return self.extendedNames }
         guard !self.standardNames.contains(word), Files.isDirectory(word) else { return [word] }
         let files = Files.entryNames(in: word).filter {
             !$0.hasPrefix(".") && ($0.hasSuffix(".yaml") || $0.hasSuffix(".yml"))
@@ -51,9 +56,13 @@ public enum ScenarioCatalog {
 
     /// Loads a standard scenario or a file.
     static func load(_ argument: String) throws(UsageError) -> FailureScenario {
-        let path =
-            self.standardNames.contains(argument) ? "\(self.folder)\(argument).yaml" : argument
-        guard !Files.isDirectory(path), !["standard", "random"].contains(argument) else {
+        // A user's file takes precedence over the names that only the extended set has.
+        let builtIn = Files.exists(argument) ? self.standardNames : self.extendedNames
+        let isSet =
+            ["standard", "random"].contains(argument)
+            || argument == "extended" && !Files.exists(argument)
+        let path = builtIn.contains(argument) ? "\(self.folder)\(argument).yaml" : argument
+        guard !Files.isDirectory(path), !isSet else {
             throw UsageError(
                 "\(argument) is not a single scenario",
                 hint: "Run several with --scenarios \(TextEscaper.quoteForShell(argument))"
@@ -63,7 +72,7 @@ public enum ScenarioCatalog {
             let error = ExperimentSyntaxError.unknownName(
                 kind: "scenario",
                 argument,
-                among: self.standardNames,
+                among: self.extendedNames,
                 heading: "standard scenarios are"
             )
             throw UsageError(error.message, hint: "Give a standard name, or the path of a file.")

@@ -40,7 +40,9 @@ extension ExperimentPlan {
     private var regionsByPreference: [String] {
         var rates: [(region: String, perSecond: Int)] = []
         if case .load(let load) = self.traffic { rates = load.rates }
-        let busiest = rates.max { $0.perSecond < $1.perSecond }?.region
+        let busiest =
+            rates.max { $0.perSecond < $1.perSecond }?.region
+            ?? self.router?.customers.regions.first
         let home =
             busiest.flatMap { self.topology.region(named: $0)?.id } ?? self.topology.defaultRegion
         let served = self.services.filter { $0.name == self.router?.service ?? $0.name }.flatMap(
@@ -65,7 +67,13 @@ extension ExperimentPlan {
     }
 
     /// The time that customers need to follow a change in a region's health.
-    var switchoverTime: Nanoseconds { max(self.routing?.switchTime ?? 0, .seconds(3)) }
+    var switchoverTime: Nanoseconds {
+        let automatic = self.router?.switchTime ?? self.routing?.switchTime ?? 0
+        let manual = self.failoverOperator.map {
+            $0.failover.after + (self.routing?.redirectionTime ?? 0)
+        }
+        return max(automatic, manual ?? 0, .seconds(3))
+    }
 
     /// The largest upper limit on downtime; nil without one.
     var downtimeLimit: Nanoseconds? {

@@ -36,7 +36,7 @@ struct RunSetPage {
             <thead><tr><th>\(self.report.kind == .vary ? "Setting" : "Scenario")</th>
             <th>Verdict</th><th class="number">RTO</th><th class="number">RPO</th>
             <th class="number">Lost writes</th><th class="number">Failed calls</th>
-            <th>Audit</th><th>Runs</th></tr></thead>
+            <th>Served</th><th>Wrote</th><th>Audit</th><th>Runs</th></tr></thead>
             \(self.report.rows.map(self.render).joined())</table></section>
             \(self.causes)\(self.paragraphs(self.report.tableNotes))
             <small>RTO is the longest time without service. RPO is the age of the oldest write that
@@ -91,12 +91,15 @@ struct RunSetPage {
         let metrics = [RunMetric.rto, .rpo, .lost].map {
             "<td class=\"number\">\(row.text(of: $0))</td>"
         }
+        let regions = [row.usedRegions?.served, row.usedRegions?.wrote].map { names in
+            "<td><small>\(names?.map(self.escape).joined(separator: "<br>") ?? "–")</small></td>"
+        }
         let title = [row.name, self.report.title].contains(row.title) ? "" : row.title
         return """
             <tbody><tr><th scope="row">\(self.escape(row.name))
             <small>\(self.escape(title))</small></th>
             <td>\(self.label(row.verdict))</td>\(metrics.joined())
-            <td class="number">\(row.failedCallsText)</td>
+            <td class="number">\(row.failedCallsText)</td>\(regions.joined())
             <td>\(row.audit.map(self.label) ?? "–")</td><td>\(self.links(of: row))</td></tr></tbody>
 
             """

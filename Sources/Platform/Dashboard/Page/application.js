@@ -1,5 +1,6 @@
 // An experiment's application: the copies of its services inside each region, and where its router sends customers.
 
+import { failedCallsOf } from "atoll/client-outcomes.js";
 import { make, makeRows, put } from "atoll/elements.js";
 import { countText, isKnown } from "atoll/film.js";
 import { nameOf } from "atoll/state.js";
@@ -15,11 +16,15 @@ const copyName = (film, { service, region }) => `${service}@${nameOf(film, regio
 export const applicationRows = (moment, region) =>
   copiesOf(moment).filter((copy) => copy.region === region).length + (routerOf(moment) ? 1 : 0);
 
-/** The regions that get customers' calls. Weighted routing has several. */
+/** The regions that get customers' calls. Weighted and latency routing have several. */
 function targetsOf({ policy, regions, target }) {
-  const busy = policy === "weighted" ? regions.flatMap((state, region) => state?.calls > 0 ? [region] : []) : [];
+  const busy = policy !== "failover" ? regions.flatMap((state, region) => state?.calls > 0 ? [region] : []) : [];
   return busy.length ? busy : isKnown(target) ? [target] : [];
 }
+
+/** Such as "eu-west-1 → us-east-1 5/s (2/s fail)". */
+const flowText = (film, { from, to, calls, failures }) =>
+  `${nameOf(film, from)} → ${nameOf(film, to)} ${countText(calls)}/s${failures ? ` (${countText(failures)}/s fail)` : ""}`;
 
 /** The regions that get customers although their copy cannot serve them. Such a copy sends no failing DynamoDB request. */
 export function unservedTargets(film, moment) {
@@ -33,9 +38,11 @@ export function unservedTargets(film, moment) {
 export function applicationTrouble(film, moment, isServed) {
   const down = copiesOf(moment).filter(({ state, region }) => state !== "running" && isServed(region));
   const off = (routerOf(moment)?.regions ?? []).flatMap((state, region) => state?.on === false ? nameOf(film, region) : []);
+  const failing = film.regions.filter((_, region) => failedCallsOf(moment, region) > 0).map(({ name }) => name);
   return [
     down.length > 1 ? `${down.length} service copies not running` : down.length && `${copyName(film, down[0])} ${down[0].state}`,
     off.length && `routing to ${off.join(" and ")} switched off`,
+    failing.length && `customers' calls fail in ${failing.join(" and ")}`,
   ];
 }
 
@@ -44,10 +51,11 @@ export function routerStandings(film, moment) {
   const router = routerOf(moment);
   if (!router) return [];
   const targets = targetsOf(router).map((region) => nameOf(film, region));
+  const flows = router.flows ?? [];
   return [{
     title: `Router of ${router.service}, ${router.policy} routing, at ${router.url}`,
-    gist: `Customers go to ${targets.join(", ") || "no region"}`,
-    isBad: !targets.length,
+    gist: `Customers go to ${targets.join(", ") || "no region"}${flows.length ? ": " : ""}${flows.map((flow) => flowText(film, flow)).join(", ")}`,
+    isBad: !targets.length || flows.some(({ failures }) => failures > 0),
     rows: router.regions.flatMap((state, region) => !state ? [] : {
       name: nameOf(film, region), note: state.on ? "" : "switched off", word: state.healthy ? "healthy" : "unhealthy",
     }),
@@ -59,7 +67,7 @@ export function makeApplication(film, region, actions) {
   const show = makeRows(list, () => makeCopy(film, actions));
 
   function draw(moment) {
-    customers.draw(routerOf(moment));
+    customers.draw(routerOf(moment), failedCallsOf(moment, region));
     show(copiesOf(moment).filter((copy) => copy.region === region));
   }
   return { box: make("div", { class: "application" }, customers.box, list), draw };
@@ -91,13 +99,15 @@ function makeCustomers(film, region, actions) {
   const button = make("button", { type: "button", onclick: toggle });
   const box = make("div", { class: "customers" }, text, button);
 
-  function draw(router) {
+  function draw(router, failures) {
     const state = router?.regions[region];
     box.hidden = !state;
     if (!state) return;
     isOn = state.on;
     const isTarget = targetsOf(router).includes(region);
-    put(text, isTarget || state.calls > 0 ? `customers ${countText(state.calls)}/s` : !isOn ? "switched off" : state.healthy ? "standby" : "unhealthy");
+    explain(text, (router.flows ?? []).filter(({ to }) => to === region).map((flow) => flowText(film, flow)).join(", ") || "No calls.");
+    text.className = failures > 0 ? "tone broken" : "";
+    put(text, failures > 0 ? `${countText(failures)} calls/s fail` : isTarget || state.calls > 0 ? `customers ${countText(state.calls)}/s` : !isOn ? "switched off" : state.healthy ? "standby" : "unhealthy");
     box.classList.toggle("is-target", isTarget);
     button.hidden = !actions.isLivePage || !actions.isAtEnd();
     put(button, isOn ? "Switch off" : "Switch on");

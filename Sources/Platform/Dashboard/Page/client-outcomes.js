@@ -4,6 +4,10 @@ import { countText, isKnown } from "atoll/film.js";
 
 export const closedPortNote = "A region's port is closed, so more requests may fail than Atoll can count.";
 
+/** The rate of the router's calls that fail in a region. */
+export const failedCallsOf = (moment, region) =>
+  (moment?.application?.router?.flows ?? []).reduce((sum, { to, failures }) => sum + (to === region ? failures : 0), 0);
+
 /** A region's rates, or null if they are unknown. With `isPartial`, more requests may have failed. */
 export function outcomesOf(moment, region) {
   const [reads, writes, errors] = ["reads", "writes", "errors"].map((name) => moment?.[name]?.[region]);
@@ -11,7 +15,9 @@ export function outcomesOf(moment, region) {
   // Simulations and older recordings do not count rejections separately.
   return {
     succeeded: moment.succeeded?.[region] ?? reads + writes, rejected: moment.rejected?.[region] ?? 0,
-    errors: errors ?? 0, isPartial: !isKnown(errors) || Boolean(moment.portClosed?.[region]),
+    // A dead copy fails its customers without sending a request. A sum would count other failures twice.
+    errors: Math.max(errors ?? 0, failedCallsOf(moment, region)),
+    isPartial: !isKnown(errors) || Boolean(moment.portClosed?.[region]),
   };
 }
 

@@ -2,6 +2,17 @@ import DNSFailover
 
 /// The reasons why a router kept sending customers to a region that failed them.
 extension DowntimeCauses {
+    var stuckConnections: FailureCause? {
+        guard let group = self.calls.first(where: { self.isSubstantial($0.stuck?.length ?? 0) })
+        else { return nil }
+        return FailureCause(
+            kind: .stuckConnections,
+            sentence: "open connections kept calling \(group.region) for "
+                + "\(CauseText.duration(group.stuck?.length ?? 0)) after DNS had moved their "
+                + "customers; reconnect after an error, or shorten the router's keep-alive"
+        )
+    }
+
     var noHealthyRegion: FailureCause? {
         let regions = self.run.routedRegions
         let time = regions.reduce([self.period]) { parts, region in
@@ -33,10 +44,42 @@ extension DowntimeCauses {
         if let stale, requests == nil {
             return DataCauses.describeReturn(stale, effect: group.failures)
         }
-        return self.explainHealth(
-            of: group,
-            failing: failing,
-            failures: (requests ?? group).failures
+        return self.explainOperator(of: group, failing: failing)
+            ?? self.explainHealth(
+                of: group,
+                failing: failing,
+                failures: (requests ?? group).failures
+            )
+    }
+
+    /// Explains failures that no health check ended, by what the operator did.
+    private func explainOperator(of group: ReportedTraffic, failing: ReportPeriod) -> FailureCause?
+    {
+        let actions = (self.run.report.router?.operatorActions ?? []).filter {
+            $0.region == group.region && !$0.isFailback
+        }
+        let switches = self.run.eventTimes(.switchedOff, in: group.region)
+        let isDuring = { (time: Seconds) in failing.from <= time && time <= failing.until + 1 }
+        if let time = actions.map(\.at).first(where: isDuring) {
+            let (before, after) = (time - failing.from, max(0, failing.until - time))
+            let hasSwitched = switches.contains { $0 >= time }
+            return FailureCause(
+                kind: before >= after
+                    ? .slowOperator : hasSwitched ? .slowRedirection : .noFailover,
+                sentence: "calls failed in \(group.region) for \(CauseText.duration(before)) "
+                    + "before the operator acted, and for \(CauseText.duration(after)) after"
+                    + (hasSwitched ? "" : "; the runbook did not switch its routing control off")
+            )
+        }
+        guard let routing = self.run.observed.routing, routing.hasChecks == false else {
+            return nil
+        }
+        let isUnattended = routing.hasOperator != true && switches.isEmpty
+        return FailureCause(
+            kind: switches.contains(where: isDuring) ? .slowRedirection : .noFailover,
+            sentence: "customers stayed in \(group.region), where \(group.failures) for "
+                + CauseText.duration(failing.length)
+                + (isUnattended ? "; the router has no health check and no operator" : "")
         )
     }
 

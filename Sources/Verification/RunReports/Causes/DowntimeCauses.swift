@@ -22,7 +22,8 @@ struct DowntimeCauses {
     func explain() -> FailureCause? {
         if let cause = self.hiddenErrors ?? self.brokenDependency { return cause }
         guard self.calls.isEmpty else {
-            return self.findHang(in: self.calls) ?? self.noHealthyRegion ?? self.misroutedCalls
+            return self.findHang(in: self.calls) ?? self.stuckConnections ?? self.noHealthyRegion
+                ?? self.misroutedCalls
         }
         return self.stoppedCopy ?? self.findHang(in: self.requests) ?? self.missingFailover
     }

@@ -18,12 +18,15 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case noHealthyRegion = "no-healthy-region"
         case repeatedWrite = "repeated-write"
         case replicationBacklog = "replication-backlog"
+        case runbookFailed = "runbook-failed"
         case severalRegionsFailed = "several-regions-failed"
         case slowDetection = "slow-detection"
+        case slowOperator = "slow-operator"
         case slowRedirection = "slow-redirection"
         case staleFailback = "stale-failback"
         case standbyFailed = "standby-failed"
         case stoppedCopy = "stopped-copy"
+        case stuckConnections = "stuck-connections"
         case unreplicatedWrites = "unreplicated-writes"
     }
 
@@ -57,6 +60,9 @@ public struct FailureCause: Codable, Equatable, Sendable {
         }
         let failed = report.expectations.filter { $0.result == .failed }
         let crash = failed.first { $0.kind == .service }
+        if crash == nil, let failure = failed.first(where: { $0.kind == .operator })?.failure {
+            return FailureCause(kind: .runbookFailed, sentence: failure)
+        }
         for check in failed where crash == nil {
             if let cause = self.explain(check, in: run) { return cause }
         }

@@ -13,6 +13,8 @@ public struct ReportNotice: Codable, Hashable, Sendable {
         case application
         /// Atoll added something to the experiment, or left a part of it out.
         case setup
+        /// The customers and the health checks of a router.
+        case routing
         /// The scenario has its own expectations.
         case ownExpectations = "own-expectations"
     }

@@ -65,7 +65,28 @@ extension RunReport {
             public init() {}
         }
 
+        /// The calls from the customers of one location to one region.
+        public struct Flow: ReportPart {
+            public var location = "", region = ""
+            public var calls = 0, failed = 0
+            /// The calls that an open connection kept in the region after DNS had changed.
+            public var stuck = 0
+
+            public init() {}
+        }
+
+        public struct OperatorAction: ReportPart {
+            public var at = 0.0
+            public var region = ""
+            public var isFailback = false
+            public var problem: String?
+
+            public init() {}
+        }
+
         public var service: String?
+        public var customers: [Flow]?
+        public var operatorActions: [OperatorAction]?
         public var regions: [RegionCalls] = []
         public var events: [Event] = []
         public var routes: [Route] = []

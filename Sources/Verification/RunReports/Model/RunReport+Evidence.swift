@@ -19,6 +19,7 @@ extension RunReport {
 
         public struct Routing: ReportPart {
             public var interval = 0.0, timeout = 0.0, ttl = 0.0
+            public var hasChecks, hasOperator: Bool?
 
             public init() {}
         }
@@ -31,7 +32,7 @@ extension RunReport {
             public var isRead = false
             public var count = 0, earlier = 0, failed = 0, slow = 0, unanswered = 0
             public var error: String?
-            public var failing, longestWait: ReportPeriod?
+            public var failing, longestWait, stuck: ReportPeriod?
 
             public init() {}
         }

@@ -5,7 +5,7 @@ public import JSON
 public enum CheckKind: String, ReportEnum {
     case metric, verify
     /// A report lists these kinds only if they fail.
-    case service, program, template
+    case service, program, template, `operator`
 }
 
 extension RunReport {

@@ -59,6 +59,8 @@ public struct RunReport: ReportPart {
     public var figures: [Metric] = []
     /// The failed calls through the router, or else those of the probe, or else failed requests.
     public var failedCalls: Int?
+    /// The regions that served calls, and those that acknowledged DynamoDB writes.
+    public var servingRegions, writingRegions: [String]?
     public var summary, lossSummary: String?
     /// The texts of most warnings and assumptions, for programs that predate those members.
     public var notes: [String] = []

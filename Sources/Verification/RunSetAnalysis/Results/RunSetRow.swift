@@ -102,6 +102,15 @@ public struct RunSetRow: Equatable, Sendable {
         return low == high ? "\(low)" : "\(low)–\(high)"
     }
 
+    /// The regions that served in any run, and those that wrote; nil if a run does not tell.
+    public var usedRegions: (served: [String], wrote: [String])? {
+        let (served, wrote) = (
+            self.runs.compactMap(\.servingRegions), self.runs.compactMap(\.writingRegions)
+        )
+        guard !served.isEmpty, served.count == self.runs.count else { return nil }
+        return (Set(served.joined()).sorted(), Set(wrote.joined()).sorted())
+    }
+
     // MARK: Stored form
 
     private var valuesJSON: JSONValue {

@@ -16,6 +16,7 @@ public struct RunSummary: Equatable, Sendable {
     let checks: [RunCheck]
     /// Nil in the sets of earlier releases.
     let failedCalls: Int?
+    let servingRegions, writingRegions: [String]?
     /// The sentences of the warnings and assumptions that the table does not show.
     let warnings, assumptions: [String]
     /// Whether part of the run is missing or inconclusive, which a failed verdict would hide.
@@ -42,6 +43,11 @@ public struct RunSummary: Equatable, Sendable {
             RunCheck($0, result: report.effectiveResult(of: $0))
         }
         self.failedCalls = parts.compactMap(\.failedCalls).max()
+        let regions = { (lists: [[String]?]) in
+            lists.contains(nil) ? nil : Set(lists.flatMap { $0 ?? [] }).sorted()
+        }
+        self.servingRegions = regions(parts.map(\.servingRegions))
+        self.writingRegions = regions(parts.map(\.writingRegions))
         self.isPartial = parts.contains(where: Self.isPartial)
         self.resolution = parts.map(Self.resolution).max() ?? 0
         for metric in RunMetric.allCases {
@@ -99,6 +105,8 @@ public struct RunSummary: Equatable, Sendable {
             "warnings": JSONValue(encoding: self.warnings),
             "assumptions": JSONValue(encoding: self.assumptions),
             "failedCalls": JSONValue(encoding: self.failedCalls),
+            "servingRegions": JSONValue(encoding: self.servingRegions),
+            "writingRegions": JSONValue(encoding: self.writingRegions),
         ])
     }
 
@@ -109,6 +117,8 @@ public struct RunSummary: Equatable, Sendable {
         self.directory = json["directory"]?.string ?? ""
         self.cause = try fields.optional("cause")
         self.failedCalls = try fields.optional("failedCalls")
+        self.servingRegions = try fields.optional("servingRegions")
+        self.writingRegions = try fields.optional("writingRegions")
         self.hasOwnExpectations = json["ownExpectations"] == true
         self.checks = try fields.objects("expectations", RunCheck.init(_:))
         self.warnings = json.stringArrayMember("warnings")

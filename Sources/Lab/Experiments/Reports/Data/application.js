@@ -90,6 +90,21 @@ function showServices() {
     copy.lastOutput !== copy.exits.at(-1)?.lastOutput && output(`${copy.name} at the end`, copy.lastOutput, false)]));
 }
 
+function showCustomers() {
+  const { customers, operatorActions } = report.router;
+  fill("customers", table("Customers", [
+    { title: "Customers in", cell: (row) => row.location },
+    { title: "Went to", cell: (row) => row.region },
+    { title: "Calls", kind: "number", cell: (row) => count(row.calls) },
+    { title: "Failed", kind: "number", cell: (row) => count(row.failed) },
+    { title: "Kept there by an open connection", kind: "number", cell: (row) => row.stuck > 0 && count(row.stuck) },
+  ], customers), operatorActions.length > 0 && table("Operator", [
+    { title: "Time", kind: "number", cell: (row) => momentButton(row.at) },
+    { title: "Operator", cell: (row) => `began to fail ${row.isFailback ? "back to" : "over from"} ${row.region}` },
+    { title: "Problem", kind: "text", cell: (row) => row.problem && visible(row.problem) },
+  ], operatorActions));
+}
+
 const routerEvents = {
   "unhealthy": "became unhealthy", "healthy": "became healthy", "switched-off": "was switched off", "switched-on": "was switched on",
   "redirected": "began to get customers",
@@ -125,6 +140,7 @@ export function applicationFolds() {
       id: "services", title: "Services", show: showServices, isOpen: exited > 0,
       note: `${services.length} ${services.length > 1 ? "copies" : "copy"}${exited ? `, ${exited} exited` : ""}`,
     },
+    router?.customers?.length > 0 && { id: "customers", title: "Customers", show: showCustomers, isOpen: true },
     router && { id: "routes", title: "Routes", show: showRoutes, note: plural(router.routes.length, "route"), isOpen: true },
   ];
 }

@@ -1,9 +1,9 @@
 import CommandKit
-import EventLoop
+public import EventLoop
 import Synchronization
 
 /// Work that would hold up the loop, done on another thread.
-enum BackgroundThreadRunner {
+public enum BackgroundThreadRunner {
     private final class ResultBox<Value: Sendable>: Sendable {
         let value = Mutex<Value?>(nil)
     }
@@ -11,7 +11,7 @@ enum BackgroundThreadRunner {
     private static let pollMilliseconds: UInt64 = 20
 
     /// Returns with the work's outcome; the loop goes on meanwhile.
-    @MainLoop static func run<Value: Sendable>(
+    @MainLoop public static func run<Value: Sendable>(
         on loop: EventLoop,
         _ work: @escaping @Sendable () -> Value
     ) async -> Value {

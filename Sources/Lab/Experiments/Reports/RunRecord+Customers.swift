@@ -1,0 +1,86 @@
+import CommandKit
+import DNSFailover
+import ExperimentMetrics
+import History
+import RunReports
+import ServiceRouting
+import Services
+import Topology
+
+/// The parts of a report that tell where customers went, and what Atoll assumed about them.
+extension RunRecord {
+    func addCustomers(to report: inout RunReport) {
+        let names = { (attempts: [ClientAttempt]) in
+            Set(attempts.map(\.region)).sorted().map { self.measures.names.displayName(region: $0) }
+        }
+        report.servingRegions = names(self.measures.customerAttempts.filter(\.outcome.isServed))
+        report.writingRegions = names(
+            self.measures.attempts.filter { !$0.isRead && $0.outcome == .served }
+        )
+        guard let router = self.plan.router, report.router != nil else { return }
+        var flows: [[String]: RunReport.Router.Flow] = [:]
+        for (call, isServed) in self.measures.judgedCalls {
+            guard let origin = call.origin, let region = call.region else { continue }
+            var flow = flows[[origin.location, region]] ?? RunReport.Router.Flow()
+            flow.location = origin.location
+            flow.region = region
+            flow.calls += 1
+            if !isServed { flow.failed += 1 }
+            if origin.isStuck { flow.stuck += 1 }
+            flows[[origin.location, region]] = flow
+        }
+        let regions = report.regions
+        report.router?.customers = router.customers.regions.flatMap { location in
+            regions.compactMap { flows[[location, $0]] }
+        }
+        report.router?.operatorActions = self.events.operatorActions.map { action in
+            .init {
+                $0.at = self.reportTime(action.startedAt)
+                $0.region = action.region
+                $0.isFailback = action.isFailback
+                $0.problem = action.problem
+            }
+        }
+        report.assumptions += self.describeRouting(router, hasPassed: report.verdict == .passed).map
+        { ReportNotice(.routing, $0) }
+        for location in router.customers.regions
+        where !flows.isEmpty && !flows.values.contains(where: { $0.location == location }) {
+            let text =
+                "No call came from \(location). Each connection belongs to one customer, "
+                + "so open more of them, or call $\(VariableText.urlName("service", location))."
+            report.warnings.append(ReportNotice(.measurement, text))
+        }
+    }
+
+    private func describeRouting(_ router: RouterSettings, hasPassed: Bool) -> [String] {
+        var notes: [String] = []
+        let customers = router.customers
+        if customers.isDefault {
+            notes.append(
+                "\(customers.count) customers in "
+                    + "\(NameListFormatter.format(customers.regions, max: 5))."
+            )
+        }
+        if customers.isDefault, !hasPassed {
+            notes.append(
+                "Customers move one by one, and open connections stay put. For the model of "
+                    + "earlier releases, set customers: single and the router's keep-alive: "
+                    + "follow-dns."
+            )
+        }
+        let service = self.plan.services.first { $0.name == router.service }
+        if router.hasChecks, router.healthPath ?? service?.healthPath == nil {
+            notes.append(
+                "A health check moves customers when \(router.service) stops responding. Give its "
+                    + "path as health, or set the router's checks: none if you have no check."
+            )
+        }
+        if router.hasChecks, !router.pathServices.isEmpty {
+            notes.append("Health checks cover only \(router.service), and move all routes.")
+        }
+        if self.plan.services.contains(where: { !$0.fixedPorts.isEmpty }) {
+            notes.append("Calls to a fixed port meet no latency and no network fault.")
+        }
+        return notes
+    }
+}
