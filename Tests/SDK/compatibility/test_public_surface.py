@@ -3,7 +3,7 @@
 import hashlib
 
 import pytest
-from surface import FOLDER, entry, missing, names, openapi, promised, tour
+from surface import FOLDER, entry, missing, names, openapi, promised, runs, tour
 
 # The list of a release never changes. New entries belong in unreleased.txt.
 RELEASES = {
@@ -11,6 +11,7 @@ RELEASES = {
     "be2ffc7d": "1708f6484398f63160c9c1aae3f63942e8525a5f03ddc6dc73d95772b3a9ba8a",
     "1d7b5777": "43ee040144d9f1b0b706e817b1315bb53d12b74823620837a36ae48019da88fc",
     "b521cd32": "ac912edddb2ff5cfecd39a4f96c424c5eea469338946caf64ae793c531e4eb15",
+    "60046176": "4fa58dd7d238a84a664914ba4f3e2b8bc3316239091ca1ad551e56b9b58706ea",
 }
 PROBES = {
     ("command", "option", "arguments", "documented exit"): lambda: names.commands(
@@ -41,7 +42,8 @@ def test_no_entry_has_disappeared(kinds):
 
 
 def test_every_entry_has_a_probe():
-    assert promised() == promised(*(kind for kinds in PROBES for kind in kinds))
+    # test_released_runs.py probes the entries of runs, which takes too long for the quick tier.
+    assert promised() == promised(*runs.KINDS, *(kind for kinds in PROBES for kind in kinds))
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -20,7 +20,8 @@ def promised(*kinds):
 
 def missing(wanted, observed):
     """The wanted entries that were not observed. Null is compatible with every JSON type."""
-    fields = {line.rpartition("\t")[0] for line in observed if line.startswith("json\t")}
+    kinds = ("json\t", "run json\t")
+    fields = {line.rpartition("\t")[0] for line in observed if line.startswith(kinds)}
 
     def differs_only_by_null(line):
         field, _, kind = line.rpartition("\t")

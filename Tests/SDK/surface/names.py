@@ -45,6 +45,10 @@ steps: [{at: 1s, ?: 1}]
 steps: [{at: 1s, do: ? orders}]
 alarms: [{?: 1}]
 expect: {?: 1}
+add-replicas: ?
+probe: {?: 1}
+services: {api: {command: x, ?: 1}}
+verify: {command: x, ?: 1}
 expect: [? = 0]
 """.splitlines()
 SCALING_PLACES = """\
@@ -54,14 +58,19 @@ schedule: [{?: 1}]
 load: [{?: 1}]
 expect: [? = 0]
 """.splitlines()
+ROUTER_PLACES = ["router: {service: api, ?: 1}", "router: {service: api, policy: ?}"]
+SCENARIO_PLACES = ["?: 1", "requires: [?]", "steps: [{at: 1s, ?: 1}]"]
 REGIONS = "regions: [us-east-1, eu-west-1]"
 FILES = [
     ("topology", "topology check", REGIONS, TOPOLOGY_PLACES),
     ("experiment", "run", REGIONS, EXPERIMENT_PLACES),
+    ("experiment", "run", REGIONS + "\nservices: {api: x}", ROUTER_PLACES),
+    ("scenario", "run lose-a-region --scenario", "steps: []", SCENARIO_PLACES),
     ("scaling experiment", "run", "scaling: {min: 1, max: 2, target: 70%}", SCALING_PLACES),
 ]
 ARGUMENT_PLACES = ["topology show", "run", "sim --faults", "sim --bug", "sim --situation", "agree"]
 ARGUMENT_PLACES += ["explore --effect", "explore --scope", "explore --consistency"]
+ARGUMENT_PLACES += ["run lose-a-region --scenario"]
 # Released names of metrics, which errors no longer list, each with a valid limit.
 METRIC_ALIASES = {"fracture window": "1s", "global again": "1s"}
 METRIC_ALIASES |= {"old reads": "1", "refused writes": "1", "spoilt": "1"}

@@ -208,18 +208,18 @@ def request(cluster, method, target, body=None):
         return error.code, error.read().decode()
 
 
-def fields(source, value, path=""):
+def fields(source, value, path="", opaque=OPAQUE):
     """An entry for each field below `value`, and for the value of each enumeration."""
     if isinstance(value, list):
         for element in value:
-            yield from fields(source, element, path + "[]")
+            yield from fields(source, element, path + "[]", opaque)
     elif isinstance(value, dict):
         for name, member in value.items():
             yield entry("json", source, f"{path}.{name}", TYPES.get(type(member), "number"))
             if name in ENUMERATIONS and isinstance(member, str):
                 yield entry("value", source, f"{path}.{name}", member)
-            if name not in OPAQUE:
-                yield from fields(source, member, f"{path}.{name}")
+            if name not in opaque:
+                yield from fields(source, member, f"{path}.{name}", opaque)
 
 
 def steps(cluster, script):
