@@ -3,6 +3,7 @@
 import io
 import json
 import pathlib
+import re
 import tarfile
 import tempfile
 import time
@@ -36,6 +37,7 @@ def pack(archive, folder, *names):
             content = path.read_bytes() if path.is_file() else b""
             if path.name == "cluster.json":
                 content = content.replace(bytes(folder), b"/released")
+                content = re.sub(rb'(?<="program": ")[^"]+', b"/released/atoll", content)
             entry.size = len(content)
             archive.addfile(entry, io.BytesIO(content))
 

@@ -12,7 +12,9 @@ import sys
 import released_clusters
 import released_explore
 import released_format_17
+import released_histories
 import released_local
+import released_runs
 from released_archives import FIXTURES, files_with_local_paths
 
 MAKERS = {
@@ -26,6 +28,11 @@ MAKERS = {
         for release in released_format_17.RELEASES
     },
 }
+for release in released_runs.RELEASES:
+    MAKERS[release] += [
+        functools.partial(module.make_fixture, release)
+        for module in (released_runs, released_histories)
+    ]
 
 if __name__ == "__main__":
     if len(sys.argv) != 3 or sys.argv[1] not in MAKERS:
