@@ -73,8 +73,9 @@ def test_without_a_failover_it_is_undecided(place):
     status, report = run(place, unswitched, "--seeds", "1")
     assert status == 1 and "rto was" in report["reason"]
     status, report = run(place, unswitched.replace("  - rto < 8s\n", ""), "--seeds", "1")
-    assert status == 2 and "DNS never pointed to another region" in report["reason"]
-    assert [figure(report, name) is None for name in PARTS] == [False, True, True, True]
+    assert status == 2 and "health checks never detected the fault" in report["reason"]
+    assert "DNS never pointed to another region" in str(report["expectations"])
+    assert [figure(report, name) for name in PARTS] == [None] * 4
     status, error = run(place, text.replace("global-endpoint:", "# "), "--seeds", "1")
     assert status == 2 and "write global-endpoint: on" in error
     status, error = run(place, text.replace("global-endpoint: {", "global-endpoint: {table: shop, "), "--seeds", "1")
