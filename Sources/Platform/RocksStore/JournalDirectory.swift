@@ -23,6 +23,8 @@ public final class JournalDirectory: SegmentFiles {
     /// The end of the written data in the newest segment, if this process created it.
     @exclusivity(unchecked) private var newest: (number: UInt64, end: Int)?
     @exclusivity(unchecked) private var space: FreeSpaceMonitor
+    /// The first failed sync of ``syncAll()``.
+    private var syncFailure: StoreError?
     private let deleter = BackgroundFileDeleter()
     public let writeback = JournalWriteback()
     @exclusivity(unchecked) public var fault = DiskFault()
@@ -60,12 +62,28 @@ public final class JournalDirectory: SegmentFiles {
     }
 
     /// Syncs every segment and its name, including the segments that are no longer open.
+    ///
+    /// Once a sync has failed, every later call throws. The kernel reports a failed write only
+    /// once, so a retry would succeed without the data. A failure to open a file can be retried.
     public func syncAll() throws(StoreError) {
+        if let failure = self.syncFailure { throw failure }
         for name in try DataDirectory.listEntries(self.path) where name.hasSuffix(".log") {
-            if let number = UInt64(name.dropLast(4)) { try self.sync(number) }
+            guard let number = UInt64(name.dropLast(4)) else { continue }
+            if syncFileData(try self.fileDescriptor(forSegment: number)) != 0 {
+                throw self.recordSyncFailure(errno, of: self.filePath(number))
+            }
         }
-        try DataDirectory.syncDirectory(of: self.filePath(0))
+        let directory = OperatingSystem.open(self.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        if directory < 0 { throw StoreError(errno: errno, "open \(self.path)") }
+        defer { OperatingSystem.close(directory) }
+        if fsync(directory) != 0 { throw self.recordSyncFailure(errno, of: self.path) }
         try self.writeback.finish()
+    }
+
+    private func recordSyncFailure(_ code: Int32, of path: String) -> StoreError {
+        let failure = StoreError(errno: code, "sync \(path)")
+        self.syncFailure = failure
+        return failure
     }
 
     private func filePath(_ number: UInt64) -> String {

@@ -30,6 +30,20 @@ struct JournalDirectoryTests {
         return try NodeStorage(files, items, owner: "test", settings)
     }
 
+    @Test(
+        "syncAll remembers a failed sync, but retries a failed open",
+        arguments: [("/dev/null", true), ("missing", false)]
+    )
+    func syncFailure(target: String, isPermanent: Bool) throws {
+        let workspace = Workspace()
+        let files = try JournalDirectory(workspace.path, isSynced: false, freeBytesMin: 0)
+        // The device opens, but cannot be synced.
+        try #require(symlink(target, workspace.path + "/journal/000001.log") == 0)
+        #expect(throws: StoreError.self) { try files.syncAll() }
+        files.remove(1)
+        #expect(((try? files.syncAll()) == nil) == isPermanent)
+    }
+
     @Test("entries are there after the process died, whatever the items lost")
     func reopens() throws {
         let workspace = Workspace()
