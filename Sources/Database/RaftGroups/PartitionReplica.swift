@@ -23,6 +23,9 @@ public final class PartitionReplica: RaftGroupReplica {
     /// The partition's stage when its readers were last opened.
     @exclusivity(unchecked) var readersStage = Partition.LifecycleStage.open
 
+    /// The entries of closed shards that no longer depend on the log.
+    @exclusivity(unchecked) var streamCopy = StreamLogCopy()
+
     /// The region's voter in an MRSC table's shared log, while this replica leads.
     @exclusivity(unchecked) var voterSession: RegionVoterSession?
     /// The entry by which this leader has last opened or closed the shared log.
@@ -56,6 +59,13 @@ public final class PartitionReplica: RaftGroupReplica {
         self.isTransferVisible = partition.stage != .inheriting
         super.init(stored, identity, restored, &turn)
         turn.clocks.hybrid.advance(past: partition.newestTimestamp)
+        // The store still shows the records of a replica that was erased in this turn.
+        guard partition.appliedIndex > 0 else { return }
+        do throws(StoreError) {
+            try self.streamCopy.restore(from: stored)
+        } catch {
+            turn.failure = error
+        }
     }
 
     /// Whether the partition owns its key range; false for an unfinished child and a closed parent.
@@ -126,7 +136,15 @@ public final class PartitionReplica: RaftGroupReplica {
 
     override func compactionLimit(_ settings: RaftGroupSettings) -> UInt64? {
         guard settings.bug != .logDroppedBeforeCursor else { return nil }
-        return self.feed.lowestReaderCursor(self.partition, self.destinationRegions, self.lineage)
+        let feed = self.feed.lowestReaderCursor(
+            self.partition,
+            self.destinationRegions,
+            self.lineage
+        )
+        guard settings.bug != .logDroppedBeforeShard, let stream = self.streamLogCursor else {
+            return feed
+        }
+        return min(feed ?? .max, stream)
     }
 
     override func observeFollowers(_ turn: inout EventLoopContext) {
@@ -139,6 +157,7 @@ public final class PartitionReplica: RaftGroupReplica {
 
     override public func storeDidCommit() {
         self.partition.storeDidCommit()
+        self.streamCopy.storeDidCommit()
         if !self.isTransferVisible { self.isTransferVisible = self.partition.stage != .inheriting }
     }
 

@@ -78,6 +78,10 @@ public enum RaftGroupLimits {
     public static let shardPageLogBytes = 4 << 20
     /// The bytes of log read in each step of a search by time.
     public static let shardProbeLogBytes = 64 << 10
+    /// The bytes of entries in one record of a ``StreamLogCopy``.
+    static let streamCopyRecordBytes = 64 << 10
+    /// The bytes of disabled streams that a node copies in one turn, twice a second.
+    static let streamCopyTurnBytes = 4 << 20
     /// An archive block is written once this many entries wait, and is cut at `archiveBlockBytes`.
     static let archiveBlockEntries: UInt64 = 512
     static let archiveBlockBytes = 1 << 20

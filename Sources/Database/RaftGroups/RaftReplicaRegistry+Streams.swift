@@ -31,6 +31,26 @@ extension RaftReplicaRegistry {
         )
         // Include partitions without a shard, since the log may have rejected their first one.
         for case let group? in self.partitions { group.reconcileStreamShards(&turn) }
+        self.limitUnstreamedEntries(to: bytesMax, &turn)
+    }
+
+    /// Copies disabled streams out of the logs while they retain over `bytesMax` of later writes.
+    ///
+    /// The replica that retains most comes first. Below the limit a copy would only cost writes.
+    private func limitUnstreamedEntries(to bytesMax: UInt64, _ turn: inout EventLoopContext) {
+        var candidates: [(group: PartitionReplica, bytes: UInt64, after: UInt64)] = []
+        for case let group? in self.partitions where !group.isInstalling {
+            group.deleteCopiesOfTrimmedShards()
+            let (bytes, after) = group.unstreamedEntries()
+            if bytes > 0 { candidates.append((group, bytes, after)) }
+        }
+        var total = candidates.reduce(0) { $0 + $1.bytes }
+        guard total > bytesMax else { return }
+        var budget = RaftGroupLimits.streamCopyTurnBytes
+        for candidate in candidates.sorted(by: { $0.bytes > $1.bytes }) where total > bytesMax {
+            candidate.group.copyShards(through: candidate.after, budget: &budget, &turn)
+            total -= candidate.bytes
+        }
     }
 
     /// Rolls over the given shards, skipping those that are already closed.

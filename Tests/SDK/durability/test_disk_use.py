@@ -91,19 +91,3 @@ def test_other_files_are_named_and_dead_nodes_are_unknown(cluster: Cluster) -> N
     du = subprocess.run(["du", "-csB1", *data], capture_output=True, check=True)
     assert dead["unknown"] == int(du.stdout.split()[-2])
     assert dead["items"] is None and dead["stream"] is None
-
-
-def test_a_disabled_stream_outlives_later_writes_and_is_charged_for_them(cluster: Cluster) -> None:
-    table = unique("disabled")
-    cluster.create_table(table, US)
-    for stream in [
-        {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"},
-        {"StreamEnabled": False},
-    ]:
-        cluster.client(US).update_table(TableName=table, StreamSpecification=stream)
-        wait_until(lambda: cluster.status(table, US) == "ACTIVE")
-        write(cluster, table, megabytes=1)
-    write(cluster, table, megabytes=30)
-    wait_until(lambda: parts(cluster)["items"] >= 30 * MB, 90, "flushed items")
-    assert parts(cluster)["stream"] == pytest.approx(32 * MB, rel=0.1)
-    assert not cluster.json("status")["shortStreams"]

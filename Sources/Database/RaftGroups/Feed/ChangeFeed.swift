@@ -102,9 +102,6 @@ struct ChangeFeed {
     /// Returns the lowest cursor of the readers in this region, or nil if there is none.
     func lowestLocalCursor(_ partition: Partition, lineage: SplitMergeLineage) -> UInt64? {
         var lowest = partition.indexes.map(\.cursor).min()
-        if let streamed = partition.streamedFrom, partition.bug != .logDroppedBeforeShard {
-            lowest = min(lowest ?? .max, streamed)
-        }
         if let transfer = partition.transfer, !lineage.isRetired {
             lowest = min(lowest ?? .max, transfer.cursor ?? transfer.start)
         }

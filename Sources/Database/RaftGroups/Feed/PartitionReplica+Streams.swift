@@ -160,16 +160,13 @@ extension PartitionReplica {
         reading: while next.entry <= last, logBytes < logBytesMax {
             // Consumers poll at the first hidden record.
             let isHidden = hidden.map { $0 <= next } == true
-            let entries = self.stored.log.entries(
-                LogIndex(next.entry),
-                through: LogIndex(last),
+            let entries = try self.readShardEntries(
+                next.entry...last,
                 bytesMax: min(
                     isHidden ? 4 << 10 : RaftGroupLimits.batchBytes,
                     logBytesMax - logBytes
                 )
             )
-            if let failure = self.stored.log.failure { throw .store(failure) }
-            guard let entries else { throw .noShard }
             for entry in entries {
                 for record in try Self.decodeStreamRecords(of: entry) where record.position >= next
                 {

@@ -35,7 +35,7 @@ public struct RetainedData: Sendable {
                 let partition = replica.partition
                 self.items += partition.sizeBytes
                 self.replicationBacklog += claimBytes(after: replica.backlogCursor)
-                self.stream += claimBytes(after: partition.streamedFrom)
+                self.stream += claimBytes(after: replica.streamLogCursor)
                 self.otherReaders += claimBytes(
                     after: replica.feed.lowestLocalCursor(partition, lineage: replica.lineage)
                 )
@@ -48,7 +48,8 @@ public struct RetainedData: Sendable {
 }
 
 extension RaftGroupReplica {
-    fileprivate func logBytes(after index: UInt64) -> UInt64 {
+    /// Returns the approximate size of the entries after `index`.
+    func logBytes(after index: UInt64) -> UInt64 {
         UInt64(clamping: self.stored.storage.journal.logBytes(of: self.id, after: index))
     }
 }
