@@ -42,7 +42,7 @@ public enum CommandCatalog {
 
     private static let lifecycle = """
         up: start a cluster and wait until every region is ready
-        [TOPOLOGY]: a file, or a built-in name (default three-regions)
+        [TOPOLOGY]: a file or a built-in name (default: the cluster's last one, or three-regions)
         --detach: run in the background and return when the cluster is ready
         (--detached): run as the background process of --detach
         --immediate: table changes need no waiter, and reads see their region's writes

@@ -23,15 +23,10 @@ public struct UpCommand {
     }
 
     public func run(_ reader: OfflineNodeReader) throws(ClusterError) -> Int32 {
-        let file = try self.loadTopology()
-        try self.checkStartupPreconditions(file)
-        let time = try self.parseTimeScale()
-        let topology = try self.applyingRouting(to: self.applyingReplicationDelay(to: file))
-            .withTimeScale(time)
-            .withoutControlPlaneDelay(if: self.command.hasOption("--immediate"))
+        let selected = try StartupTopology(self.command)
+        let (name, topology) = (selected.cluster, try self.applyingOptions(to: selected))
         let (offset, traces) = (try self.parsePortOffset(), try self.parseTraceSettings())
         _ = try ClusterPorts.makeValidated(topology, offset: offset)
-        let name = self.command.optionValue("--cluster") ?? topology.name
         try ClusterDirectory.validate(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let start = StartCommand(self.command)
@@ -45,13 +40,29 @@ public struct UpCommand {
         } catch {
             throw ClusterError(error)
         }
+        // The previous holder of the lock, or a snapshot, may have replaced the saved topology.
+        let current =
+            self.command.positionals.isEmpty ? try StartupTopology(self.command) : selected
+        return try self.startCluster(current, lock: lock, traces: traces, reader)
+    }
+
+    private func startCluster(
+        _ selected: StartupTopology,
+        lock: DirectoryLock,
+        traces: TraceSettings?,
+        _ reader: OfflineNodeReader
+    ) throws(ClusterError) -> Int32 {
+        let (name, topology) = (selected.cluster, try self.applyingOptions(to: selected))
+        let (directory, start) = (ClusterDirectory(cluster: name), StartCommand(self.command))
+        let (offset, time) = (try self.parsePortOffset(), try self.parseTimeScale())
         // These checks must run before --fresh deletes anything.
         let recording = HistoryRecordingFiles(for: self.command)
         try recording?.checkIsEmpty()
         let address = try self.parseListenAddress()
         let remote = try RemoteAPISettings(self.command, topology, in: directory)
+        StartupNotices(command: self.command, topology: selected, console: self.console).print()
         if !start.isFresh, !topology.hasHosts {
-            try self.prepareData(in: directory, for: file, reader)
+            try self.prepareData(in: directory, for: selected.source.topology, reader)
         }
         let admission = try StartupPlan(
             topology,
@@ -70,7 +81,7 @@ public struct UpCommand {
             portOffset: offset
         )
         (options.recording, options.timeScale, options.traces) = (recording, time, traces)
-        options.address = address
+        (options.address, options.topologyText) = (address, selected.source.bytes)
         options.diesWithParent = self.command.hasOption("--die-with-parent")
         options.replication = self.command.hasOption("--replication") ? topology.replication : nil
         options.routing = self.command.optionValue("--global-endpoint")
@@ -129,18 +140,14 @@ public struct UpCommand {
             + ["--separate-databases", "--delay-indexes"].filter(self.command.hasOption)
     }
 
-    private func loadTopology() throws(ClusterError) -> Topology {
-        do throws(TopologyError) {
-            return try Topology.load(
-                nameOrPath: self.command.positional(at: 0) ?? StartCommand.defaultTopology
-            )
-        } catch {
-            throw ClusterError(
-                "this topology cannot be started"
-                    + error.diagnostics.map { "\n  \($0.description)" }.joined(),
-                hint: "Check a file: atoll topology check FILE"
-            )
-        }
+    /// Validates a topology, and returns it with the settings that options override.
+    private func applyingOptions(to selected: StartupTopology) throws(ClusterError) -> Topology {
+        let file = selected.source.topology
+        try self.checkStartupPreconditions(file)
+        let time = try self.parseTimeScale()
+        return try self.applyingRouting(to: self.applyingReplicationDelay(to: file))
+            .withTimeScale(time)
+            .withoutControlPlaneDelay(if: self.command.hasOption("--immediate"))
     }
 
     /// Rejects setups that would otherwise fail later with an obscure error.

@@ -51,9 +51,7 @@ import Topology
         } catch {
             throw ClusterError(error)
         }
-        do { self.membership.fileText = try TopologyFiles.readFile(at: self.topology.path) } catch {
-            throw ClusterError(error.description, hint: "")
-        }
+        self.membership.fileText = self.options.topologyText
         try self.securitySetup.prepareKeyFiles()
         self.keyFileMonitors = self.securitySetup.keyFileMonitors
     }

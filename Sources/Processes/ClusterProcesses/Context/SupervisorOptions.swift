@@ -14,6 +14,8 @@ public struct SupervisorOptions: Sendable {
     /// The command line of this start.
     public var start: StartCommand
     public var portOffset: Int
+    /// The text of the topology, which its file may no longer hold.
+    public var topologyText: [UInt8] = []
     /// This binary, which the gateway runs too, and the nodes until they are upgraded.
     public var program = AtollBinary.ownPath
     /// Where the history is recorded, as an absolute path.
