@@ -85,7 +85,7 @@ import ServiceRouting
             }
             // The pause grows with the kernel's table, and varies so as to meet periodic calls.
             await self.loop.sleep(
-                milliseconds: UInt64.random(in: 0...(self.loop.now - start) / 500_000)
+                milliseconds: UInt64.random(in: 0...(self.loop.now - start) / 250_000)
             )
         }
     }

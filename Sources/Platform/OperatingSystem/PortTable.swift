@@ -36,18 +36,38 @@ public enum PortTable {
     public static func connections(to ports: Set<UInt16>, below roots: [Int32]) -> [(
         root: Int32, port: UInt16
     )] {
-        var owners: [String: Int32] = [:]
-        var pending = roots.map { (root: $0, process: SystemProcess($0)) }
-        while let (root, process) = pending.popLast() {
-            pending += process.children.map { (root, SystemProcess($0)) }
-            for descriptor in process.descriptors {
-                if let target = linkTarget(process.link(to: descriptor)) { owners[target] = root }
+        let findOwners = { () -> [String: Int32] in
+            var owners: [String: Int32] = [:]
+            var pending = roots.map { (root: $0, process: SystemProcess($0)) }
+            while let (root, process) = pending.popLast() {
+                pending += process.children.map { (root, SystemProcess($0)) }
+                for descriptor in process.descriptors {
+                    if let target = linkTarget(process.link(to: descriptor)) {
+                        owners[target] = root
+                    }
+                }
+            }
+            return owners
+        }
+        var found: [(root: Int32, port: UInt16)] = []
+        var line = [CChar](repeating: 0, count: 512)
+        for path in ["/proc/net/tcp", "/proc/net/tcp6"] {
+            guard let file = fopen(path, "re") else { continue }
+            defer { fclose(file) }
+            // A call can be shorter than the scan, so its owner is looked up as soon as it appears.
+            var (owners, lookups) = ([String: Int32](), 0)
+            while fgets(&line, Int32(line.count), file) != nil {
+                // Most rows are closed connections. The state 01 is ESTABLISHED.
+                guard strstr(line, " 01 ") != nil,
+                    let row = Row(parsing: line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }),
+                    let port = row.remotePort, ports.contains(port)
+                else { continue }
+                if lookups < 4 || lookups % 256 == 0 { owners = findOwners() }
+                lookups += 1
+                if let root = owners["socket:[\(row.inode)]"] { found.append((root, port)) }
             }
         }
-        return self.rows(of: "tcp", while: { _ in true }).compactMap { row in
-            guard let port = row.remotePort, ports.contains(port) else { return nil }
-            return owners["socket:[\(row.inode)]"].map { ($0, port) }
-        }
+        return found
     }
 
     public static func hasUDPSocket(port: UInt16) -> Bool {

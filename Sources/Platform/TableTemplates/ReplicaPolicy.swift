@@ -30,6 +30,6 @@ public enum ReplicaPolicy: String, CaseIterable, Sendable {
         guard !names.isEmpty else { return nil }
         let regions = Set(tables.flatMap(\.addedReplicas)).sorted()
         return "Added undeclared replicas of \(TableNotes.abbreviatedList(names)) in "
-            + "\(TableNotes.abbreviatedList(regions)); --add-replicas never omits them."
+            + "\(TableNotes.abbreviatedList(regions)). To omit them, use --add-replicas never."
     }
 }

@@ -63,7 +63,16 @@ extension RunMeasurements {
         }
         guard calls.contains(where: { self.overlapsFault($0.span, andAfter: 0) }) else { return [] }
         let probe = Downtime(probe: calls, faults: FaultPeriods(self.outages))
-        guard !subject.isProbeOnly, self.observation.bug != .probeTrusted else { return [probe] }
+        guard !subject.isProbeOnly, self.observation.bug != .probeTrusted else {
+            // Behind a router, the probe's calls belong to many customers.
+            return [probe]
+                + (self.routed?.probeRoutes ?? []).flatMap {
+                    $0.customerDowntimes(
+                        faults: FaultPeriods(self.outages),
+                        until: self.observedUntil
+                    )
+                }
+        }
         // A service may hide the failure of its requests, so the worse source counts.
         let margin = max(Downtime.precision, probe.upperBound / 10)
         return [probe]

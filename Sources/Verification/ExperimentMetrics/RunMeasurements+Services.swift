@@ -20,8 +20,8 @@ extension RunMeasurements {
                         && !regions.contains($0.region)
                 }
         }.map {
-            "\($0.text) moved no customer; it needs another healthy region, and calls for "
-                + "longer than the router's ttl"
+            "\($0.text) moved no customer; it needs another healthy region, and new "
+                + "connections for longer than the router's ttl"
         }
     }
 

@@ -34,6 +34,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif "FORWARD" in os.environ and region != "eu-west-1":
             urllib.request.urlopen(os.environ["FORWARD"] + self.path, b"", 0.8).close()
         else:
+            time.sleep(float(os.environ.get("DELAY", 0)))
             db.update_item(
                 TableName="shop",
                 Key={"pk": {"S": self.path}},

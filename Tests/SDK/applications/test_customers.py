@@ -68,6 +68,16 @@ def test_the_rto_lasts_until_the_last_customer_has_moved(tmp_path):
     assert_rto_covers_the_ledger(tmp_path, report)
 
 
+def test_a_probe_sees_a_tenth_of_its_customers_without_service(tmp_path):
+    plan = SHOP | {
+        "router": MANUAL | {"policy": "weighted", "weights": {US: 1, EU: 9}},
+        "steps": [{"at": "3s", "fault": f"region-down {US} --shape errors --for 6s"}],
+        "expect": ["rto < 2s", "rto of probe < 2s", "rto of router < 2s"],
+    }
+    report = rehearse(tmp_path, plan)[1]
+    assert [check["result"] for check in report["expectations"]] == ["broken"] * 3
+
+
 @pytest.mark.parametrize("limit", [None, "1s"])
 def test_a_connection_stays_in_its_region_until_it_ends(tmp_path, limit):
     router = ROUTER | ({"keep-alive": limit} if limit else {})
@@ -100,6 +110,14 @@ def test_without_checks_only_the_operator_moves_customers(tmp_path, operator, ca
     assert actions == ([False, True][: 1 + ("failback" in operator)] if operator else [])
 
 
+@pytest.mark.parametrize("kind", ["new", "reuse"])
+def test_a_failover_in_a_partition_must_move_the_customers(tmp_path, kind):
+    plan = SHOP | client(kind) | {"expect": ["lost = 0"]}
+    status, report = rehearse(tmp_path, plan, "--scenario", "failover-in-partition")
+    assert (status, report["writingRegions"]) == ((0, [US, EU]) if kind == "new" else (2, [US]))
+    assert ("Open connections kept" in str(report["warnings"])) == (kind == "reuse")
+
+
 def test_a_partition_stops_calls_between_copies(tmp_path):
     plan = SHOP | {
         "services": {"api": API | {"env": {"FORWARD": "${ATOLL_API_EU_WEST_1_URL}"}}},
@@ -113,7 +131,11 @@ def test_a_partition_stops_calls_between_copies(tmp_path):
 def test_a_fixed_port_is_no_way_around_the_network(tmp_path):
     port = 8000 + port_offset()
     api = API | {"port": {EU: port}, "env": {"FORWARD": f"http://127.0.0.1:{port}"}}
-    status, report = rehearse(tmp_path, SHOP | {"services": {"api": api}}, "--scenario", "partition")
+    # Atoll samples the connections, so each call lasts long enough to be seen.
+    api["env"]["DELAY"] = "0.2"
+    status, report = rehearse(
+        tmp_path, SHOP | {"services": {"api": api}}, "--scenario", "partition"
+    )
     assert status == 2 and "$ATOLL_API_EU_WEST_1_URL" in report["reason"]
 
 
@@ -186,7 +208,7 @@ def test_the_global_endpoint_can_keep_connections(tmp_path, host, limit, status)
         ({"customers": {"regions": ["mars-1"]}}, "expected one of us-east-1, eu-west-1"),
         ({"customers": {"regions": "all", "count": 1}}, "count"),
         ({"router": ROUTER | {"checks": "none"}}, "interval configures health checks"),
-        ({"router": ROUTER | {"keep-alive": "never"}}, "follow-dns"),
+        ({"router": ROUTER | {"keep-alive": "25h"}}, "follow-dns"),
         ({"router": ROUTER | {"routes": {"/a/*": "api"}}}, "expected a path such as /cart"),
         ({"router": ROUTER | {"routes": {"/a": "cart"}}}, "unknown service"),
         ({"operator": {"run": "true"}}, "needs its reaction time"),

@@ -20,7 +20,7 @@ def rehearse(folder: Path, step: str, expect: str, error_status: int = 500) -> t
         services:
           api: {{command: python3 {SHOP}, health: /, env: {{ERROR_STATUS: "{error_status}"}}}}
           worker: {{command: python3 {SHOP} worker}}
-        router: {{service: api, policy: failover, interval: 1s, threshold: 2, ttl: 0s}}
+        router: {{service: api, interval: 1s, threshold: 2, ttl: 0s, keep-alive: follow-dns}}
         program: python3 {SHOP} customers
         steps: [{{at: 3s, {step}}}]
         expect: [{expect}]

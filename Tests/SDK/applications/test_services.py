@@ -117,6 +117,7 @@ def test_a_runbook_evacuates_the_customers_of_a_program(tmp_path: Path) -> None:
     plan = SHOP | {
         "probe": None,
         "program": 'curl -s --rate 10/s -X POST "$ATOLL_SERVICE_URL/orders/[1-9999]"',
+        "router": SHOP["router"] | {"keep-alive": "1s"},
         "steps": [{"at": "2s", "run": f"{PYTHON} runbook.py"}],
         "expect": ["rto < 60s", "lost = 0"],
     }

@@ -43,6 +43,14 @@ extension RunRecord {
         }
         report.assumptions += self.describeRouting(router, hasPassed: report.verdict == .passed).map
         { ReportNotice(.routing, $0) }
+        let stuck = flows.values.map(\.stuck).reduce(0, +)
+        // The run has waited for the connections that a short keep-alive closes.
+        if stuck > 0, router.routing.redirectionTime == router.routing.timeToLive {
+            let text =
+                "Open connections kept \(DisplayFormat.pluralize(stuck, "call")) in a region that "
+                + "DNS had left. Reconnect regularly, or shorten the router's keep-alive."
+            report.warnings.append(ReportNotice(.routing, text))
+        }
         for location in router.customers.regions
         where !flows.isEmpty && !flows.values.contains(where: { $0.location == location }) {
             let text =

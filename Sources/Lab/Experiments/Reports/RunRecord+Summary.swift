@@ -15,6 +15,7 @@ extension RunRecord {
 
     private var action: String? {
         let outages = self.measures.outages
+        // Several faults that take a region down together have no single duration.
         let regional = outages.filter { $0.fault.downRegions.count == 1 }
         guard let first = outages.first, !first.isControl else { return nil }
         if regional.count == 1 {

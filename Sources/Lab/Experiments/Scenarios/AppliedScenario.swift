@@ -1,5 +1,6 @@
 import CommandKit
 import ExperimentMetrics
+import History
 import Primitives
 
 /// The scenario of a run, and the evidence that a pass needs because of it.
@@ -16,9 +17,22 @@ struct AppliedScenario: Sendable {
     /// The time after the first request that a scenario without steps measures like a fault.
     static let controlPeriod: Range<Nanoseconds> = .seconds(3)..<Nanoseconds.seconds(6)
 
+    /// Reports a step that switched a region off, after which no call reached another region.
+    private static func findIdleFailover(_ events: ExperimentRunEvents) -> String? {
+        guard let calls = events.observation.routedCalls?.calls else { return nil }
+        for result in events.steps {
+            guard case .route(let region, false) = result.step.action, let start = result.begunAt,
+                !calls.contains(where: { $0.span.from >= start && $0.region ?? region != region })
+            else { continue }
+            return "\(result.step.text) moved no customer, so the scenario tested no failover"
+        }
+        return nil
+    }
+
     /// Returns why a run that met its expectations has not shown that it survives the scenario.
     func inconclusiveReason(_ events: ExperimentRunEvents, _ measures: RunMeasurements) -> String? {
         if let reason = measures.unusedPrimaryReason { return reason }
+        if let reason = Self.findIdleFailover(events) { return reason }
         let length = DisplayFormat.duration(self.sufficientOutage)
         let lossEnds = events.steps.filter { $0.step.lostRegion != nil }.compactMap(\.begunAt)
             .map { $0 + self.sufficientOutage }

@@ -142,13 +142,14 @@ extension RunMeasurements {
     public var routeSummaries: [RouteSummary] {
         guard let routed = self.routed else { return [] }
         let summaries = routed.routes.map { own in
+            let downtimes = routed.downtimes.filter { $0.route == own.route.name }
             let unmet = MetricReading.unknown("the route had no call during a fault")
             return RouteSummary(
                 route: own.route.name,
                 calls: own.route.calls.count,
                 failed: own.route.attempts.count { !$0.isGood },
                 rto: own.unservedShare == nil
-                    ? unmet : self.recoveryTime(MetricSelector(.rto), of: [own.downtime]),
+                    ? unmet : self.recoveryTime(MetricSelector(.rto), of: downtimes),
                 availability: own.unservedShare.map {
                     Self.availability(unserved: $0, atMost: nil, ifUnclear: Self.unclearShareReason)
                 } ?? unmet,

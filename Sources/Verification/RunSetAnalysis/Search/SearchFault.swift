@@ -55,9 +55,7 @@ public struct SearchFault: Hashable, Sendable {
             "region-down \(self.target) --shape \(self.kind.rawValue)"
         case .slow: "region-down \(self.target) --shape slow --latency 1500ms"
         case .dynamoDBDown: "endpoint \(self.target) --shape silent"
-        case .writesFail:
-            "endpoint \(self.target) --shape errors --operations "
-                + "PutItem,UpdateItem,DeleteItem,BatchWriteItem,TransactWriteItems"
+        case .writesFail: "endpoint \(self.target) --shape errors --operation writes"
         case .killCopy, .nodeDown: "kill \(self.target)"
         case .freezeCopy: "freeze \(self.target)"
         case .evacuation: nil
