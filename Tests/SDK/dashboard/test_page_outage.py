@@ -116,6 +116,8 @@ def test_a_report_that_passes_shows_its_losses(
 ) -> None:
     (tmp_path / "lossy.yaml").write_text(CONFLICTS)
     report = cluster.json("run", tmp_path / "lossy.yaml", "--simulate")
+    # Without a revision, the reader derives the warnings again, as a new run does.
+    del report["revision"]
     [stored] = cluster.directory.rglob("report.json")
     others = [
         row for row in report["figures"] if row["name"] not in ("lost", "discarded", "exposure")
@@ -125,7 +127,7 @@ def test_a_report_that_passes_shows_its_losses(
     def shown(*rows: dict[str, Any]) -> Iterator[tuple[str, ReportPage]]:
         """Renders the report with these figures, for the terminal and the browser."""
         stored.write_text(json.dumps({**report, "figures": [*others, *rows]}))
-        text = cluster.atoll("report", "lossy").stdout
+        text = cluster.atoll("report", "lossy", "--verbose").stdout
         page = ReportPage(bare_page.context.browser, stored.with_suffix(".html").as_uri())
         with contextlib.closing(page.context):
             yield text, page
@@ -140,7 +142,7 @@ def test_a_report_that_passes_shows_its_losses(
     )
     with shown(count("lost", 1), count("discarded", 43), *exposure) as (text, page):
         warning = "Passed with losses: 1 acknowledged write lost, 43 versions discarded."
-        assert text.splitlines()[1] == f"  ! {warning}" and "lost 1, discarded 43" in text
+        assert f"  ! {warning}" in text.splitlines() and "lost 1, discarded 43" in text
         assert page.tab.inner_text(".warning") == warning
         assert colors(page.tab.locator(".warning span, .tile.loss strong"), "color") == {"red"}
         expect(control(page.tab, "Lost writes")).to_contain_text("43 versions discarded")

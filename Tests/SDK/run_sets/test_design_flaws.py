@@ -51,17 +51,17 @@ def verdicts(rows):
     return {name: row["verdict"] for name, row in rows.items()}
 
 
-def test_the_sound_shop_survives_every_standard_scenario(tmp_path):
+def test_the_sound_shop_survives_every_built_in_scenario(tmp_path):
     copy_shop(tmp_path)
-    status, rows = run_scenarios(tmp_path, "standard")
-    standard = (ROOT / "scripts/experiments/scenarios").glob("*.yaml")
-    assert verdicts(rows) == {path.stem: "held" for path in standard}
+    status, rows = run_scenarios(tmp_path, "extended")
+    files = (ROOT / "scripts/experiments/scenarios").glob("*.yaml")
+    assert verdicts(rows) == {path.stem: "held" for path in files}
     assert status == 0
     runs = {name: row["runs"][0] for name, row in rows.items()}
     assert {run["audit"] for run in runs.values()} == {"held"}
     assert [name for name, run in runs.items() if run["ownExpectations"]] == ["region-lost"]
     readme = (ROOT / "README.md").read_text()
-    assert re.findall(r"^  (\S+) +PASS .* PASS$", readme, re.MULTILINE) == list(rows)
+    assert re.findall(r"^  (\S+) +PASS .* PASS$", readme, re.MULTILINE) == list(rows)[:18]
 
 
 def test_the_sound_shop_survives_errors_in_its_primary_region(tmp_path):
