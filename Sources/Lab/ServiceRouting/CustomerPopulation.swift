@@ -38,7 +38,9 @@ public struct CustomerPopulation: Sendable {
         self.follow(router, now: 0)
     }
 
-    /// Takes the router's current DNS responses. Call it after every change of the router.
+    /// Takes the router's current DNS responses.
+    ///
+    /// Call it after every change of the router.
     public mutating func follow(_ router: FailoverRouter, now: Nanoseconds) {
         let advertised = self.locations.map(router.advertisedRegions)
         guard advertised != self.advertised else { return }

@@ -34,7 +34,9 @@ extension JUnitSuite {
         self.ensureError(named: "the experiment is conclusive", lines: [report.reason] + cause)
     }
 
-    /// Adds a case for each row. A known failure is skipped, like a test's expected failure.
+    /// Adds a case for each row.
+    ///
+    /// A known failure is skipped, like a test's expected failure.
     public mutating func addCases(of baseline: BaselineResult) {
         self.cases += baseline.rows.map { row in
             let known = row.verdict == .passed ? row.failure.map { "no regression: " + $0 } : nil

@@ -22,7 +22,9 @@ public struct JUnitSuite {
 
         public var name: String
         public var outcome: Outcome
-        /// The message, and then its details. Some CI pages show only the first line.
+        /// The message, and then its details.
+        ///
+        /// Some CI pages show only the first line.
         public var lines: [String]
         /// Replaces the class name of the suite.
         public var className: String?

@@ -109,7 +109,9 @@ struct ApplicationView {
         }.joined()
     }
 
-    /// Lists the exports of every repetition and consistency mode. One with notes always appears.
+    /// Lists the exports of every repetition and consistency mode.
+    ///
+    /// One with notes always appears.
     func exports(of report: RunReport, includingComplete: Bool) -> String {
         let all = report.parts.flatMap { $0.runs?.map(\.lostWriteExport) ?? [$0.lostWriteExport] }
         let exports = all.compactMap { $0 }.filter {

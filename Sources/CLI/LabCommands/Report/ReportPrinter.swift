@@ -9,7 +9,9 @@ struct ReportPrinter {
     let command: ParsedCommand
     let console: Console
 
-    /// Prints a new report, and returns the exit code. A comparison with a baseline decides it.
+    /// Prints a new report, and returns the exit code.
+    ///
+    /// A comparison with a baseline decides it.
     func finish(_ report: StoredReport, page: String) -> Int32 {
         let exitCode = (report.baseline?.verdict ?? report.verdict).exitCode
         guard !self.command.hasOption("--json") else {

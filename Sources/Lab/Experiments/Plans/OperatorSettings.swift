@@ -12,7 +12,9 @@ struct OperatorSettings: Equatable, Sendable {
 
     /// Its time counts from the first failed call in a region.
     var failover: Action
-    /// Its time counts from the heal. Without it, the customers stay where they were moved.
+    /// Its time counts from the heal.
+    ///
+    /// Without it, the customers stay where they were moved.
     var failback: Action?
 }
 

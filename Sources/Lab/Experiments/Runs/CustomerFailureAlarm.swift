@@ -11,7 +11,9 @@ struct CustomerFailureAlarm {
     /// A single error raises no alarm, unlike a second error or a call that hangs.
     private var incidents: [Key: (since: Nanoseconds, isConfirmed: Bool)] = [:]
 
-    /// Takes the calls of the last second. A route without any keeps its state.
+    /// Takes the calls of the last second.
+    ///
+    /// A route without any keeps its state.
     mutating func update(with calls: [(call: RoutedCall, route: String, isServed: Bool)]) {
         let groups = Dictionary(grouping: calls) {
             Key(region: $0.call.region ?? "", route: $0.route)

@@ -35,7 +35,9 @@ public struct FailureCause: Codable, Equatable, Sendable {
     ///
     /// It is nil if only the sentence distinguishes them.
     public var subject: [String]? = []
-    /// The observations, without a final period. Users' text in it is not escaped.
+    /// The observations, without a final period.
+    ///
+    /// Users' text in it is not escaped.
     public var sentence: String
 
     /// Whether the sentence tells more than the reason of the verdict.

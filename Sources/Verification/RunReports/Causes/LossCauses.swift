@@ -1,6 +1,8 @@
 import ExperimentMetrics
 
-/// Explains lost writes. The numbers in a sentence add up to the verdict's count.
+/// Explains lost writes.
+///
+/// The numbers in a sentence add up to the verdict's count.
 struct LossCauses {
     let run: RunEvidence
 
@@ -61,7 +63,9 @@ struct LossCauses {
         return (cause, count)
     }
 
-    /// Describes the largest matching group. Either region can lose a race, so both sides count.
+    /// Describes the largest matching group.
+    ///
+    /// Either region can lose a race, so both sides count.
     private func describeLosses(where isWanted: (RunReport.Evidence.Losses) -> Bool) -> Candidate? {
         guard let main = self.run.observed.losses.first(where: isWanted) else { return nil }
         let groups = self.run.observed.losses.filter {

@@ -6,7 +6,9 @@ extension RunReport {
         public var cells: [Consistency.Row]
     }
 
-    /// The members that a report of both modes stores. The others would read as measured zeros.
+    /// The members that a report of both modes stores.
+    ///
+    /// The others would read as measured zeros.
     static let membersOfBothModes: Set = [
         "format", "revision", "atoll", "title", "name", "host", "seed", "startedAt", "verdict",
         "reason", "cause", "expectations", "warnings", "assumptions", "baseline", "isOverloaded",
@@ -47,12 +49,12 @@ extension RunReport {
             : reports.allSatisfy { $0.reason == first.reason }
                 ? first.reason + " in both consistency modes" : "all expectations met"
         let rows: [Consistency.Row] = reports.flatMap { $0.consistency?.rows ?? [] }
-let shared = rows.groupedInOrder(by: \.label).filter { $0.count == reports.count }
-self.comparison = shared.map { cells in
-let row = cells[0]
-return ModeComparisonRow(label: row.label, title: row.title ?? row.label, cells: cells)
-}
-self.addConclusionsOfModes()
+        let shared = rows.groupedInOrder(by: \.label).filter { $0.count == reports.count }
+        self.comparison = shared.map { cells in
+            let row = cells[0]
+            return ModeComparisonRow(label: row.label, title: row.title ?? row.label, cells: cells)
+        }
+        self.addConclusionsOfModes()
     }
 
     /// Takes the cause of the deciding mode, and the notices of both.

@@ -31,7 +31,7 @@ extension RunReport {
             passed == reports.count
             ? "all expectations met in \(passed) runs"
             : "\(passed) of \(reports.count) runs passed; "
-+ "\(self.shownRunName ?? ""): \(self.reason)"
+                + "\(self.shownRunName ?? ""): \(self.reason)"
         self.expectations = reports.flatMap(\.expectations).groupedInOrder(by: \.text).map { rows in
             let result = RunVerdict(worstOf: rows.map(\.result))
             return (rows.first { $0.result == result } ?? rows[0]).withValues(of: rows)

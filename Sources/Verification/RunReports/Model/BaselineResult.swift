@@ -1,6 +1,8 @@
 public import JSON
 
-/// The result of comparing a run or a set with an earlier one. Only a regression fails.
+/// The result of comparing a run or a set with an earlier one.
+///
+/// Only a regression fails.
 public struct BaselineResult: ReportPart {
     public struct Row: ReportPart {
         public var name = ""

@@ -20,7 +20,9 @@ public struct ReportNotice: Codable, Hashable, Sendable {
     }
 
     public var kind: Kind
-    /// One or more sentences. Users' text in them is not escaped.
+    /// One or more sentences.
+    ///
+    /// Users' text in them is not escaped.
     public var text: String
 
     public init(_ kind: Kind, _ text: String) {

@@ -5,7 +5,9 @@ import JSON
 /// A duration in seconds, or a time in seconds since the run's first request.
 public typealias Seconds = Double
 
-/// An object in a report. Its properties are its JSON members.
+/// An object in a report.
+///
+/// Its properties are its JSON members.
 public protocol ReportPart: Codable, Equatable, Sendable {
     init()
 }

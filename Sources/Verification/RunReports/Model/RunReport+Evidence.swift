@@ -2,7 +2,9 @@ public import ExperimentMetrics
 public import JSON
 
 extension RunReport {
-    /// The observations from which ``FailureCause`` explains a run. No verdict depends on them.
+    /// The observations from which ``FailureCause`` explains a run.
+    ///
+    /// No verdict depends on them.
     ///
     /// The types in `ExperimentMetrics/Evidence` define the members.
     public struct Evidence: ReportPart {

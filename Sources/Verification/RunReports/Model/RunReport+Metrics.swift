@@ -11,7 +11,9 @@ public enum CheckKind: String, ReportEnum {
 extension RunReport {
     /// One expectation, with its measured value and its result.
     public struct Check: ReportPart {
-        /// The expectation as the user wrote it. Baselines and JUnit identify it by this text.
+        /// The expectation as the user wrote it.
+        ///
+        /// Baselines and JUnit identify it by this text.
         public var text = ""
         public var kind = CheckKind.metric
         /// The name of the metric; empty for the other kinds.
@@ -19,7 +21,9 @@ extension RunReport {
         public var scope: CheckScope?
         public var result = RunVerdict.inconclusive
         public var measured = ""
-        /// The worse of the bounds. In a series, this and ``measured`` are the median.
+        /// The worse of the bounds.
+        ///
+        /// In a series, this and ``measured`` are the median.
         public var value: Double?
         /// The bounds of the worst run; nil if the value is unknown in any run.
         public var bounds: MetricBounds?
@@ -49,7 +53,9 @@ extension RunReport {
         public init() {}
     }
 
-    /// One metric. Its numbers have the same meanings as those of a ``Check``.
+    /// One metric.
+    ///
+    /// Its numbers have the same meanings as those of a ``Check``.
     public struct Metric: ReportPart {
         public var name = ""
         public var scope: String?

@@ -1,5 +1,7 @@
 extension RunReport {
-    /// The data of the charts. Each series has one value for each step.
+    /// The data of the charts.
+    ///
+    /// Each series has one value for each step.
     public struct Timeline: ReportPart {
         public var start = 0.0, step = 0.0
         public var traffic: [TrafficSeries] = []

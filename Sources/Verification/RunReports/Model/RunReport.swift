@@ -9,7 +9,9 @@ public struct RunReport: ReportPart {
     public enum Host: String, ReportEnum { case real, simulation }
 
     public var format = 1
-    /// The revision within the format. Reports without one have some facts only as text.
+    /// The revision within the format.
+    ///
+    /// Reports without one have some facts only as text.
     public var revision = 2
     /// The version of Atoll.
     public var atoll = ""
@@ -104,7 +106,9 @@ public struct RunReport: ReportPart {
         self.figures.first { $0.metric == metric }
     }
 
-    /// Returns what a check contributes to the verdict. An invalid run proves no failure.
+    /// Returns what a check contributes to the verdict.
+    ///
+    /// An invalid run proves no failure.
     public func effectiveResult(of check: Check) -> RunVerdict {
         self.verdict == .inconclusive && check.result == .failed ? .inconclusive : check.result
     }

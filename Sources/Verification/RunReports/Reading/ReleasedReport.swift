@@ -7,7 +7,9 @@ import JSON
 /// No other code may parse the text of a report. The phrases here are those of the releases up to
 /// 60046176, so they never change.
 public enum ReleasedReport {
-    /// Adds the members that the rows lack. ``recoverFacts(of:)`` then gives them their values.
+    /// Adds the members that the rows lack.
+    ///
+    /// ``recoverFacts(of:)`` then gives them their values.
     static func addingDefaults(to report: JSONValue) -> JSONValue {
         func complete(_ rows: JSONValue?, like row: some ReportPart, except names: [String])
             -> JSONValue?
