@@ -129,7 +129,7 @@ def test_every_report_names_its_replication_model(tmp_path):
     _, slow = run(tmp_path, LOAD + "replication: none", "--simulate", "--replication", "aws")
     assert figure(fast, "rpo", "by time") < 0.2 < figure(slow, "rpo", "by time")
     shown = atoll(tmp_path, "report").stdout
-    assert "replication: aws" in shown and "faster than AWS" not in shown
+    assert "Replication lag: aws" in shown and "faster than AWS" not in shown
     assert "--replication aws" in slow["repeat"][0]
 
 

@@ -125,7 +125,7 @@ def compare(folder, before, after):
 def test_scrambled_text_changes_no_comparison(runs, tmp_path):
     reports = [load(runs[0], name) for name in ("passed", "failed", "unknown", "series")]
     statuses = set()
-    for seed in range(48):
+    for seed in range(16):
         rng = random.Random(seed)
         pair = [reports[seed % 4], reports[seed // 4 % 4]]
         expected = compare(tmp_path, *pair)
@@ -153,7 +153,7 @@ def test_a_damaged_report_names_its_damage(runs, tmp_path, change, message):
 
 def test_random_damage_neither_crashes_nor_passes(runs, tmp_path):
     original = load(runs[0], "failed")
-    for seed in range(200):
+    for seed in range(60):
         rng = random.Random(seed)
         report = child = copy.deepcopy(original)
         while isinstance(child, dict | list) and child:

@@ -209,7 +209,7 @@ def test_rows_show_values_of_every_type_as_text(cluster):
 def test_reports_have_the_same_causes(cluster):
     command = ("report", "--since", "1h", "--expect", "lost = 0")
     assert texts(json.loads(cluster.atoll(*command, "--json", check=False).stdout)) == CAUSES
-    assert CAUSES[0][1] in cluster.atoll(*command, check=False).stdout
+    assert CAUSES[0][1] in cluster.atoll(*command, "--verbose", check=False).stdout
 
 
 def test_replaced_versions_count_as_discarded(cluster):
@@ -217,7 +217,9 @@ def test_replaced_versions_count_as_discarded(cluster):
     assert (report["total"], report["discarded"], report["isDiscardedExact"]) == (2, 43 + 2, True)
     assert [cause["kind"] for cause in report["causes"]] == ["condition", "put", "delete"]
     count = conflicts(cluster)["discarded"]
-    printed = cluster.atoll("report", "--since", "1h", "--expect", "discarded = 0", check=False)
+    printed = cluster.atoll(
+        "report", "--since", "1h", "--expect", "discarded = 0", "--verbose", check=False
+    )
     assert f"{count} versions were discarded (expected 0)" in printed.stdout
     assert f"{count - 43} lost writes ({count} discarded versions)" in printed.stdout
 

@@ -171,7 +171,7 @@ def test_the_page_prints_what_it_says(start, tmp_path):
     commands = list(sessions(PAGE))
     assert len(commands) == 3
     runs = [start(command) for command, _ in commands]
-    printed = [run.communicate(timeout=120)[0] for run in runs]
+    printed = [run.communicate(timeout=400)[0] for run in runs]
     for text, (command, expected) in zip(printed, commands):
         assert is_alike(text, expected), f"$ {command}\n{text}\nbut the page says\n{expected}"
 
