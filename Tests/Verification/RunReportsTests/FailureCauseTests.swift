@@ -64,8 +64,8 @@ struct CauseExample: Sendable, CustomTestStringConvertible {
         }
         var json = json
         for member in model.members ?? [] {
-            let empty =
-                member.value.array != nil ? [] : member.value.members != nil ? .null : member.value
+            let hasMembers = member.value.members?.isEmpty == false
+            let empty = member.value.array != nil ? [] : hasMembers ? .null : member.value
             json[member.name] =
                 json[member.name].map { self.complete($0, like: member.value) } ?? empty
         }
