@@ -396,7 +396,8 @@ class Run:
     def at_stake(self):
         """For each way and each fault that took its source: the moment, and what was missing."""
         def named(fault):
-            return set(fault.text.split()) & set(self.history.regions)
+            words, regions = set(fault.text.split()), set(self.history.regions)
+            return regions if "rest" in words else words & regions
 
         is_any = any(map(named, self.faults))
         return [(fault.start, self.behind(way, fault.start)) for way in list(self.journeys)

@@ -206,7 +206,9 @@ def test_a_title_stays_one_annotation(cluster):
     status, text = run(
         cluster, "run", experiment, "--simulate", "--no-shrink", GITHUB_ACTIONS="true"
     )
-    rest, annotation = text.removesuffix("\n").rsplit("\n", 1)
+    rest, annotation, *warnings = re.split(r"\n(?=::\w+ title=)", text.removesuffix("\n"))
+    assert "\n" not in "".join([annotation, *warnings])
+    assert all(line.startswith("::warning title=\\u{1b}[31m") for line in warnings)
     check(rest)
     assert status == 1 and annotation.startswith("::error title=\\u{1b}[31m")
     assert "%0D%0A%3A%3Aerror%3A%3Aboom" in annotation
