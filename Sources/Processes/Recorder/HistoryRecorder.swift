@@ -46,6 +46,7 @@ public final class HistoryRecorder: TrafficRecorder {
     private var names: HistoryStringTable
     private var writer: HistoryWriter
     private var unnamed: WriteIDsByVersion
+    private var outdatedNames = OutdatedWriteNames()
     private var nextID: UInt64
     /// The number of events since `names` was last reset.
     private var namedCount = 0
@@ -200,8 +201,9 @@ public final class HistoryRecorder: TrafficRecorder {
             firstID: firstID,
             schemas: self.schemas
         )
-        let isTransaction = operation.form == .transaction
+        let form = operation.form
         for operation in operations {
+            if form == .statements { self.outdatedNames.add(statement: operation) }
             var event = OperationInvocation(
                 id: self.nextID,
                 client: number,
@@ -210,12 +212,13 @@ public final class HistoryRecorder: TrafficRecorder {
                 key: self.names.internKey(operation.key, table: operation.table),
                 write: self.writeID(of: operation, operationID: self.nextID),
                 isConsistent: operation.isConsistent,
-                transaction: isTransaction ? firstID : nil,
+                transaction: form == .transaction ? firstID : nil,
                 time: now
             )
             event.caller = request.caller.map { self.names.internString($0) }
             switch operation.condition {
             case .exists(let exists): event.condition = .exists(exists)
+            case .previous where self.outdatedNames.contains(itemOf: operation): break
             case .previous(let id): event.condition = .previous(self.names.internWrite(id))
             case .text, nil: break
             }
@@ -516,7 +519,10 @@ public final class HistoryRecorder: TrafficRecorder {
             if let id {
                 return .write(self.names.internWrite(WriteIDsByVersion.syntheticWriteID(for: id)))
             }
-            return write.map { .write(self.names.internWrite($0)) } ?? .unknown
+            guard let write, !self.outdatedNames.contains(itemOf: operation) else {
+                return .unknown
+            }
+            return .write(self.names.internWrite(write))
         }
     }
 

@@ -6,8 +6,7 @@ import PartiQL
 
 /// Converts single-item PartiQL statements to history operations.
 ///
-/// Like batch responses, their responses carry no timestamps. An UPDATE that does not set `w` is
-/// therefore omitted: judged by write names, the item is unchanged.
+/// Like batch responses, their responses carry no timestamps.
 extension RecordedOperation {
     static func itemOperations(
         inStatement operation: StatementOperation,
@@ -62,8 +61,7 @@ extension RecordedOperation {
                 key: ""
             )
             if let update = change.update.map(TokenizedExpression.init) {
-                guard let write = update.assignedWrite else { return nil }
-                self.write = write
+                self.write = update.assignedWrite
                 self.details.setUpdateExpression(update)
             }
             self.details.returnsValues = change.returning != nil
