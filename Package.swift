@@ -681,10 +681,10 @@ let lab = folder(
                 "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
                 "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics", "FISService",
-                "FaultModel", "FaultSyntax", "HTTP", "HTTPClient", "History", "JSON", "LoadEngine",
-                "OperatingSystem", "Primitives", "RequestFaults", "RunReports", "ServiceRouting",
-                "Services", "Simulation", "SimulationHost", "TableTemplates", "TemporaryClusters",
-                "Throttling", "Topology", "UserText", "VerdictViews", "YAML",
+                "FaultModel", "FaultSyntax", "HTTP", "HTTPClient", "History", "JSON", "Journeys",
+                "LoadEngine", "OperatingSystem", "Primitives", "RequestFaults", "RunReports",
+                "ServiceRouting", "Services", "Simulation", "SimulationHost", "TableTemplates",
+                "TemporaryClusters", "Throttling", "Topology", "UserText", "VerdictViews", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -719,6 +719,13 @@ let lab = folder(
             [
                 "Checkers", "CommandKit", "EventLoop", "ExperimentMetrics", "History", "JSON",
                 "OperatingSystem", "Primitives", "Simulation", "Topology", "UserText",
+            ]
+        ),
+        module(
+            "Journeys",
+            [
+                "CommandKit", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient", "JSON",
+                "Primitives", "RunReports", "ServiceRouting", "Topology", "YAML",
             ]
         ),
         module(

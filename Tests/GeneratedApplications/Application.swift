@@ -5,6 +5,7 @@ import Primitives
 public struct Ledger: Sendable {
     struct Operation {
         var arrival: Seconds
+        var usualWait: Seconds
         /// The time of the success or of giving up; nil while the operation is pending.
         var end: Seconds?
         var succeeded = false
@@ -87,7 +88,9 @@ public final class Application {
 
     private func arrive(_ count: Int) {
         let (now, number) = (self.environment.now, self.ledger.operations.count)
-        self.ledger.operations.append(Ledger.Operation(arrival: now))
+        self.ledger.operations.append(
+            Ledger.Operation(arrival: now, usualWait: self.flow.usualWait)
+        )
         let pause = self.pause(after: count)
         let key =
             self.flow.keys == .new ? number : self.flow.keys == .few ? self.random.index(8) : 0
@@ -170,7 +173,10 @@ public final class Application {
             attribute: self.flow.hasOwnAttributes ? word + "Value" : "payload",
             conditionHolds: holds,
             timeout: self.flow.timeout,
-            flow: self.ledger.flow
+            flow: self.ledger.flow,
+            location: self.ledger.region,
+            operationNumber: job.number,
+            step: job.step
         )
     }
 

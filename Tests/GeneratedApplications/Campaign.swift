@@ -4,7 +4,7 @@ extension MeterBug {
     fileprivate var family: ScenarioFamily {
         switch self {
         case .routesPooled, .anyStatusServes, .foldedWordsIgnored, .responsesTrusted,
-            .workersCounted, .evacuationsIgnored, .detectionAssumed:
+            .workersCounted, .evacuationsIgnored, .detectionAssumed, .droppedWritesIgnored:
             .routed
         case .nodeFaultsIgnored, .harmOverlooked: .allFaults
         default: .direct
@@ -26,6 +26,8 @@ public struct Campaign: CustomStringConvertible {
     /// The runs with steady traffic in which every fault met a request.
     private var steadyRuns = 0
     public private(set) var violations: [String] = []
+    /// The inconclusive readings of steady runs.
+    public private(set) var doubts: [String] = []
 
     public init(seeds: ClosedRange<UInt64>, family: ScenarioFamily = .direct) throws {
         for seed in seeds {
@@ -35,7 +37,12 @@ public struct Campaign: CustomStringConvertible {
             self.violations += found.map { "seed \(seed): \($0)" }
             let isSteady = trial.scenario.isSteady && trial.measurements.inconclusiveReason == nil
             self.runs += 1
-            if isSteady { self.steadyRuns += 1 }
+            if isSteady {
+                self.steadyRuns += 1
+                self.doubts += trial.comparisons.filter(\.isInconclusive).map {
+                    "seed \(seed): \($0)"
+                }
+            }
             for comparison in trial.comparisons {
                 self.count([comparison], as: comparison.metric, isSteady: isSteady)
             }

@@ -12,6 +12,8 @@ public struct Request {
     public var conditionHolds: Bool?
     public var timeout: Seconds
     var flow: Int
+    /// The location of the customer, and the numbers of its operation and of the step in that.
+    var location, operationNumber, step: Int
     /// The service whose copy in ``region`` sends the request.
     var service: String?
 

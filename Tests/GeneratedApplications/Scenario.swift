@@ -115,6 +115,8 @@ public struct Flow: Sendable {
     var hasKeyPrefix: Bool
     var hasOwnAttributes: Bool
     var ignoresFaults = false
+    /// The time for which a healthy service holds each call, and which its customers expect.
+    var usualWait: Seconds = 0
 
     init(_ role: Role, tables: Int, rateMax: Double, using random: inout SplitMix64) {
         self.role = role

@@ -58,14 +58,16 @@ public struct ServiceOracle {
 
     private func wasLate(_ operation: Ledger.Operation) -> Bool {
         guard let end = operation.end, end <= self.end else {
-            return self.end - operation.arrival > 5
+            return self.end - operation.arrival > 5 + operation.usualWait
         }
-        return !operation.succeeded || operation.longestWait > 1.25
+        return !operation.succeeded || operation.longestWait > 1.25 + 1.1 * operation.usualWait
     }
 
     private func wasPrompt(_ operation: Ledger.Operation) -> Bool {
-        guard let end = operation.end else { return self.end - operation.arrival < 0.05 }
-        return operation.succeeded && end - operation.arrival < 0.8
+        guard let end = operation.end else {
+            return self.end - operation.arrival < 0.05 + operation.usualWait
+        }
+        return operation.succeeded && end - operation.arrival < 0.8 + operation.usualWait
     }
 
     /// The longest time that a customer waited for one call, within a millisecond.
@@ -86,11 +88,17 @@ public struct ServiceOracle {
         self.worst(
             self.ledgers.map { ledger in
                 let times = self.endTimes(of: ledger.operations.filter(\.succeeded))
-                let low =
-                    self.isMinority(ledger)
-                    ? 0 : max(self.longestStall(ledger, times), self.longestTrickle(ledger, times))
-                let high = self.longestShortfall(of: self.ledgers.filter { $0.flow == ledger.flow })
-                let pauses = 2 * self.pause(of: ledger)
+                let worst = self.worstCustomer(ledger)
+                let low = max(
+                    self.longestStall(ledger, times),
+                    self.longestTrickle(ledger, times),
+                    worst.low
+                )
+                let high = max(
+                    self.longestShortfall(of: self.ledgers.filter { $0.flow == ledger.flow }),
+                    worst.high
+                )
+                let pauses = 2 * self.pause(of: ledger) + self.scenario.flows[ledger.flow].usualWait
                 return (
                     ledger.flow,
                     Bounds(low - max(0.3, low / 10) - pauses, high + max(0.3, high / 10) + pauses)
@@ -99,13 +107,36 @@ public struct ServiceOracle {
         )
     }
 
-    /// Whether these customers do less than half of the work that their flow sends to a region.
+    /// Returns the longest time in which every operation of one customer of a router failed.
     ///
-    /// A flow with a regional table sends all its work to one region.
-    private func isMinority(_ ledger: Ledger) -> Bool {
-        let flow = self.scenario.flows[ledger.flow]
-        return flow.shares[ledger.region] < 0.5
-            && flow.steps.contains { !self.scenario.isGlobal[$0.table] }
+    /// Under throttling, such a run of failures is chance, which a retry would have overcome.
+    private func worstCustomer(_ ledger: Ledger) -> Bounds {
+        guard let count = self.scenario.deployment?.customerCount else { return Bounds(0, 0) }
+        let isChance = { (operation: Ledger.Operation, shareMax: Double) in
+            self.scenario.faults.contains {
+                guard case .throttling(let share) = $0.kind else { return false }
+                return share < shareMax && $0.isActive(at: operation.arrival)
+            }
+        }
+        var worst = Bounds(0, 0)
+        for customer in 0..<count {
+            let own = stride(from: customer, to: ledger.operations.count, by: count)
+                .map { ledger.operations[$0] }.filter { $0.arrival < self.end }
+            for run in own.split(whereSeparator: { self.wasPrompt($0) || isChance($0, 0.2) }) {
+                let from = max(self.start, own[..<run.startIndex].last?.arrival ?? 0)
+                worst.high = max(worst.high, (run.last?.end ?? self.end) - from)
+            }
+            for run in own.split(whereSeparator: { !self.wasLate($0) || isChance($0, 1) }) {
+                // The service may have recovered unseen between two faults.
+                let episodes = Dictionary(grouping: run.map(\.arrival)) { time in
+                    self.scenario.faults.count { $0.from <= time }
+                }
+                for times in episodes.values where times.count >= 3 {
+                    worst.low = max(worst.low, times[times.count - 1] - times[0])
+                }
+            }
+        }
+        return worst
     }
 
     private func endTimes(of operations: [Ledger.Operation]) -> [Seconds] {

@@ -98,7 +98,17 @@ public struct Trial {
                 limit: 0.25
             )
         }
-        if measuresData { self.compareData(in: database) }
+        guard measuresData else { return }
+        self.compareData(in: database)
+        if let count = router.map({ Double($0.droppedWrites) }) {
+            // Concurrent calls blur the count, but any dropped write must exclude a pass.
+            self.compare(
+                "dropped",
+                MetricSelector(.dropped),
+                Bounds(min(1, count), count),
+                limit: 1
+            )
+        }
     }
 
     private mutating func compareData(in database: VirtualDatabase) {

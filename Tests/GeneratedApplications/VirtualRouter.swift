@@ -7,10 +7,20 @@ import Primitives
 final class VirtualRouter: Environment {
     private(set) var log = RoutedCallLog(service: "api")
     private(set) var visits: [Visit] = []
+    /// The number of calls that reported success although their write had failed.
+    private(set) var droppedWrites = 0
+    private var connections: [[Int]: Connection] = [:]
     private let scenario: Scenario
     private let deployment: Deployment
     private let database: VirtualDatabase
     private var random: SplitMix64
+
+    private struct Connection {
+        var region: Int
+        var routedSince: Seconds = 0
+        var lastCall: Seconds = 0
+        var closesAt: Seconds = 0
+    }
 
     var now: Seconds { self.database.now }
     var timers: TimerQueue { self.database.timers }
@@ -18,6 +28,22 @@ final class VirtualRouter: Environment {
     init(_ scenario: Scenario, _ deployment: Deployment, _ database: VirtualDatabase) {
         (self.scenario, self.deployment, self.database) = (scenario, deployment, database)
         self.random = SplitMix64(seed: scenario.seed &* 613)
+        if deployment.playsJourneys {
+            self.log.journeySteps = scenario.flows[0].steps.indices.map { "step \($0)" }
+        }
+        for session in 0..<deployment.sessionCount {
+            let time = VirtualDatabase.nanoseconds(0.25 * Double(session))
+            let span = HistoryInterval(time, time + 1_000)
+            let login = RoutedCall(
+                span: span,
+                method: "POST",
+                path: "/login",
+                region: Scenario.regions[0],
+                status: 200,
+                outcome: .responded
+            )
+            if let index = self.log.append(login) { self.log.markSessionStart(index) }
+        }
     }
 
     var routeChanges: [RouteChange] {
@@ -66,10 +92,67 @@ final class VirtualRouter: Environment {
     private static let freezes: [Fault.Kind] = [.regionDown(shape: "silent"), .copy("freeze")]
     private static let silences = freezes + [.regionDown(shape: "cut")]
 
-    private func isAvoided(_ region: Int) -> Bool {
-        let time = self.now - self.deployment.routingDelay
-        return self.isUnhealthy(region, at: time)
+    private func isAvoided(_ region: Int, at time: Seconds) -> Bool {
+        let time = time - self.deployment.routingDelay
+        let wasLeft =
+            self.deployment.hasOperator
+            && self.scenario.faults.prefix(1).contains {
+                $0.from <= time && self.isUnhealthy(region, at: $0.from)
+            }
+        return wasLeft || self.isUnhealthy(region, at: time)
             || self.fault([.evacuation], in: region, at: time) != nil
+    }
+
+    /// Returns the connection that a request's customer has now.
+    private func connect(_ request: Request) -> Connection {
+        let (home, count) = (request.region, self.deployment.customerCount)
+        let customer = request.operationNumber % count
+        let key = [request.flow, request.location, customer]
+        var connection = self.connections[key] ?? Connection(region: home)
+        let age = self.deployment.ttl * Double(customer) / Double(count)
+        let resolve = { (time: Seconds) in
+            self.isAvoided(home, at: time - age) && !self.isAvoided(1 - home, at: time - age)
+                ? 1 - home : home
+        }
+        let isBroken =
+            self.isDead(connection.region, at: connection.lastCall)
+            || self.fault(Self.silences, in: connection.region, at: connection.lastCall) != nil
+        if isBroken || self.now >= connection.closesAt {
+            let region = resolve(self.now)
+            let change = stride(from: self.now, to: connection.lastCall, by: -0.02).first {
+                resolve($0) != region
+            }
+            if let time = change ?? (region == connection.region ? nil : connection.lastCall) {
+                connection.routedSince = time
+            }
+            connection.region = region
+            connection.closesAt = self.now + self.deployment.keepAlive
+        }
+        connection.lastCall = self.now
+        self.connections[key] = connection
+        return connection
+    }
+
+    private func makeCall(_ request: Request, on connection: Connection) -> RoutedCall {
+        let start = VirtualDatabase.nanoseconds(self.now)
+        var call = RoutedCall(
+            span: HistoryInterval(start, start),
+            method: request.kind == .get && !self.deployment.hasOnePath ? "GET" : "POST",
+            path: self.deployment.hasOnePath ? "/graphql" : self.path(of: request),
+            region: Scenario.regions[connection.region],
+            isProbe: request.flow == 0 && self.scenario.probe != .none
+        )
+        call.origin = RoutedCall.Origin(
+            location: Scenario.regions[request.location],
+            routedSince: VirtualDatabase.nanoseconds(connection.routedSince)
+        )
+        if request.flow == 0, self.deployment.playsJourneys {
+            call.journeyStep = .init(
+                journey: 2 * request.operationNumber + request.location,
+                step: request.step
+            )
+        }
+        return call
     }
 
     private func isUnhealthy(_ region: Int, at time: Seconds) -> Bool {
@@ -87,17 +170,10 @@ final class VirtualRouter: Environment {
         guard self.scenario.flows[request.flow].role == .customers else {
             return self.sendBackground(request, then: completion)
         }
-        let home = request.region
-        let region = self.isAvoided(home) && !self.isAvoided(1 - home) ? 1 - home : home
-        let start = VirtualDatabase.nanoseconds(self.now)
-        let call = RoutedCall(
-            span: HistoryInterval(start, start),
-            method: request.kind == .get ? "GET" : "POST",
-            path: self.path(of: request),
-            region: Scenario.regions[region],
-            isProbe: request.flow == 0 && self.scenario.probe != .none
-        )
+        let connection = self.connect(request)
+        let (call, region) = (self.makeCall(request, on: connection), connection.region)
         guard let index = self.log.append(call) else { return }
+        let visit = self.visits.count
         self.visits.append(Visit(region: region, start: self.now))
         let finish = { (outcome: RoutedCall.Outcome, status: Int?, succeeded: Bool) in
             guard self.log.calls[index].outcome == .open else { return }
@@ -107,32 +183,62 @@ final class VirtualRouter: Environment {
                 outcome: outcome,
                 status: status
             )
-            self.visits[index].finish(at: self.now, served: succeeded && status != 404)
+            if call.journeyStep != nil { self.log.judge(index, isAccepted: succeeded) }
+            self.visits[visit].finish(at: self.now, served: succeeded && status != 404)
             completion(succeeded)
         }
         self.after(request.timeout) { finish(.abandoned, nil, false) }
         let wait =
             self.fault(Self.silences, in: region, at: self.now)?.until.map { $0 - self.now } ?? 0
         guard wait < request.timeout else { return }
-        self.after(wait + 0.0005) {
+        let distance = region == request.location ? 0 : self.deployment.roundTrip
+        self.after(wait + distance + 0.0005) {
             guard !self.isDead(region, at: self.now) else { return finish(.failed, 502, false) }
-            self.serve(request, in: region) { finish(.responded, $0, $1) }
+            self.serve(request, in: region) { status, result in
+                let isConfirmed =
+                    status == self.deployment.successStatus && call.journeyStep == nil
+                    && !call.isProbe
+                if result == .failed, isConfirmed, self.log.calls[index].outcome == .open,
+                    self.now < self.scenario.end
+                {
+                    self.droppedWrites += 1
+                }
+                let hold = self.scenario.flows[request.flow].usualWait
+                self.after(result == .done ? hold : 0) {
+                    finish(.responded, status, result == .done)
+                }
+            }
         }
     }
 
-    private func serve(_ call: Request, in region: Int, then respond: @escaping (Int, Bool) -> Void)
-    {
+    private enum Result { case done, notAttempted, failed }
+
+    private func serve(
+        _ call: Request,
+        in region: Int,
+        then respond: @escaping (Int, Result) -> Void
+    ) {
         guard call.kind != .get else {
-            return respond(self.random.chance(self.deployment.missingShare) ? 404 : 200, true)
+            return respond(self.random.chance(self.deployment.missingShare) ? 404 : 200, .done)
         }
         let promotedAt = (self.scenario.faults.first?.from ?? 0) + self.deployment.promotionTime
         guard region == call.region || self.now >= promotedAt else {
-            return respond(self.deployment.errorStatus, false)
+            return respond(self.deployment.errorStatus, .notAttempted)
+        }
+        let writer = self.deployment.forwardsWrites ? 0 : region
+        let isCut =
+            self.isDead(writer, at: self.now)
+            || self.fault(Self.silences + [.partition], in: writer, at: self.now) != nil
+        guard writer == region || !isCut else {
+            return respond(self.deployment.errorStatus, .notAttempted)
         }
         var request = call
-        (request.region, request.timeout, request.service) = (region, 2, "api")
+        (request.region, request.timeout, request.service) = (writer, 2, "api")
         self.database.send(request) {
-            respond($0 ? self.deployment.successStatus : self.deployment.errorStatus, $0)
+            respond(
+                $0 ? self.deployment.successStatus : self.deployment.errorStatus,
+                $0 ? .done : .failed
+            )
         }
     }
 

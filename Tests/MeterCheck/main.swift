@@ -13,6 +13,7 @@ let usage = """
 
     With --routed, check and show draw applications behind a router.
     With --all-faults, they draw every kind of fault, and check tries other spellings.
+    With --doubts, check also lists the inconclusive readings of steady runs.
     """
 
 /// A real cluster shares its cores with other tests.
@@ -26,6 +27,7 @@ let family: ScenarioFamily =
 switch (arguments.first, seeds.count) {
 case ("check", 2) where seeds[0] <= seeds[1]:
     let campaign = try Campaign(seeds: seeds[0]...seeds[1], family: family)
+    if arguments.contains("--doubts") { print(campaign.doubts.joined(separator: "\n")) }
     print((campaign.violations + [campaign.description]).joined(separator: "\n"))
     exit(campaign.violations.isEmpty && campaign.isUseful ? 0 : 1)
 case ("show", 1):

@@ -263,6 +263,9 @@ END
 BEGIN("report/index.html")
 #embed "../../Lab/Experiments/Reports/Data/index.html"
 END
+BEGIN("report/journeys.js")
+#embed "../../Lab/Experiments/Reports/Data/journeys.js"
+END
 BEGIN("report/main.js")
 #embed "../../Lab/Experiments/Reports/Data/main.js"
 END

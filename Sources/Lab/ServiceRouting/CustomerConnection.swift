@@ -42,6 +42,8 @@ final class CustomerConnection {
     /// The index of the location whose port accepted the connection; nil for the common port.
     private let location: Int?
     private var route: RoutingState.Route?
+    /// The index of the connection's first call, until a second one follows.
+    private var onlyCall: Int?
     private var requests = MessageStream()
     private var call: Call?
     /// The previous call's connection, if the copy keeps it open.
@@ -103,12 +105,14 @@ final class CustomerConnection {
             let route = $0.route(
                 after: self.route,
                 location: self.location,
-                isProbe: request.isProbe,
+                request: request,
                 now: now
             )
+            if let first = self.onlyCall { $0.markSessionStart(first) }
             let delay = route.roundTrip + $0.links[route.link].delay
             return (route, $0.startCall(request, route: route, now: now), delay)
         }
+        self.onlyCall = self.route == nil ? index : nil
         self.route = route
         let call = Call(request, index: index, link: route.link)
         self.call = call
@@ -184,6 +188,9 @@ final class CustomerConnection {
             guard let head = try copy.responses.readResponseHead(isForHEAD: isHEAD) else { return }
             if head.status >= 200 {
                 call.response = head
+                if !copy.responses.hasKnownLength, head.isEventStream {
+                    self.recordStream(of: call)
+                }
                 call.isResponseChunked = !copy.responses.hasKnownLength && !isHTTP10
                 // After an early response, the customer may or may not send the rest of its body.
                 call.keepsAlive =
@@ -216,6 +223,15 @@ final class CustomerConnection {
     }
 
     // MARK: Ending
+
+    /// An event stream has no end to wait for, so its head completes the call in the log.
+    private func recordStream(of call: Call) {
+        let (index, status, now) = (call.index, call.response?.status, self.loop.now)
+        self.shared.state.withLock {
+            $0.finishCall(index, outcome: .responded, status: status, now: now)
+            $0.updates.append(.openedEventStream)
+        }
+    }
 
     /// Records a call that goes to no region, and responds with an error.
     func reject(_ request: MessageHead?, status: Int, because cause: String) {

@@ -43,7 +43,11 @@ extension YAMLConfigReader {
             )
             return customers
         }
-        let fields = self.readFields(node, of: "customers", known: ["regions", "count"])
+        let fields = self.readFields(
+            node,
+            of: "customers",
+            known: ["regions", "count", "journey", "rate"]
+        )
         if let list = fields?["regions"] {
             let allowed = "one of " + all.joined(separator: ", ")
             customers.regions =

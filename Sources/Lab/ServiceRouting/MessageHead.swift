@@ -19,6 +19,7 @@ struct MessageHead {
     private(set) var isChunked = false
     private(set) var wantsWebSocket = false
     private(set) var isProbe = false
+    private(set) var journey: JourneyTag?
     private var reason: ArraySlice<UInt8> = []
     /// The elements of the Connection header.
     private var options: [String] = []
@@ -31,6 +32,22 @@ struct MessageHead {
 
     var keepsAlive: Bool {
         !self.requestsClose && (!self.isHTTP10 || self.options.contains("keep-alive"))
+    }
+
+    var isEventStream: Bool {
+        self.values(ofHeader: "content-type").contains {
+            $0.lowercased().hasPrefix("text/event-stream")
+        }
+    }
+
+    /// Returns the values of a header, whose name is in lowercase.
+    func values(ofHeader name: String) -> [String] {
+        self.fields.filter { $0.name == name }.map {
+            String(
+                decoding: $0.line.dropFirst(name.utf8.count + 1).drop(while: HTTPSyntax.isBlank),
+                as: UTF8.self
+            )
+        }
     }
 
     // MARK: Reading
@@ -88,6 +105,7 @@ struct MessageHead {
         case "upgrade":
             if Self.elements(of: line[value]).contains("websocket") { self.wantsWebSocket = true }
         case ServiceRouter.probeHeader: self.isProbe = true
+        case JourneyTag.header: self.journey = JourneyTag(elements: Self.elements(of: line[value]))
         case "keep-alive", "proxy-connection": break
         default: self.fields.append(Field(name: name, line: line))
         }

@@ -37,6 +37,9 @@ struct RoutingState: Sendable {
 
     enum CallUpdate: Sendable {
         case started(RoutedCall)
+        /// A second call followed this one on its connection.
+        case openedSession(index: Int)
+        case openedEventStream
         case finished(index: Int, at: Nanoseconds, outcome: RoutedCall.Outcome, status: Int?)
     }
 
@@ -73,10 +76,17 @@ struct RoutingState: Sendable {
     }
 
     /// Returns the route of a connection's next call; `former` is that of its previous one.
-    mutating func route(after former: Route?, location: Int?, isProbe: Bool, now: Nanoseconds)
+    mutating func route(
+        after former: Route?,
+        location: Int?,
+        request: MessageHead,
+        now: Nanoseconds
+    )
         -> Route
     {
-        let index = former?.customer ?? self.dealCustomer(in: location, isProbe: isProbe)
+        let index =
+            former?.customer ?? request.journey.map { self.customers.deal($0.round, in: location) }
+            ?? self.dealCustomer(in: location, isProbe: request.isProbe)
         let customer = self.customers.resolve(index, now: now)
         if var route = former, route.closesAt != nil {
             route.origin.isStuck = self.links[route.link].region != customer.region
@@ -133,8 +143,13 @@ struct RoutingState: Sendable {
             isProbe: request?.isProbe ?? false
         )
         call.origin = route?.origin
+        call.journeyStep = request?.journey?.step
         self.updates.append(.started(call))
         return self.callCount
+    }
+
+    mutating func markSessionStart(_ index: Int) {
+        if index < Self.callsMax { self.updates.append(.openedSession(index: index)) }
     }
 
     mutating func finishCall(

@@ -3,9 +3,16 @@ import HTTP
 public import HTTPClient
 
 /// A complete response from a user's service.
-public struct ServiceResponse {
-    public fileprivate(set) var status = 0
+public struct ServiceResponse: Sendable {
+    fileprivate var head: MessageHead?
     public fileprivate(set) var body: [UInt8] = []
+
+    public var status: Int { self.head?.status ?? 0 }
+
+    /// Returns the values of a header, whose name is in lowercase.
+    public func values(ofHeader name: String) -> [String] {
+        self.head?.values(ofHeader: name) ?? []
+    }
 }
 
 extension EventLoop {
@@ -65,7 +72,7 @@ private final class ServiceCall {
         do throws(HTTPError) {
             while !self.stream.isInBody {
                 guard let head = try self.stream.readResponseHead(isForHEAD: false) else { return }
-                self.response.status = head.status
+                self.response.head = head
             }
             while let part = try self.stream.readBody() {
                 guard case .data(let bytes) = part else {

@@ -16,8 +16,10 @@ public import Topology
 
     /// The port on `localhost`; zero before ``start()``.
     public private(set) var port: UInt16 = 0
-    /// The address for the customers of each location.
-    public private(set) var locationURLs: [String: String] = [:]
+    /// The port for the customers of each location.
+    public private(set) var locations: [(name: String, port: UInt16)] = []
+    /// The index of each journey's call that has no verdict yet.
+    private var unjudged: [RoutedCall.JourneyStep: Int] = [:]
     private var settings: RouterSettings
     private let shared: SharedRoutingState
     private let loop: EventLoop
@@ -89,8 +91,8 @@ public import Topology
             let origin = self.loop.origin
             let thread = try ProxyThread(self.settings, shared: self.shared, clockOrigin: origin)
             (self.thread, self.port) = (thread, thread.ports[0])
-            for (location, port) in zip(self.settings.customers.regions, thread.ports.dropFirst()) {
-                self.locationURLs[location] = "http://127.0.0.1:\(port)"
+            self.locations = zip(self.settings.customers.regions, thread.ports.dropFirst()).map {
+                ($0, $1)
             }
         } catch {
             throw ClusterError(
@@ -133,6 +135,26 @@ public import Topology
         self.shared.state.withLock {
             $0.updateRouter(now: now) { $0.setRoutingControls(off: off, now: $1) }
         }
+    }
+
+    // MARK: Journeys
+
+    public func setJourneySteps(_ names: [String]) { self.log.journeySteps = names }
+
+    /// Records a journey's verdict on a call, and returns that call; nil if the log lacks it.
+    @discardableResult
+    public func judge(_ step: RoutedCall.JourneyStep, isAccepted: Bool) -> RoutedCall? {
+        self.collect()
+        guard let index = self.unjudged.removeValue(forKey: step) else { return nil }
+        self.log.judge(index, isAccepted: isAccepted)
+        return self.log.calls[index]
+    }
+
+    /// Returns the port of the copy that serves a path in one of the router's regions.
+    public func copyPort(for target: String, in region: String) -> UInt16 {
+        let link = self.shared.state.withLock { $0.links.first { $0.region == region } }
+        guard let link else { preconditionFailure("the router has no copy in \(region)") }
+        return link.port(for: Array(target.utf8)[...])
     }
 
     // MARK: Observations
@@ -187,9 +209,13 @@ public import Topology
         for update in updates {
             switch update {
             case .started(let call):
-                self.log.append(call)
+                let index = self.log.append(call)
+                if let step = call.journeyStep { self.unjudged[step] = index }
                 self.rates.add(call)
+            case .openedSession(let index): self.log.markSessionStart(index)
+            case .openedEventStream: self.log.hasEventStreams = true
             case .finished(let index, let time, let outcome, let status):
+                guard self.log.calls[index].outcome == .open else { continue }
                 self.log.finish(index, at: time, outcome: outcome, status: status)
                 self.rates.add(self.log.calls[index])
             }

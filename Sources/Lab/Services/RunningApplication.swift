@@ -50,8 +50,8 @@ public import Topology
     /// The URLs of the router and of each copy, for commands outside the regions.
     public var variables: [String: String] {
         var variables: [String: String] = [:]
-        for (location, url) in self.router?.locationURLs ?? [:] {
-            variables[VariableText.urlName("service", location)] = url
+        for (location, port) in self.router?.locations ?? [] {
+            variables[VariableText.urlName("service", location)] = "http://127.0.0.1:\(port)"
         }
         for copy in self.copies {
             variables[VariableText.urlName(copy.outcome.service, copy.outcome.region)] = copy.url

@@ -136,7 +136,7 @@ extension YAMLConfigReader {
     }
 
     /// Parses a scalar, or reports an error and returns nil.
-    mutating func parseScalar<Value>(
+    public mutating func parseScalar<Value>(
         _ node: YAMLNode?,
         of name: String,
         allowed: String,

@@ -15,6 +15,8 @@ public struct YAMLNode: Equatable, Sendable {
     public var content: Content
     /// Whether the scalar is an unquoted `null`, `~` or nothing; its text stays as written.
     public var isNull: Bool
+    /// Whether the scalar is in quotes or a block, so that it is a string whatever it contains.
+    public var isQuoted = false
 
     public init(line: Int, column: Int? = nil, content: Content, isNull: Bool = false) {
         self.line = line

@@ -142,7 +142,8 @@ public struct YAMLParser: ~Copyable {
             throw event.makeError("a value is missing")
         }
         let (line, column) = (event.line, event.column)
-        let node = YAMLNode(line: line, column: column, content: content, isNull: isNull)
+        var node = YAMLNode(line: line, column: column, content: content, isNull: isNull)
+        node.isQuoted = node.text != nil && !event.isPlain
         guard
             let function = event.tag.flatMap({ YAMLParserOptions.intrinsicFunctionName(forTag: $0) }
             )

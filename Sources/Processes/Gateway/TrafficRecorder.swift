@@ -53,8 +53,19 @@ public struct RequestAwaitingRecording {
 
     public var regionName: String { self.region.name }
 
-    /// The service copy that sent the request; nil for any other client.
-    public var caller: String? { self.client.caller?.copy.name }
+    private static let triggerMark = Array("app/\(GatewayAPI.Caller.triggerAppID)".utf8)
+
+    /// The service copy or the trigger that sent the request; nil for any other client.
+    public var caller: String? {
+        if let copy = self.client.caller?.copy { return copy.name }
+        // Triggers use their region's own port.
+        guard let home = self.client.portRegion, let headers = self.client.request?.headers else {
+            return nil
+        }
+        let (bytes, mark) = (self.client.bytes, Self.triggerMark)
+        let isTrigger = headers.contains { bytes[$0] == mark[0] && bytes[$0...].starts(with: mark) }
+        return isTrigger ? "\(GatewayAPI.Caller.triggerAppID)@\(home.name)" : nil
+    }
 
     /// The ports of the region's nodes, healthiest first.
     public var nodePorts: [UInt16] {

@@ -1,4 +1,5 @@
 import Ciphers
+import ControlAPI
 import DynamoAPI
 import EventLoop
 import Journaling
@@ -240,7 +241,10 @@ public final class NodeHost {
         )
         // Each function's definition supplies its own PATH.
         return access.addingCredentials(to: .current).removingVariable("PATH")
-            .settingVariables(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
+            .settingVariables([
+                "AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name,
+                "AWS_SDK_UA_APP_ID": GatewayAPI.Caller.triggerAppID,
+            ])
             .settingEndpoint(
                 access.endpointURL(port: self.applyPortOffset(to: region.port)),
                 region: region.name

@@ -38,6 +38,8 @@ public struct ClientAttempt: Equatable, Sendable {
     var caller: InternedString?
     /// The error that the history recorded for the request.
     var error: InternedString?
+    /// The time after which a response is late.
+    var timeLimit = ClientAttempt.timeout
 
     public var kind: RequestKind { self.work.request }
     public var isRead: Bool { self.work.isRead }
@@ -60,13 +62,13 @@ public struct ClientAttempt: Equatable, Sendable {
     public static let timeout: HistoryTime = 1_000_000_000
 
     /// It was served in time.
-    public var isGood: Bool { self.outcome.isServed && self.end - self.start <= Self.timeout }
+    public var isGood: Bool { self.outcome.isServed && self.end - self.start <= self.timeLimit }
 
     /// Whether the request was served in time, and not rejected.
     var tookEffect: Bool { self.isGood && self.outcome == .served }
 
     /// The time at which the client knows the outcome: the end or the timeout, whichever is first.
-    var knownAt: HistoryTime { min(self.end, self.start + Self.timeout) }
+    var knownAt: HistoryTime { min(self.end, self.start + self.timeLimit) }
 }
 
 /// The kinds of request that metrics distinguish.

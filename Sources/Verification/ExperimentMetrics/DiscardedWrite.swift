@@ -29,7 +29,7 @@ public struct DiscardedWrite: Sendable {
 extension RunMeasurements {
     /// Returns the writes that the metric `discarded` counts, in the order of acknowledgement.
     public func discardedWrites() -> [DiscardedWrite] {
-        guard !self.discarded.times.isEmpty else { return [] }
+        guard !self.discarded.losses.isEmpty else { return [] }
         let versions = self.history.findLostWrites(after: self.wipes).discarded
             .filter { $0.acknowledgedAt >= self.span.from }
         let lost = Dictionary(grouping: self.lost, by: \.acknowledgedAt)
@@ -85,8 +85,7 @@ extension RunMeasurements {
         -> DiscardedWrite
     {
         DiscardedWrite(
-            // A table that was created again has a suffix in the history, as in `shop (2)`.
-            table: String(self.names.displayName(tableOf: write.key).prefix { $0 != " " }),
+            table: self.tableName(of: write.key),
             key: self.names.displayName(key: write.key),
             operation: self.describeWrite(write),
             isLost: true,

@@ -78,11 +78,4 @@ public enum ExpectationResult: Equatable, Sendable {
     case passed, failed
     case inconclusive(String)
 
-    public var word: String {
-        switch self {
-        case .passed: "held"
-        case .failed: "broken"
-        case .inconclusive: "undecided"
-        }
-    }
 }

@@ -33,6 +33,14 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     case discarded
     /// The most data that was unreplicated at any moment.
     case exposure
+    case missing, dropped
+    case discardedRecords = "discarded records"
+
+    /// The metrics that must be zero in every run, unless an expectation limits them.
+    public static let implicit: [ExperimentMetric] = [.missing, .dropped, .discardedRecords]
+
+    /// Whether the metric counts lost writes, and can be restricted to a key prefix.
+    public var countsLosses: Bool { [.lost, .discarded, .overwritten].contains(self) }
 
     /// The name in printed reports and the manual.
     ///
@@ -71,7 +79,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .late, .rpo, .exposure: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
-        case .discarded: [.count]
+        case .discarded, .missing, .dropped, .discardedRecords: [.count]
         case .tookEffect: [.longTime]
         }
     }
@@ -129,6 +137,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
             .corruptItems, .hits:
             false
         case .rpo, .exposure: false
+        case .missing, .discardedRecords: true
+        // A queue can still deliver a write that failed.
+        case .dropped: false
         // A later failure can turn degraded time into downtime.
         case .degraded: false
         }
@@ -214,6 +225,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .errorWindow:
             "longest period in which a region failed most reads or most writes, and more than "
                 + "1 % of all requests failed; a program that stops sending ends it"
+        case .missing: "confirmed journeys that a region does not have after convergence"
+        case .dropped: "calls that succeeded while one of their writes failed permanently"
+        case .discardedRecords: "stream records that triggers discarded without processing them"
         case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
         }
     }
@@ -236,6 +250,8 @@ public struct MetricSelector: Equatable, Sendable {
     public var alarm: String?
     /// The table whose requests count, or nil for all tables.
     public var table: String?
+    /// The start of the keys whose losses count.
+    public var keyPrefix: String?
     /// Whether only the probe's calls count, whatever the DynamoDB requests show.
     public var isProbeOnly = false
     /// Whether only the router's calls count.
@@ -283,11 +299,6 @@ public enum MetricReading: Equatable, Sendable {
             value
         case .unknown: nil
         }
-    }
-
-    /// Returns the number to report: the worse of two bounds, which for a share is the lower.
-    public func worstValue(in unit: ExperimentMetric.Unit) -> UInt64? {
-        unit == .share ? self.lowerBound : self.value
     }
 
     var lowerBound: UInt64? { if case .between(let low, _, _) = self { low } else { self.value } }

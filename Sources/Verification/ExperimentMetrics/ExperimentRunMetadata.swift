@@ -18,6 +18,9 @@ public struct ExperimentRunMetadata: Sendable {
     public var probe: [ServiceProbeResult]?
     /// The calls that the router carried; nil without a router.
     public var routedCalls: RoutedCallLog?
+    /// The result of rechecking the journeys; nil before that, and without journeys.
+    public var missing: MetricReading?
+    public var triggers: [TriggerOutcome] = []
     /// The regions that never come back.
     public var lostRegions: [String] = []
     /// The primary region of the run's scenario; nil without a scenario.

@@ -19,4 +19,5 @@ public enum MeterBug: CaseIterable, Sendable {
     case detectionAssumed
     case partialReturnIgnored
     case harmOverlooked
+    case droppedWritesIgnored
 }

@@ -69,17 +69,18 @@ public struct ResponseClassifier: Sendable {
         return .absent
     }
 
-    private static let clientErrors: Set<String> = [
-        "ConditionalCheckFailedException", "TransactionCanceledException",
-        "TransactionConflictException",
-        "ItemCollectionSizeLimitExceededException", "IdempotentParameterMismatchException",
-        "DuplicateItemException", "ResourceInUseException",
-        "ReplicatedWriteConflictException",
-        // The error codes of batch statements.
-        "ConditionalCheckFailed", "TransactionConflict", "DuplicateItem",
-        "ItemCollectionSizeLimitExceeded",
-        "Unprocessed",
+    /// The errors of a failed condition; batch statements use the short codes.
+    static let conditionErrors: Set<String> = [
+        "ConditionalCheckFailedException", "ConditionalCheckFailed", "DuplicateItemException",
+        "DuplicateItem",
     ]
+
+    private static let clientErrors = conditionErrors.union([
+        "TransactionCanceledException", "TransactionConflictException", "TransactionConflict",
+        "ItemCollectionSizeLimitExceededException", "ItemCollectionSizeLimitExceeded",
+        "IdempotentParameterMismatchException", "ResourceInUseException",
+        "ReplicatedWriteConflictException", "Unprocessed",
+    ])
 
     /// The client received HTTP 200, but the history does not show the effect on the items.
     private static let successesWithoutDetail: Set<String> = [

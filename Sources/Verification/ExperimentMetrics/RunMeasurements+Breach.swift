@@ -1,4 +1,3 @@
-import Checkers
 public import History
 
 extension RunMeasurements {
@@ -10,14 +9,9 @@ extension RunMeasurements {
         let allowed =
             expectation.relation == .below ? max(1, expectation.limit) - 1 : expectation.limit
         switch subject.metric {
-        case .lost:
-            let times =
-                self.lost.map(\.winner?.time) + self.strandedWrites.map { Optional($0.returnedAt) }
-            return self.timeWhenLossesExceed(number: allowed, among: times)
-        case .discarded:
-            return self.timeWhenLossesExceed(number: allowed, among: self.discarded.times)
-        case .overwritten:
-            return self.timeWhenLossesExceed(number: allowed, among: self.lost.map(\.winner?.time))
+        case .lost, .discarded, .overwritten:
+            let times = self.lossTimes(subject).compactMap { $0 }.sorted()
+            return allowed < times.count ? times[Int(allowed)] : nil
         case .unavailable, .degraded:
             return self.customerView(for: subject).errorBudgetExhaustionTime(
                 limit: expectation.limit,
@@ -32,12 +26,6 @@ extension RunMeasurements {
         case .converged: return self.healedAt.map { $0 + expectation.limit }
         default: return nil
         }
-    }
-
-    /// Returns the time of the first loss beyond `number`.
-    private func timeWhenLossesExceed(number: UInt64, among times: [HistoryTime?]) -> HistoryTime? {
-        let known = times.compactMap { $0 }.sorted()
-        return number < known.count ? known[Int(number)] : nil
     }
 
     /// Returns the time at which the accumulated periods reach the limit.

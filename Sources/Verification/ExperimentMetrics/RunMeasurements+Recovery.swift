@@ -94,6 +94,12 @@ extension RunMeasurements {
             all += self.unrecordedWrites.map { $0.asAttempt(self.names) }
             all.sort { $0.start < $1.start }
         }
+        if !subject.selectsRequests {
+            let triggers = Set(all.compactMap { $0.caller }).filter {
+                self.serviceName(of: $0) == Self.triggerService
+            }
+            all.removeAll { $0.caller.map(triggers.contains) == true }
+        }
         return all.filter { attempt in
             regions.contains(attempt.region) && attempt.start <= self.observedUntil
                 && self.isWork(attempt, selectedBy: subject)

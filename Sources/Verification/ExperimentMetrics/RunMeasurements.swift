@@ -48,9 +48,9 @@ public struct RunMeasurements: Sendable {
     /// Writes that are lost with a table that clients have left; none of ``lost`` is among them.
     let strandedWrites: [HistoryOperation]
     /// The reason why `strandedWrites` may be incomplete.
-    private let strandedCaveat: String?
+    let strandedCaveat: String?
     /// The number of lost versions that match no recorded request.
-    private let unattributedLosses: Int
+    let unattributedLosses: Int
     let conflicts: [WriteConflict]
     private let rejections: Int
     private let deliveredTwice: MetricReading
@@ -60,6 +60,7 @@ public struct RunMeasurements: Sendable {
     private(set) var serviceWithoutEvacuations: ServiceAnalysis?
     /// The router's calls; nil without a router.
     private(set) var routed: RoutedTraffic?
+    var serviceWork: [ServiceWork] { self.routed?.work ?? [] }
     private(set) var hiddenFailures: HiddenWriteFailures?
     /// The time at which a router or a global endpoint first sent a customer to each region.
     private(set) var firstArrivals: [RegionRank: HistoryTime] = [:]
@@ -300,10 +301,10 @@ public struct RunMeasurements: Sendable {
         case .lag: return self.replicationLag(subject)
         case .converged: return self.convergenceTime()
         case .partialVisibility: return self.maxPartialTransactionTime()
-        case .lost: return self.allLosses
-        case .discarded: return self.discarded.reading(lost: self.allLosses)
-        case .overwritten:
-            return self.lostWriteCountMetric(count: self.lost.count { $0.winner != nil })
+        case .lost, .discarded, .overwritten: return self.countLosses(subject)
+        case .missing: return self.observation.missing ?? .unknown("no journey was rechecked")
+        case .dropped: return self.countDroppedWrites(subject)
+        case .discardedRecords: return self.countDiscardedRecords(subject)
         case .conflicts: return self.writeCountMetric(count: self.conflicts.count)
         case .anomalies: return self.countNonLinearizableItems()
         case .staleStrongReads: return self.staleStrongReadCount()
@@ -346,28 +347,7 @@ public struct RunMeasurements: Sendable {
         return nil
     }
 
-    private var allLosses: MetricReading {
-        let reading = self.lostWriteCountMetric(count: self.lost.count + self.strandedWrites.count)
-        guard case .known(let value) = reading, let caveat = self.strandedCaveat else {
-            return reading
-        }
-        return .atLeast(value, caveat)
-    }
-
-    private func lostWriteCountMetric(count value: Int) -> MetricReading {
-        let reading = self.writeCountMetric(count: value)
-        if case .known(let value) = reading, let reason = self.unrecordedSplitBrainReason {
-            return .atLeast(value, reason)
-        }
-        guard case .known(let value) = reading, self.unattributedLosses > 0 else { return reading }
-        return .atLeast(
-            value,
-            "\(self.unattributedLosses) more lost versions match no recorded request; an UPDATE "
-                + "statement is recorded only if it sets the attribute w"
-        )
-    }
-
-    private func writeCountMetric(count value: Int) -> MetricReading {
+    func writeCountMetric(count value: Int) -> MetricReading {
         if let lack = self.noWritesReason { return .unknown(lack) }
         // A write that is still replicating may yet win or lose a conflict.
         let open = self.unreplicatedCount

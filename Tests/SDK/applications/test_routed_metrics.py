@@ -21,8 +21,6 @@ def rehearse(folder: Path, step: str, expect: str, error_status: int = 500) -> t
           api: {{command: python3 {SHOP}, health: /, env: {{ERROR_STATUS: "{error_status}"}}}}
           worker: {{command: python3 {SHOP} worker}}
         router: {{service: api, interval: 1s, threshold: 2, ttl: 0s, keep-alive: follow-dns}}
-        # Distance slows a closed loop, which the meter cannot tell from writes that stopped.
-        customers: single
         program: python3 {SHOP} customers
         steps: [{{at: 3s, {step}}}]
         expect: [{expect}]

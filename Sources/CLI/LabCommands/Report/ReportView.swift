@@ -19,6 +19,7 @@ struct ReportView {
         text += self.expectations(of: report) + ModeComparisonView.render(report, style: self.style)
         text += report.parts.map { application.output(of: $0, includingSuccess: isVerbose) }
             .joined()
+        text += report.parts.map { JourneyView.render($0, isVerbose: isVerbose) }.joined()
         if isVerbose { text += RunDetailsView(style: self.style).render(report) }
         text += application.exports(
             of: report,

@@ -1,5 +1,6 @@
 import CloudWatchService
 import ExperimentMetrics
+import Journeys
 import Primitives
 import Services
 import Topology
@@ -11,6 +12,7 @@ struct ExpectationParser {
     private var alarms: [String] = []
     private var services: [String] = []
     private var hasRouter = false
+    private var hasRecheck = false
 
     init(regions: [String]) { self.regions = regions }
 
@@ -19,6 +21,7 @@ struct ExpectationParser {
         self.alarms = plan.alarms.map(\.definition.name)
         self.services = plan.services.map(\.name)
         self.hasRouter = plan.router != nil
+        self.hasRecheck = plan.journey?.hasRecheck == true
     }
 
     func parseAll(_ texts: [String]) throws(ExperimentSyntaxError) -> [Expectation] {
@@ -28,6 +31,14 @@ struct ExpectationParser {
     func parse(_ text: String) throws(ExperimentSyntaxError) -> Expectation {
         var comparison = try UnresolvedExpectation(text, example: "lost = 0")
         var subject = try self.parseMetricSelector(comparison.subject)
+        guard subject.metric != .missing || self.hasRecheck else {
+            throw ExperimentSyntaxError(
+                message: "missing needs a journey with a step that has recheck: true"
+            )
+        }
+        guard subject.metric != .dropped || self.hasRouter else {
+            throw ExperimentSyntaxError(message: "dropped needs the keys services and router")
+        }
         if subject.metric == .converged,
             comparison.limit.dropFirst().suffix(2) == ["after", "heal"]
         {
@@ -79,7 +90,12 @@ struct ExpectationParser {
             case "to" where metric == .lag: subject.destination = try self.parseRegion(value)
             case "of" where isService || metric == .latency:
                 try self.parseSource(&words, into: &subject)
-            case "on" where isService && !value.isEmpty: subject.table = value
+            case "on"
+            where
+                (isService || metric.countsLosses
+                || [.dropped, .discardedRecords].contains(metric)) && !value.isEmpty:
+                subject.table = value
+            case "prefix" where metric.countsLosses && !value.isEmpty: subject.keyPrefix = value
             default:
                 throw ExperimentSyntaxError(
                     message: "\(metric.displayName) does not accept \(Self.quoted(word)); write "
@@ -155,6 +171,8 @@ struct ExpectationParser {
         case .rto, .availability:
             "\(metric.displayName) in REGION, on TABLE, of OPERATION or of probe"
                 + (self.hasRouter ? "; also of SERVICE, of router or of POST /orders" : "")
+        case .lost, .discarded, .overwritten: "\(metric.displayName) on TABLE prefix PREFIX"
+        case .dropped, .discardedRecords: "\(metric.displayName) on TABLE"
         case .alarm: "alarm NAME > 10s"
         case .lag: "lag p99 from REGION to REGION < 1s"
         default: metric.displayName + (metric.isRegional ? " in REGION" : " alone")

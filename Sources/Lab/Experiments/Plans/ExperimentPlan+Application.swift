@@ -1,6 +1,7 @@
 public import CommandKit
 import ControlAPI
 import FaultModel
+import Journeys
 import Primitives
 import ServiceRouting
 import Services
@@ -64,10 +65,12 @@ extension ExperimentPlan {
                 hint: "Replace it with a probe, or with a program that calls $ATOLL_SERVICE_URL."
             )
         }
-        guard self.traffic == nil, self.probe == nil, !self.isHeld else { return }
+        guard self.traffic == nil, self.probe == nil, self.journey == nil, !self.isHeld else {
+            return
+        }
         throw UsageError(
             "nothing calls the router",
-            hint: "Add a probe or a program, or use --hold and call it yourself."
+            hint: "Add a journey, a probe or a program, or use --hold and call it yourself."
         )
     }
 }
@@ -93,6 +96,10 @@ extension ExperimentReader {
             self.checkServices(of: router, among: plan.services, line: fields["router"]?.line)
             let customers = self.readCustomers(fields["customers"], of: router, in: plan.topology)
             plan.router?.customers = customers
+            plan.journey = self.readJourney(
+                of: fields["customers"],
+                locations: customers.regions.count
+            )
         }
         plan.failoverOperator = fields["operator"].flatMap { self.readOperator($0) }
         plan.afterStart =

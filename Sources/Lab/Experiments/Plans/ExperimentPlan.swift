@@ -1,5 +1,6 @@
 public import ControlAPI
 public import ExperimentMetrics
+import Journeys
 public import Primitives
 import ServiceRouting
 import Services
@@ -128,6 +129,7 @@ public struct ExperimentPlan: Sendable {
     public var keepsCluster = false
     public var traffic: WorkloadSource?
     var probe: ProbeSettings?
+    var journey: JourneySettings?
     /// The replication delay that the file or the command line put in place of the topology's.
     var chosenReplication: ReplicationDelay?
     /// Whether the run waits for its program to exit.
@@ -191,11 +193,6 @@ public struct ExperimentPlan: Sendable {
 
     /// Whether clients go through a global endpoint.
     var isRouted: Bool { self.topology.routing != nil }
-
-    /// Whether an expectation depends on deliveries to trigger functions.
-    var measuresDeliveries: Bool {
-        self.expectations.contains { $0.subject.metric == .deliveredTwice }
-    }
 }
 
 /// An open-loop load that Atoll generates at fixed rates.

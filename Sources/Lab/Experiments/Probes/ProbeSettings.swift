@@ -42,7 +42,6 @@ struct ProbeSettings: Sendable {
     /// Stands for the number of the call in a URL, a body, a header or a command.
     private static let placeholder = "{n}"
     private static let rateMax = 500
-    private static let headersMax = 100
     /// The limits on the rate times the timeout.
     private static let connectionsMax: UInt64 = 2_000
     private static let processesMax: UInt64 = 100
@@ -128,25 +127,22 @@ struct ProbeSettings: Sendable {
         }
         switch setting {
         case .method:
-            // The response to HEAD declares a body that it does not have.
-            guard Self.isHTTPToken(text), text.uppercased() != "HEAD" else {
+            guard let method = CallRules.parseMethod(text) else {
                 throw invalidSettingError("an HTTP method other than HEAD, such as POST")
             }
-            self.method = text.uppercased()
+            self.method = method
         case .body: self.body = text
         case .match:
             guard !text.isEmpty else { throw invalidSettingError("text that the body contains") }
             self.match = text
         case .header: try self.addHeader(text)
         case .status:
-            guard let ranges = Self.parseStatusRanges(text) else {
+            guard let ranges = CallRules.parseStatusRanges(text) else {
                 throw invalidSettingError("200, 2xx or 200,404")
             }
             self.statuses = ranges
         case .rate:
-            let number = text.filter { !$0.isWhitespace }
-            guard let rate = Int(number.dropLast(number.hasSuffix("/s") ? 2 : 0)),
-                (1...Self.rateMax).contains(rate)
+            guard let rate = CallRules.parseRate(text), (1...Self.rateMax).contains(rate)
             else { throw invalidSettingError("a rate from 1/s to \(Self.rateMax)/s") }
             self.rate = rate
         case .timeout, .wait:
@@ -162,46 +158,30 @@ struct ProbeSettings: Sendable {
         }
     }
 
-    private static func isHTTPToken(_ text: String) -> Bool {
-        !text.isEmpty && text.utf8.allSatisfy(HTTPSyntax.isToken)
-    }
-
     /// Reads `Name: value`, which replaces an earlier header of that name.
     private mutating func addHeader(_ text: String) throws(ExperimentSyntaxError) {
         let name = String(text.prefix { $0 != ":" })
         let value = String(text.dropFirst(name.count + 1).drop { $0 == " " })
-        guard name != text, Self.isHTTPToken(name), value.utf8.allSatisfy(HTTPSyntax.isFieldContent)
+        guard name != text, CallRules.isValidHeader(name: name, value: value)
         else {
             throw ExperimentSyntaxError(
                 message: "the probe's header \(ExperimentReader.quoted(text)) is invalid; write "
                     + "Name: value, on one line"
             )
         }
-        guard !["content-length", "transfer-encoding", "connection"].contains(name.lowercased())
+        guard !CallRules.reservedHeaders.contains(name.lowercased())
         else {
             throw ExperimentSyntaxError(
                 message: "the probe sets \(name) itself; remove that header"
             )
         }
         self.headers.removeAll { $0.name.lowercased() == name.lowercased() }
-        guard self.headers.count < Self.headersMax else {
+        guard self.headers.count < CallRules.headersMax else {
             throw ExperimentSyntaxError(
-                message: "the probe has more than \(Self.headersMax) headers"
+                message: "the probe has more than \(CallRules.headersMax) headers"
             )
         }
         self.headers.append((name, value))
-    }
-
-    private static func parseStatusRanges(_ text: String) -> [ClosedRange<Int>]? {
-        var ranges: [ClosedRange<Int>] = []
-        for word in text.lowercased().split(whereSeparator: { $0 == "," || $0 == " " }) {
-            let isClass = word.hasSuffix("xx")
-            guard word.count == 3, let first = Int(isClass ? word.prefix(1) + "00" : word),
-                (200...599).contains(first)
-            else { return nil }
-            ranges.append(first...(isClass ? first + 99 : first))
-        }
-        return ranges.isEmpty ? nil : ranges
     }
 
     /// Rejects settings that are valid alone, but not together.

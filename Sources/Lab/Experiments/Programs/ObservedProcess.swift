@@ -63,6 +63,14 @@ final class ObservedProcess {
         self.networkActivity = (self.networkActivity + [now]).suffix(Self.activitySamples)
     }
 
+    /// Returns the end with k6's documented status for a stop by signal (105) read as that signal.
+    ///
+    /// The same status from another program may be the result of an audit.
+    func interpret(_ end: ManagedChildProcess.ExitReason) -> ManagedChildProcess.ExitReason {
+        let isK6 = self.arguments.prefix(2).contains { $0.split(separator: "/").last == "k6" }
+        return self.wasSignalled && isK6 && end == .status(105) ? .signal(SIGTERM) : end
+    }
+
     func hasUsedNetwork(since time: Double) -> Bool {
         self.networkActivity.count { $0 >= time } == Self.activitySamples
     }

@@ -15,6 +15,7 @@ public final class ProgramSupervisor {
     private var shutdown: ProgramShutdown?
     /// The first failure of a background process that outlived the program's first process.
     private var orphanFailure: ManagedChildProcess.ExitReason?
+    private var thresholdNote: String?
 
     public static func run(_ arguments: [String]) -> Int32 {
         guard !arguments.isEmpty, fcntl(3, F_SETFD, FD_CLOEXEC) == 0 else {
@@ -67,7 +68,11 @@ public final class ProgramSupervisor {
     }
 
     private func recordEnd(of process: ObservedProcess, status: Int32) -> Bool {
-        let end = ManagedChildProcess.ExitReason(waitStatus: status)
+        let reported = ManagedChildProcess.ExitReason(waitStatus: status)
+        let end = process.interpret(reported)
+        if end != reported {
+            self.thresholdNote = "Atoll stopped k6, so the verdict ignores k6's own thresholds."
+        }
         process.end = end
         self.tree.remove(process)
         if let shutdown = self.shutdown { return shutdown.recordEnd(of: process) }
@@ -82,7 +87,8 @@ public final class ProgramSupervisor {
             self.channel.send(.failure, failure.waitStatus)
         }
         if let problem = outcome.problem { self.channel.send(.problem, problem) }
-        if let note = outcome.note { self.channel.send(.note, note) }
+        let notes = [outcome.note, self.thresholdNote].compactMap { $0 }
+        if !notes.isEmpty { self.channel.send(.note, notes.joined(separator: " ")) }
         self.channel.send(.finished, outcome.isStopped)
     }
 }

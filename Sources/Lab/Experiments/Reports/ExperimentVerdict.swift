@@ -34,6 +34,8 @@ struct ExperimentVerdict {
         ) {
             report.reason = reason
             report.isOverloaded = record.events.hasStalled
+        } else if let reason = record.unrelatedTablesReason {
+            report.reason = reason
         } else if checks.isEmpty {
             report.reason = "no expectations were set; the metrics are below"
         } else if let open = checks.first(where: { $0.result != .passed }) {

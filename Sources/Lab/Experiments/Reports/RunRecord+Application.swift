@@ -13,6 +13,7 @@ extension RunRecord {
             self.makeRouter($0, timeline: timeline)
         }
         report.probe = self.plan.probe.map(self.makeProbe)
+        report.journeys = self.events.journeys
         report.verify = self.events.verify.map { audit in
             RunReport.Audit {
                 $0.command = audit.command

@@ -47,7 +47,7 @@ extension RunRecord {
             checks.append(check)
         }
         if let audit = self.events.verify { checks.append(Self.evaluate(audit)) }
-        return checks
+        return checks + self.evaluateImplicitChecks()
     }
 
     private func makeFailure(_ kind: CheckKind, measured: String, at time: Nanoseconds?)
@@ -61,13 +61,16 @@ extension RunRecord {
         }
     }
 
-    private func evaluate(_ expectation: Expectation) -> RunReport.Check {
+    func evaluate(_ expectation: Expectation) -> RunReport.Check {
         let subject = expectation.subject
         let isUnneeded = expectation.relation.isUpperBound && self.measures.isUnneeded(subject)
         let reading = isUnneeded ? .known(0) : self.measures.measureMetric(subject)
-        let result =
+        var result =
             self.overhead?.inconclusiveReason(for: expectation).map(ExpectationResult.inconclusive)
             ?? expectation.evaluate(reading)
+        if result == .passed, let reason = self.untestedLimitReason(expectation) {
+            result = .inconclusive(reason)
+        }
         var check = RunReport.Check()
         check.text = expectation.text
         check.figure = subject.metric.rawValue
@@ -117,7 +120,8 @@ extension RunRecord {
         switch (result, reading) {
         case (.inconclusive(let why), _): return why + (advice.map { "; " + $0 } ?? "")
         case (.failed, _): return advice ?? reading.caveat
-        case (.passed, .between): return "even if every pause was an outage"
+        case (.passed, .between) where expectation.subject.metric != .dropped:
+            return "even if every pause was an outage"
         case (.passed, _): return nil
         }
     }

@@ -83,6 +83,16 @@ extension RunRecord {
                     + "path as health, or set the router's checks: none if you have no check."
             )
         }
+        if self.plan.journey != nil, self.plan.traffic == nil,
+            router.routing.redirectionTime == router.routing.timeToLive,
+            router.routing.keepAlive != nil
+        {
+            notes.append("A journey opens a new connection for each call.")
+        }
+        notes += self.measures.slowRoutes.prefix(5).map {
+            "\($0.route) is slow without a fault, so its calls "
+                + "are late only after \(DisplayFormat.duration($0.timeLimit))."
+        }
         if router.hasChecks, !router.pathServices.isEmpty {
             notes.append("Health checks cover only \(router.service), and move all routes.")
         }

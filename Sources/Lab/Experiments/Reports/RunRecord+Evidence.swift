@@ -12,6 +12,11 @@ extension RunRecord {
         var evidence = RunReport.Evidence()
         evidence.expectations = zip(self.plan.expectations, checks)
             .filter { $1.result != .passed && $0.forbidsHarm }.map { self.makeUnmetCheck($0.0) }
+        evidence.expectations += checks.dropFirst(self.plan.expectations.count).compactMap {
+            check in
+            guard let metric = check.metric, check.result != .passed else { return nil }
+            return self.makeUnmetCheck(Expectation(check.text, MetricSelector(metric), .equal, 0))
+        }
         evidence.routing = self.plan.router.map { router in
             .init {
                 $0.interval = RunMetricFormat.seconds(router.routing.interval)
@@ -78,6 +83,7 @@ extension RunRecord {
             $0.region = expectation.subject.region
             $0.destination = expectation.subject.destination
             $0.service = expectation.subject.service
+            $0.harm = self.describeHarm(expectation.subject)
             guard let traffic = self.measures.trafficEvidence(for: expectation.subject) else {
                 return
             }

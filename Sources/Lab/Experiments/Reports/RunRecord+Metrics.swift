@@ -17,7 +17,9 @@ extension RunRecord {
     private var entries: [Entry] {
         var entries: [Entry] = []
         for metric in ExperimentMetric.allCases
-        where !([.latency, .alarm, .discarded, .exposure] + Self.last).contains(metric) {
+        where !([.latency, .alarm, .discarded, .exposure] + Self.last + ExperimentMetric.implicit)
+            .contains(metric)
+        {
             // These are slow to compute.
             if metric.isConsistencyMetric, self.plan.consistency == nil { continue }
             // Most experiments have no such steps, and no cache.
@@ -52,7 +54,10 @@ extension RunRecord {
         if self.measures.isFromRouter(MetricSelector(.latency)) {
             entries.append(Entry(subject: MetricSelector(.latency), scope: "p99 router"))
         }
-        return entries + [.discarded, .exposure].flatMap(Self.entries(of:))
+        let implicit = ExperimentMetric.implicit.filter {
+            self.measures.measureMetric(MetricSelector($0)).value != nil
+        }
+        return entries + ([.discarded, .exposure] + implicit).flatMap(Self.entries(of:))
     }
 
     private static func entries(of metric: ExperimentMetric) -> [Entry] {

@@ -77,7 +77,9 @@ final class RunRecord: Sendable {
             + self.measures.notes(onServices: self.plan.services.map(\.name))
         report.warnings =
             gaps.map { ReportNotice(.measurement, $0) }
-            + self.events.warnings.map { ReportNotice(.application, $0) }
+            + (self.events.warnings + self.describeUnjudgedHarm(in: report)).map {
+                ReportNotice(.application, $0)
+            }
         report.assumptions = self.events.notes.map { ReportNotice(.setup, $0) }
         if report.scenario?.ownExpectations == true {
             let text = "The experiment replaces its expectations for this scenario."

@@ -73,14 +73,17 @@ extension ExperimentRun {
         self.recentCalls(since: time)?.filter { !$0.isServed }.map { $0.call }
     }
 
+    var firstStepAt: Nanoseconds? {
+        self.steps.results.compactMap(\.begunAt).min() ?? self.manualFaultAt
+    }
+
     func recentCalls(since time: Nanoseconds) -> [(
         call: RoutedCall, route: String, isServed: Bool
     )]? {
-        let faultAt = self.steps.results.compactMap(\.begunAt).min() ?? self.manualFaultAt
-        return self.application?.router?.calls.recentCalls(
+        self.application?.router?.calls.recentCalls(
             since: time,
             now: self.loop.now,
-            faultAt: faultAt
+            faultAt: self.firstStepAt
         )
     }
 

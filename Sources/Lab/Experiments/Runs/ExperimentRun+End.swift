@@ -49,6 +49,21 @@ extension ExperimentRun {
         }
     }
 
+    /// Lets the triggers process the run's changes, including those that are still replicating.
+    func drain(_ triggers: TriggerDrain) async {
+        guard await triggers.isNeeded() else { return }
+        await self.awaitFinalReplication()
+        let outcomes = await triggers.run(
+            lostRegions: self.steps.lostRegions,
+            log: { self.progress.log($0) },
+            isInterrupted: { self.isInterrupted || self.cluster.isGone }
+        )
+        self.events.observation.triggers = outcomes
+        self.events.undelivered =
+            outcomes.lazy.compactMap { trigger in trigger.problem.map { "\(trigger.name) \($0)" } }
+            .first
+    }
+
     /// Waits for the last writes to replicate, since a write in flight cannot be judged lost.
     func awaitFinalReplication() async {
         guard self.events.difference == nil, !self.cluster.isGone else { return }
@@ -144,7 +159,7 @@ extension ExperimentRun {
 
     /// Whether the probe's service keeps running without the program.
     private var probeOutlastsProgram: Bool {
-        self.plan.isHeld && self.probe != nil && self.application != nil
+        self.plan.isHeld && (self.probe != nil || self.journeys != nil) && self.application != nil
     }
 
     private var hasWorkloadEnded: Bool { self.program?.end != nil && !self.probeOutlastsProgram }
@@ -163,6 +178,7 @@ extension ExperimentRun {
         if self.application != nil, self.events.observation.until == nil {
             self.events.observation.until = self.loop.now
         }
+        await self.stopJourneys()
         if let probe = self.probe {
             await probe.stop()
             (self.events.observation.probe, self.events.probeFailures) = (

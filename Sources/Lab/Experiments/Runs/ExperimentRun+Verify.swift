@@ -37,13 +37,19 @@ extension ExperimentRun {
         await self.loop.sleep(milliseconds: LiveVerdictPublisher.recordingDelay / 1_000_000)
     }
 
+    /// Whether the experiment ran to its end, so that the stored data can be judged.
+    var canAudit: Bool {
+        !self.isInterrupted && !self.cluster.isGone && self.steps.clusterFailure == nil
+            && self.events.probeProblem == nil
+    }
+
     func runVerify(_ verify: ExperimentPlan.VerifyCommand) async -> VerifyOutcome {
         func inconclusive(_ reason: String) -> VerifyOutcome {
             VerifyOutcome(command: verify.command, result: .inconclusive(reason), text: reason)
         }
-        guard !self.isInterrupted, !self.cluster.isGone, self.steps.clusterFailure == nil,
-            self.events.probeProblem == nil
-        else { return inconclusive("not run, because the experiment did not finish") }
+        guard self.canAudit else {
+            return inconclusive("not run, because the experiment did not finish")
+        }
         await self.awaitServices()
         await self.application?.awaitHealthyRoute { self.isInterrupted }
         self.progress.log("verify: \(verify.command)")

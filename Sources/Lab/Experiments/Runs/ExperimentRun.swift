@@ -4,6 +4,7 @@ import DNSFailover
 import EventLoop
 import ExperimentMetrics
 import JSON
+import Journeys
 import OperatingSystem
 import Primitives
 import ServiceRouting
@@ -40,6 +41,7 @@ import UserText
     /// The time of the first fault that the user injected during the hold.
     var manualFaultAt: Nanoseconds?
     private(set) var probe: ServiceProbe?
+    var journeys: JourneyPlayer?
     let steps: StepExecutor
     private let barriers: GatewayRequestPauser
     let runbook: TableStepExecutor
@@ -79,7 +81,7 @@ import UserText
         self.steps = StepExecutor(plan, cluster, progress, self.runbook, on: loop)
         self.barriers = GatewayRequestPauser(cluster, on: loop)
         self.plannedEnd = plan.end
-        self.functions = WorkloadStreamTriggers(cluster: cluster, loop: loop)
+        self.functions = WorkloadStreamTriggers(cluster: cluster)
         self.events.observation.primary = plan.scenario?.primary
         self.events.notes = plan.scenario?.notes ?? []
         progress.resetLogTimer()
@@ -110,6 +112,7 @@ import UserText
         }
         try await self.startApplication()
         await self.cluster.startTrafficMeasurement()
+        let triggers = await TriggerDrain(self.cluster)
         let requestsBefore = await self.cluster.requestCount()
         try await self.startTrafficAndWaitingSteps()
         if !self.startsAtFirstCall { await self.waitForFirstRequest() }
@@ -126,11 +129,7 @@ import UserText
         if self.plan.isHeld { await self.holdUntilInterrupt() }
         self.state = .settling
         await self.healAndStopTraffic()
-        if self.plan.measuresDeliveries {
-            await self.awaitFinalReplication()
-            self.progress.log("waiting for trigger functions to receive every change")
-            self.events.undelivered = await self.functions.waitUntilCaughtUp()
-        }
+        await self.drain(triggers)
         await self.steps.stopPrograms()
         if self.plan.outlastsMeasurement {
             await self.endMeasurement()
@@ -149,6 +148,7 @@ import UserText
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         self.events.notes += self.events.steps.flatMap(\.notes) + self.plan.faultScopeNotes
         self.trafficUsage = await self.cluster.fetchTrafficUsage()
+        await self.recheckJourneys()
         if let verify = self.plan.verify { self.events.verify = await self.runVerify(verify) }
         let stoppedAt = self.loop.now
         await self.stopApplication()
@@ -229,7 +229,10 @@ import UserText
             else { return }
         } else if let router {
             try self.startTraffic()
-            guard await self.awaitFirstRoutedSuccess(of: router) else { return }
+            if self.plan.journey == nil, await !self.awaitFirstRoutedSuccess(of: router) { return }
+        }
+        if let router, let journey = self.plan.journey {
+            guard await self.startJourneys(journey, through: router) else { return }
         }
         try await self.barriers.start(groups.map { $0.value[0].barrier })
         do throws(ClusterError) {

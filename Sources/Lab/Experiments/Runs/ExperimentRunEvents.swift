@@ -3,6 +3,7 @@ import DNSFailover
 import ExperimentMetrics
 import JSON
 import Primitives
+import RunReports
 import Services
 import Topology
 
@@ -66,6 +67,7 @@ struct ExperimentRunEvents: Sendable {
     /// The reason that the services may not have followed the faults, if any.
     var applicationProblem: String?
     var verify: VerifyOutcome?
+    var journeys: RunReport.Journeys?
     /// The time after which the history is ignored, because services or `verify` go on.
     var measuredUntil: Nanoseconds?
     var programEnd: ManagedChildProcess.ExitReason?

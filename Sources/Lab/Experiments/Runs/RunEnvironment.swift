@@ -53,6 +53,11 @@ import Topology
             guard own[name] == nil || !plan.services.isEmpty else { continue }
             granted = granted.merging([name: address])
         }
+        // The shell's region is for the user's real account, unless this cluster has it too.
+        for name in ["AWS_REGION", "AWS_DEFAULT_REGION"]
+        where !state.regions.contains(where: { $0.name == own[name] }) {
+            granted = granted.removingVariable(name)
+        }
         let shared = granted.settingEndpoint(address, region: region)
             .merging(plan.parameters).merging(application?.variables ?? [:])
             .settingVariables([

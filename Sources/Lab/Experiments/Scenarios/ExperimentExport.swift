@@ -144,7 +144,11 @@ extension YAMLNode {
         switch self.content {
         case .scalar(let text):
             if self.isNull { return text }
-            return text.lowercased() == "null" ? "\"\(text)\"" : TextEscaper.quoteForYAML(text)
+            // In a journey's body, quotes distinguish a string from a number.
+            if !self.isQuoted, Double(text)?.isFinite == true { return text }
+            let quoted = TextEscaper.quoteForYAML(text)
+            return quoted == text && (self.isQuoted || text.lowercased() == "null")
+                ? "\"\(text)\"" : quoted
         case .sequence(let items):
             return "[" + items.map(\.flowText).joined(separator: ", ") + "]"
         case .mapping(let entries):

@@ -23,6 +23,8 @@ extension GatewayAPI {
     /// Its run repeats the request, with ``port``, while the copy needs the endpoint. This restores
     /// the endpoint after a gateway restart. An endpoint closes 30 seconds after the last request.
     public struct Caller: ControlAPIMessage {
+        /// The application ID that the SDKs of trigger functions send in their User-Agent.
+        public static let triggerAppID = "atoll-trigger"
         /// The most endpoints that a gateway keeps open.
         public static let countMax = 1_024
 

@@ -80,8 +80,9 @@ extension RunMeasurements {
         }
         let routes =
             worst?.0.source == .probe
-            ? traffic.probeRoutes : traffic.routes.map { $0.route } + traffic.probeRoutes
-        let calls = routes.filter { worst?.0.route ?? $0.name == $0.name }.flatMap { route in
+            ? traffic.probeRoutes : traffic.allRoutes
+        let named = routes.filter { $0.name == worst?.0.route }
+        let calls = (named.isEmpty ? routes : named).flatMap { route in
             route.attempts.grouped { $0.region }.map { attempts -> TrafficGroup in
                 var group = TrafficGroup(attempts, target: route.name, during: period, in: self)
                 group.stuck = group.failing.flatMap {

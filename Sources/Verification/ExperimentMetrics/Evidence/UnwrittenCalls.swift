@@ -13,7 +13,7 @@ public struct UnwrittenCalls: Sendable {
 
 extension RunMeasurements {
     /// Fewer calls before the first fault could each meet an unrelated write by chance.
-    private static let baselineCallsMin = 5
+    static let baselineCallsMin = 5
 
     /// Returns the calls that succeeded without their write, the largest group first.
     ///
@@ -21,7 +21,6 @@ extension RunMeasurements {
     public func unwrittenCalls() -> [UnwrittenCalls] {
         guard let routed = self.routed else { return [] }
         let (start, end) = (self.faultSpan.from, self.observedUntil)
-        let span = { (call: ClientAttempt) in HistoryInterval(call.start, call.end) }
         let isDone = { (write: ClientAttempt) in [.served, .rejected].contains(write.outcome) }
         var found: [UnwrittenCalls] = []
         for writes in self.routedServiceAttempts.filter({ !$0.isRead })
@@ -29,14 +28,14 @@ extension RunMeasurements {
         {
             let done = writes.times(until: end, where: isDone)
             let failed = writes.times(until: end) { !isDone($0) }
-            for route in routed.routes.map({ $0.route }) + routed.probeRoutes {
+            for route in routed.allRoutes {
                 let served = route.attempts.filter { $0.outcome == .served }
                 let before = served.filter { $0.end < start }
                 guard before.count >= Self.baselineCallsMin,
-                    before.allSatisfy({ done.overlaps(span($0)) })
+                    before.allSatisfy({ done.overlaps($0.span) })
                 else { continue }
                 let unwritten = served.filter {
-                    !done.overlaps(span($0)) && self.overlapsFault($0, andAfter: 0)
+                    !done.overlaps($0.span) && self.overlapsFault($0, andAfter: 0)
                 }
                 found += unwritten.grouped { $0.region }.map { calls in
                     UnwrittenCalls(
@@ -44,7 +43,7 @@ extension RunMeasurements {
                         region: self.names.displayName(region: calls[0].region),
                         table: self.tableNames(of: writes[0]),
                         count: calls.count,
-                        withFailedWrite: calls.count { failed.overlaps(span($0)) },
+                        withFailedWrite: calls.count { failed.overlaps($0.span) },
                         span: HistoryInterval(calls[0].start, calls[calls.count - 1].end)
                     )
                 }

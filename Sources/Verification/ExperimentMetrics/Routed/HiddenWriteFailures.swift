@@ -49,13 +49,19 @@ struct HiddenWriteFailures: Sendable {
             countsSilence: false
         )
         let hidden = unreported.times(until: end) { _ in true }
-        let failed = routed.attempts.filter { !$0.tookEffect }.map {
-            HistoryInterval($0.start, $0.start + Downtime.precision)
-        }
-        let seen = IntervalSet(routed.downtimes.flatMap { $0.periods } + failed)
+        let seen = IntervalSet(routed.downtimes.flatMap { $0.periods })
+        let before = HistoryInterval(run.span.from, context.faults.start)
         for own in analysis.downtimes {
+            let work = routed.work.filter {
+                !$0.kind.isRead && $0.kind.tableNames(run.names) == own.table
+            }
             let unseen = IntervalSet(
-                own.certain.subtracting(seen).intervals.filter { $0.length >= Downtime.second / 2 }
+                own.certain.subtracting(seen).intervals.filter { period in
+                    period.length >= Downtime.second / 2
+                        && !work.allSatisfy {
+                            $0.followsDemand(during: period, usual: before, among: routed.allRoutes)
+                        }
+                }
             )
             let suspects = own.periods.filter { hidden.overlaps($0) || unseen.overlaps($0) }
             guard !suspects.isEmpty else { continue }

@@ -6,6 +6,10 @@ struct RouteAnalysis: Sendable {
     private(set) var downtime = Downtime(source: .router)
     /// Bounds on the share of calls that were not served; nil without a call during a fault.
     private(set) var unservedShare: ClosedRange<Double>?
+}
+
+/// Measures a route against its normal rate.
+extension RouteAnalysis {
 
     static let irregularity =
         "are too sparse or irregular to tell a pause from an outage; send at least 10 per second, "

@@ -11,11 +11,14 @@ enum RouteClassifier {
     /// The routes with the fewest calls beyond this number are measured together.
     private static let routesMax = 50
 
-    /// Returns the routes by name.
+    /// Returns a route for each step of the journey, and then the other routes by name.
     ///
     /// Each keeps its calls in the order of their starts.
-    static func classify(_ calls: [RoutedCall]) -> [Route] {
-        var routes = calls.grouped { $0.method }.flatMap { calls in
+    static func classify(_ calls: [RoutedCall], journeySteps: [String]) -> [Route] {
+        let steps = journeySteps.enumerated().map { step, name in
+            (name: name, calls: calls.filter { $0.journeyStep?.step == step })
+        }
+        var routes = calls.filter { $0.journeyStep == nil }.grouped { $0.method }.flatMap { calls in
             self.split(calls.map { ($0, self.segments(of: $0.path)[...]) }, below: [])
         }
         if routes.count > self.routesMax {
@@ -25,7 +28,7 @@ enum RouteClassifier {
                 ("other routes", rest.sorted { $0.span.from < $1.span.from })
             ]
         }
-        return routes.sorted { $0.name < $1.name }
+        return steps.filter { !$0.calls.isEmpty } + routes.sorted { $0.name < $1.name }
     }
 
     private static func split(_ entries: [Entry], below path: [Substring]) -> [Route] {
@@ -39,7 +42,9 @@ enum RouteClassifier {
         )
         var words = Set(counts.keys).filter { !self.isIdentifier($0) }
         // A rare word among many values is one more identifier, such as a hash with few digits.
-        if counts.count > self.siblingsMax { words = words.filter { counts[$0, default: 0] > 2 } }
+        if counts.count > self.siblingsMax || counts.values.count(where: { $0 <= 2 }) > 3 {
+            words = words.filter { counts[$0, default: 0] > 2 }
+        }
         if counts.keys.count(where: { !self.isIdentifier($0) }) > self.siblingsMax {
             words = []
         }

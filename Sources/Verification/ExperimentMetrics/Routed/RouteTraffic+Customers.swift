@@ -9,23 +9,32 @@ extension RouteTraffic {
     /// Fewer failures may be scattered errors.
     private static let failuresMin = 3
 
-    var hasOrigins: Bool { self.calls.contains { $0.origin != nil } }
-
-    /// Returns the downtime in each region that had any, and that of each location of a probe.
+    /// Returns the downtime in each region, and for scheduled calls also that of each location.
     func customerDowntimes(faults: FaultPeriods, until end: HistoryTime) -> [Downtime] {
         let indexes = self.calls.indices.filter { self.calls[$0].origin != nil }
-        var downtimes = indexes.grouped { self.attempts[$0].region }.map {
-            self.regionDowntime(of: $0, faults: faults, until: end)
-        }
+        var downtimes = self.regionDowntimes(of: indexes, faults: faults, until: end)
         let locations = indexes.grouped { self.calls[$0].origin?.location }
         // A location's customers can move from one failing region to the next.
-        for own in locations where locations.count > 1 && self.calls[own[0]].isProbe {
+        for own in locations where locations.count > 1 && (self.isJourney || self.calls[0].isProbe)
+        {
             downtimes.append(self.mostlyFailingPeriods(of: own, faults: faults))
         }
         return downtimes.filter { !$0.periods.isEmpty }
     }
 
-    private func mostlyFailingPeriods(of indexes: [Int], faults: FaultPeriods) -> Downtime {
+    /// Returns the downtime of some calls in each region, and of each location's calls there.
+    func regionDowntimes(of indexes: [Int], faults: FaultPeriods, until end: HistoryTime)
+        -> [Downtime]
+    {
+        indexes.grouped { self.attempts[$0].region }.flatMap { own in
+            let locations = own.grouped { self.calls[$0].origin?.location }
+            return [own] + (locations.count > 1 ? locations : [])
+        }.map { self.regionDowntime(of: $0, faults: faults, until: end) }.filter {
+            !$0.periods.isEmpty
+        }
+    }
+
+    func mostlyFailingPeriods(of indexes: [Int], faults: FaultPeriods) -> Downtime {
         let results = indexes.map {
             (start: self.attempts[$0].start, isSuccess: self.attempts[$0].isGood)
         }

@@ -4,16 +4,53 @@ public import History
 /// The calls of one route, judged by the statuses that the route returns without a fault.
 struct RouteTraffic: Sendable {
     let name: String
-    let calls: [RoutedCall]
+    private(set) var calls: [RoutedCall]
     /// One attempt for each call.
     ///
     /// The router cannot recognize a retry, so none is linked.
     private(set) var attempts: [ClientAttempt]
 
-    /// `window` is the time in which a fault can affect responses.
-    init(_ route: RouteClassifier.Route, regions: [String], window: IntervalSet, bug: MeterBug?) {
-        (self.name, self.calls) = route
+    /// The time after which a response is late.
+    let timeLimit: HistoryTime
+    /// The last time at which a call was in flight.
+    let lastActivity: HistoryTime
+
+    /// The indexes of the rejected calls whose status did not occur before the first fault.
+    private(set) var newRejections: [Int] = []
+
+    /// Fewer responses of a slow route need not show all of its usual statuses.
+    private static let statusSamplesMin = 50
+
+    var isJourney: Bool { self.calls[0].journeyStep != nil }
+    var isSlow: Bool { !self.isJourney && self.timeLimit > ClientAttempt.timeout }
+    var isRead: Bool { self.attempts[0].isRead }
+
+    /// Returns nil if no call has a result yet.
+    ///
+    /// `window` is the time in which a fault can affect responses. With `isControl`, it only stands
+    /// in for that time.
+    init?(
+        _ route: RouteClassifier.Route,
+        regions: [String],
+        window: IntervalSet,
+        isControl: Bool = false,
+        bug: MeterBug? = nil
+    ) {
         let start = window.intervals.first?.from ?? .max
+        let isJourney = route.calls.first?.journeyStep != nil
+        let faults = isControl ? IntervalSet() : window
+        let limit =
+            isJourney
+            ? RouteTimeLimit.unlimited
+            : RouteTimeLimit.derive(from: route.calls, before: start, faults: faults)
+        self.name = route.name
+        self.timeLimit = limit
+        self.lastActivity = route.calls.map { $0.span.until }.max() ?? 0
+        self.calls = route.calls.filter {
+            let isOver = $0.outcome != .open || $0.span.length >= limit
+            return isJourney ? $0.isAccepted.map { !$0 || isOver } ?? false : isOver
+        }
+        guard !self.calls.isEmpty else { return nil }
         let calm = route.calls.filter { $0.outcome == .responded && !window.overlaps($0.span) }
         let usual = Set(calm.compactMap { $0.status })
         let before = Set(calm.filter { $0.span.from < start }.compactMap { $0.status })
@@ -21,15 +58,16 @@ struct RouteTraffic: Sendable {
         let best =
             (route.calls.compactMap { $0.outcome == .responded ? $0.status : nil }.min() ?? 200)
             / 100
+        let isRare = limit > ClientAttempt.timeout && calm.count < Self.statusSamplesMin
         let judge = { (status: Int) -> ClientAttempt.Outcome in
             if status < 300 || status == 304 { return .served }
             if status >= 500 || status == 429 || status == 408 { return .failed }
             if bug == .anyStatusServes { return .served }
             if status / 100 == best, before.isEmpty || before.contains(status) { return .served }
-            return usual.contains(status) ? .rejected : .failed
+            return usual.contains(status) || isRare ? .rejected : .failed
         }
         var rank = 0
-        self.attempts = route.calls.enumerated().map { index, call in
+        self.attempts = self.calls.enumerated().map { index, call in
             // A call without a region counts where the previous one went.
             rank = call.region.flatMap(regions.firstIndex) ?? rank
             var attempt = ClientAttempt(
@@ -40,9 +78,53 @@ struct RouteTraffic: Sendable {
             )
             attempt.target = .call(index)
             if call.outcome == .failed { attempt.outcome = .failed }
-            if call.outcome == .responded { attempt.outcome = call.status.map(judge) ?? .failed }
+            if call.outcome == .responded {
+                attempt.outcome =
+                    call.isAccepted.map { $0 ? .served : .failed } ?? call.status.map(judge)
+                    ?? .failed
+            }
+            attempt.timeLimit = limit
             return attempt
         }
+        self.newRejections = self.calls.indices.filter {
+            !isControl && self.attempts[$0].outcome == .rejected
+                && !before.contains(self.calls[$0].status ?? 0)
+        }
+    }
+
+    func assumingFailure(of indexes: [Int]) -> RouteTraffic {
+        var copy = self
+        for index in indexes { copy.attempts[index].outcome = .failed }
+        return copy
+    }
+
+    /// Returns the route with only the selected calls, or nil if there are none.
+    func filter(_ isIncluded: (ClientAttempt) -> Bool) -> RouteTraffic? {
+        let indexes = self.attempts.indices.filter { isIncluded(self.attempts[$0]) }
+        var copy = self
+        copy.calls = indexes.map { self.calls[$0] }
+        copy.attempts = indexes.map { self.attempts[$0] }
+        copy.newRejections = []
+        return indexes.isEmpty ? nil : copy
+    }
+
+    func attempts(during period: HistoryInterval) -> ArraySlice<ClientAttempt> {
+        let rest = self.attempts[self.attempts.partitionPoint { $0.start < period.from }...]
+        return rest.prefix { $0.start < period.until }
+    }
+
+    /// The longest time between the starts of two calls.
+    var longestPause: HistoryTime {
+        zip(self.attempts, self.attempts.dropFirst()).map { $1.start - $0.start }.max() ?? 0
+    }
+
+    /// Whether customers got all that they wanted from the route, so that its silence is no outage.
+    ///
+    /// A login, for example, ends before the faults or only opens connections that go on.
+    func hasFinished(_ context: ServiceContext) -> Bool {
+        guard self.attempts.allSatisfy({ $0.tookEffect }) else { return false }
+        return context.observation.controlPeriod != nil || self.calls.allSatisfy { $0.opensSession }
+            || self.lastActivity + 2 * self.longestPause < context.faults.start
     }
 
     /// Returns the probe's route with the probe's verdict on each response, whatever its status.
@@ -58,7 +140,8 @@ struct RouteTraffic: Sendable {
 
     /// Whether the route got client errors and never anything better, so that it did no work.
     var isAlwaysRejected: Bool {
-        self.calls.compactMap { $0.status }.min().map { (400..<500).contains($0) } ?? false
+        !self.isJourney
+            && self.calls.compactMap { $0.status }.min().map { (400..<500).contains($0) } ?? false
     }
 
     /// Returns the periods in which all calls with one word failed, too often for chance.
@@ -106,13 +189,16 @@ extension RoutedCallLog {
                 ? call.span.from + ClientAttempt.timeout < now : call.span.until >= time
         }
         let later = self.calls.dropFirst(Self.sampleMax).suffix(Self.recentMax).filter(isRecent)
-        let sample = Array(self.calls.prefix(Self.sampleMax) + later.suffix(Self.sampleMax))
-        let window = IntervalSet(faultAt.map { [HistoryInterval($0, .max)] } ?? [])
-        return RouteClassifier.classify(sample).flatMap { route in
-            let traffic = RouteTraffic(route, regions: [], window: window, bug: nil)
-            return zip(traffic.calls, traffic.attempts).filter { isRecent($0.0) }.map {
-                ($0, route.name, $1.isGood)
-            }
+        var sample = Array(self.calls.prefix(Self.sampleMax) + later.suffix(Self.sampleMax))
+        for index in sample.indices where sample[index].outcome == .open {
+            sample[index].span.until = max(now, sample[index].span.from)
         }
+        let window = IntervalSet(faultAt.map { [HistoryInterval($0, .max)] } ?? [])
+        return RouteClassifier.classify(sample, journeySteps: self.journeySteps)
+            .compactMap { RouteTraffic($0, regions: [], window: window) }.flatMap { route in
+                zip(route.calls, route.attempts).filter { isRecent($0.0) }.map {
+                    ($0, route.name, $1.isGood)
+                }
+            }
     }
 }

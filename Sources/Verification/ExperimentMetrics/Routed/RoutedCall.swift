@@ -28,6 +28,17 @@ public struct RoutedCall: Equatable, Sendable {
         }
     }
 
+    /// The place of a call in a journey that Atoll plays.
+    public struct JourneyStep: Hashable, Sendable {
+        public var journey: Int
+        public var step: Int
+
+        public init(journey: Int, step: Int) {
+            self.journey = journey
+            self.step = step
+        }
+    }
+
     /// The time from the request to the outcome, on the history's clock.
     public var span: HistoryInterval
     public var method: String
@@ -41,6 +52,11 @@ public struct RoutedCall: Equatable, Sendable {
     public var isProbe: Bool
     /// Nil if the call reached no region, or if its customer is unknown.
     public var origin: Origin?
+    /// Whether the call was the first of several on its connection.
+    public fileprivate(set) var opensSession = false
+    public var journeyStep: JourneyStep?
+    /// Whether the journey's customer was served; nil until that is known.
+    public fileprivate(set) var isAccepted: Bool?
 
     public init(
         span: HistoryInterval,
@@ -67,6 +83,10 @@ public struct RoutedCallLog: Sendable {
     public var service: String?
     /// The other services, which get the calls to some paths.
     public var pathServices: [String] = []
+    /// The names of the journey's steps, such as `GET /orders/{id}`.
+    public var journeySteps: [String] = []
+    /// Whether any response was an event stream, whose call ends with its head.
+    public var hasEventStreams = false
     public private(set) var calls: [RoutedCall] = []
     /// The start of the earliest call that did not fit.
     ///
@@ -98,6 +118,13 @@ public struct RoutedCallLog: Sendable {
         return self.calls.count - 1
     }
 
+    public mutating func markSessionStart(_ index: Int) { self.calls[index].opensSession = true }
+
+    /// Records a journey's verdict on one of its calls.
+    public mutating func judge(_ index: Int, isAccepted: Bool) {
+        self.calls[index].isAccepted = isAccepted
+    }
+
     /// Ends a call that was added while open.
     ///
     /// Only its first outcome counts.
@@ -119,7 +146,7 @@ public struct RouteSummary: Sendable {
     /// The method and the path pattern, such as `POST /orders/*`.
     public var route: String
     public var calls: Int
-    /// The number of calls that failed, took over a second or got an unusual status.
+    /// The number of calls that failed, were late or got an unusual status.
     public var failed: Int
     public var rto: MetricReading
     public var availability: MetricReading

@@ -5,46 +5,95 @@ struct RoutedTraffic: Sendable {
     /// The customers' routes.
     ///
     /// The probe judges its own calls, so they are not among these.
-    let routes: [RouteAnalysis]
-    let probeRoutes: [RouteTraffic]
+    private(set) var routes: [RouteAnalysis] = []
+    private(set) var probeRoutes: [RouteTraffic] = []
+    /// The journeys as a whole, each of which fails with any of its steps.
+    private(set) var journeys: RouteAnalysis?
+    /// The routes whose calls were all still waiting at the end.
+    private(set) var unanswered: [RouteClassifier.Route] = []
     /// All calls, with the probe's, in the order of their starts.
-    let attempts: [ClientAttempt]
+    private(set) var attempts: [ClientAttempt] = []
+    private(set) var work: [ServiceWork] = []
     /// The downtime of each route, and the time in which no call at all was served.
-    private(set) var downtimes: [Downtime]
+    private(set) var downtimes: [Downtime] = []
+    /// The upper bounds if successful responses are trusted, and if each also needs its write.
+    private(set) var worstCase = (ofResponses: WorstCase(), ofWrites: WorstCase())
     /// Why the calls cannot show that customers were served, if they cannot.
     private(set) var inconclusiveReason: String?
 
+    var allRoutes: [RouteTraffic] { self.routes.map { $0.route } + self.probeRoutes }
+
     init(_ calls: [RoutedCall], in run: RunMeasurements) {
-        let (bug, hasProbe) = (run.observation.bug, run.observation.probe != nil)
-        let classify = { (calls: [RoutedCall]) in
-            (bug == .routesPooled && !calls.isEmpty
-                ? [("/", calls)] : RouteClassifier.classify(calls)).map {
-                    RouteTraffic(
-                        $0,
-                        regions: run.names.regions,
-                        window: IntervalSet(run.availabilityPeriods),
-                        bug: bug
-                    )
-                }
-        }
-        let routes = classify(calls.filter { !($0.isProbe && hasProbe) })
-        self.probeRoutes = classify(calls.filter { $0.isProbe && hasProbe }).map {
+        let hasProbe = run.observation.probe != nil
+        let routes = self.classify(calls.filter { !($0.isProbe && hasProbe) }, in: run)
+        self.probeRoutes = self.classify(calls.filter { $0.isProbe && hasProbe }, in: run).map {
             $0.judged(by: run.observation.probe ?? [])
         }
         self.attempts = (routes + self.probeRoutes).flatMap { $0.attempts }.sorted {
             $0.start < $1.start
         }
         let (context, window) = run.makeServiceContext(self.attempts)
-        let unserved = (run.routed?.attempts ?? self.attempts).times(until: run.observedUntil) {
-            !$0.tookEffect
+        let (faults, end) = (context.faults, run.observedUntil)
+        self.analyze(routes, context, window: window, in: run)
+        self.work = ServiceWork.findAll(behind: self, in: run)
+        let analyses = self.routes + [self.journeys].compactMap { $0 }
+        self.downtimes = analyses.map { $0.downtime }
+        for route in analyses.map({ $0.route }) + self.probeRoutes {
+            self.downtimes += route.customerDowntimes(faults: faults, until: end)
         }
+        self.downtimes += self.work.flatMap { $0.customerDowntimes(faults: faults, until: end) }
+        if self.probeRoutes.isEmpty, !routes.isEmpty, !routes[0].isJourney {
+            var silence = Downtime(.router, silenceOf: self.attempts, context)
+            silence.inconclusiveReason = "\(silence.noun) \(RouteAnalysis.irregularity)"
+            self.downtimes.append(silence)
+        }
+        let unwritten =
+            run.observation.bug == .responsesTrusted || run.observation.controlPeriod != nil
+            ? [:] : self.findUnwrittenCalls(faultStart: faults.start)
+        let trusting = WorstCase(self, unwritten: [:], context, window: window)
+        self.worstCase = (
+            trusting,
+            unwritten.isEmpty
+                ? trusting : WorstCase(self, unwritten: unwritten, context, window: window)
+        )
+        self.inconclusiveReason = self.findInconclusiveReason(routes, in: run)
+    }
+
+    private mutating func classify(_ calls: [RoutedCall], in run: RunMeasurements) -> [RouteTraffic]
+    {
+        let steps = run.observation.routedCalls?.journeySteps ?? []
+        let routes: [RouteClassifier.Route] =
+            run.observation.bug == .routesPooled
+            ? [("/", calls)] : RouteClassifier.classify(calls, journeySteps: steps)
+        return routes.compactMap { route in
+            let traffic = RouteTraffic(
+                route,
+                regions: run.names.regions,
+                window: IntervalSet(run.availabilityPeriods),
+                isControl: run.observation.controlPeriod != nil,
+                bug: run.observation.bug
+            )
+            if traffic == nil { self.unanswered.append(route) }
+            return traffic
+        }
+    }
+
+    private mutating func analyze(
+        _ routes: [RouteTraffic],
+        _ context: ServiceContext,
+        window: IntervalSet,
+        in run: RunMeasurements
+    ) {
+        let end = run.observedUntil
+        let unserved = (run.routed?.attempts ?? self.attempts).times(until: end) { !$0.tookEffect }
         let new = routes.filter { $0.attempts[0].start >= context.faults.start }.flatMap {
             $0.attempts
         }
         self.routes = routes.map { route in
-            let newWork = new.times(until: run.observedUntil) {
-                $0.tookEffect && $0.kind == route.attempts[0].kind
+            if route.isJourney || route.isSlow || route.hasFinished(context) {
+                return RouteAnalysis(outcomesOf: route, context, window: window)
             }
+            let newWork = new.times(until: end) { $0.tookEffect && $0.isRead == route.isRead }
             return RouteAnalysis(
                 route,
                 context,
@@ -53,36 +102,19 @@ struct RoutedTraffic: Sendable {
                 newWork: newWork
             )
         }
-        self.downtimes = self.routes.map { $0.downtime }
-        for route in routes + self.probeRoutes where route.hasOrigins {
-            self.downtimes += route.customerDowntimes(
-                faults: context.faults,
-                until: run.observedUntil
-            )
-        }
-        // The probe cannot see that all the calls of one region failed, if they are a minority.
-        for route in self.probeRoutes
-        where !route.hasOrigins
-            && Set(route.attempts.prefix { $0.start < context.faults.start }.map { $0.region })
-                .count
-                > 1
-        {
-            self.downtimes.append(
-                RouteAnalysis(
-                    route,
-                    context,
-                    window: window,
-                    unserved: unserved,
-                    newWork: IntervalSet()
-                ).downtime
-            )
-        }
-        if self.probeRoutes.isEmpty, !routes.isEmpty {
-            var silence = Downtime(.router, silenceOf: self.attempts, context)
-            silence.inconclusiveReason = "\(silence.noun) \(RouteAnalysis.irregularity)"
-            self.downtimes.append(silence)
-        }
-        self.inconclusiveReason = self.findInconclusiveReason(routes, in: run)
+        let steps = routes.filter { $0.isJourney }
+        guard steps.count > 1 else { return }
+        let journeys = steps.flatMap { $0.calls }.grouped { $0.journeyStep?.journey }.map { calls in
+            var last = calls[calls.count - 1]
+            last.span.from = calls[0].span.from
+            return last
+        }.sorted { $0.span.from < $1.span.from }
+        self.journeys = RouteTraffic(
+            ("the journey", journeys),
+            regions: run.names.regions,
+            window: window
+        )
+        .map { RouteAnalysis(outcomesOf: $0, context, window: window) }
     }
 
     private func findInconclusiveReason(_ routes: [RouteTraffic], in run: RunMeasurements)
@@ -93,6 +125,9 @@ struct RoutedTraffic: Sendable {
         {
             return "the router's log of calls was full before the run ended; shorten the run "
                 + "or lower the rate"
+        }
+        if let route = self.unanswered.first(where: { $0.calls.contains { $0.method != "GET" } }) {
+            return "no call to \(route.name) got a response, even without a fault"
         }
         let rejected = routes.filter { $0.isAlwaysRejected }
         let isAll = rejected.count == routes.count && self.probeRoutes.isEmpty

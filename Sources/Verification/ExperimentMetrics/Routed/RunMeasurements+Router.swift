@@ -1,4 +1,4 @@
-import History
+public import History
 
 /// RTO, availability and latency from the calls that a router carried.
 extension RunMeasurements {
@@ -22,7 +22,7 @@ extension RunMeasurements {
     /// The router's calls during the measurement, each with whether it was served in time.
     public var judgedCalls: [(call: RoutedCall, isServed: Bool)] {
         guard let routed = self.routed else { return [] }
-        return (routed.routes.map { $0.route } + routed.probeRoutes).flatMap { route in
+        return routed.allRoutes.flatMap { route in
             zip(route.calls, route.attempts).map { ($0, $1.isGood) }
         }
     }
@@ -39,7 +39,7 @@ extension RunMeasurements {
     func routedTraffic(for subject: MetricSelector) -> RoutedTraffic? {
         guard self.selectsRouter(subject), let all = self.routed else { return nil }
         guard let route = subject.route else { return all }
-        let calls = (all.routes.map { $0.route } + all.probeRoutes).flatMap { $0.calls }
+        let calls = all.allRoutes.flatMap { $0.calls }
         return RoutedTraffic(
             RouteClassifier.select(route, from: calls).sorted { $0.span.from < $1.span.from },
             in: self
@@ -60,13 +60,19 @@ extension RunMeasurements {
             }
             downtimes.append(Downtime(probe: calls, faults: FaultPeriods(self.outages)))
         }
-        guard !subject.isRouterOnly, let longest = downtimes.map({ $0.upperBound }).max() else {
-            return downtimes
+        guard let longest = downtimes.map({ $0.upperBound }).max() else { return [] }
+        let isWorse = { (other: Downtime) in
+            other.upperBound > longest + max(Downtime.precision, longest / 10)
         }
+        let isOpen = downtimes.contains { $0.unfinished != nil }
+        let worstCase =
+            subject.isRouterOnly ? traffic.worstCase.ofResponses : traffic.worstCase.ofWrites
+        let assumed = worstCase.downtimes.filter { isWorse($0) || $0.unfinished != nil && !isOpen }
+        guard !subject.isRouterOnly else { return downtimes + assumed }
         let hidden = (self.hiddenFailures?.downtimes ?? []).filter {
-            $0.unfinished != nil || $0.upperBound > longest + max(Downtime.precision, longest / 10)
+            $0.unfinished != nil || isWorse($0)
         }
-        return downtimes + self.requestDowntimes(subject) + hidden
+        return downtimes + self.requestDowntimes(subject) + hidden + assumed
     }
 
     /// Measures `rto`, `availability` or `latency`, for the worst route.
@@ -113,7 +119,7 @@ extension RunMeasurements {
         _ subject: MetricSelector,
         probe: [ServiceProbeResult]?
     ) -> MetricReading {
-        var shares = traffic.routes.compactMap { $0.unservedShare }
+        var shares = (traffic.routes + [traffic.journeys]).compactMap { $0?.unservedShare }
         var exact = probe.flatMap { self.availability(of: $0).value }
         guard !shares.isEmpty || exact != nil else {
             return .unknown(self.noRequestsReason(subject))
@@ -132,6 +138,12 @@ extension RunMeasurements {
                 shares.append(0...hidden.unservedShare)
                 reason = hidden.reason
             }
+        }
+        let worstCase =
+            subject.isRouterOnly ? traffic.worstCase.ofResponses : traffic.worstCase.ofWrites
+        if shares.allSatisfy({ worstCase.unservedShare > 1.05 * $0.upperBound }) {
+            shares.append(0...worstCase.unservedShare)
+            if reason == Self.unclearShareReason { reason = WorstCase.reason }
         }
         let worst =
             (shares.map { $0.lowerBound }.max() ?? 0)...(shares.map { $0.upperBound }.max() ?? 0)
@@ -223,7 +235,9 @@ extension RunMeasurements {
         }
         let services = Set(self.serviceAttempts.compactMap { $0.caller }).map(self.serviceName)
         for name in Set(services).sorted()
-        where self.observation.routedCalls?.services.contains(name) != true {
+        where self.observation.routedCalls?.services.contains(name) != true
+            && name != Self.triggerService
+        {
             var subject = MetricSelector(.rto)
             subject.service = name
             guard
@@ -234,10 +248,29 @@ extension RunMeasurements {
                     + "limit that, expect rto of \(name)."
             )
         }
+        notes += routed.unanswered.prefix(3).map {
+            "No call to \($0.name) ended during the run, so the run did not test it."
+        }
+        if self.observation.routedCalls?.hasEventStreams == true {
+            notes.append("Atoll judges the start of an event stream, but not its later events.")
+        }
         return notes
             + routed.routes.filter { $0.route.isAlwaysRejected }.map {
                 "No call to \($0.route.name) succeeded, even without a fault."
             }
+    }
+
+    /// The routes that are slow without a fault, each with the time after which a call is late.
+    public var slowRoutes: [(route: String, timeLimit: HistoryTime)] {
+        (self.routed?.allRoutes ?? []).filter {
+            $0.isSlow && $0.timeLimit < RouteTimeLimit.unlimited
+        }
+        .map { ($0.name, $0.timeLimit) }
+    }
+
+    func homeRegion(of caller: InternedString) -> RegionRank? {
+        let name = self.names.displayName(caller).drop { $0 != "@" }.dropFirst()
+        return self.names.regions.firstIndex { $0 == name }.map { RegionRank($0) }
     }
 
     func serviceName(of caller: InternedString) -> String {

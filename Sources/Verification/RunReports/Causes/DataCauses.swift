@@ -18,6 +18,36 @@ struct DataCauses {
             ?? LossCauses(run: self.run).explain(includingVanished: true) ?? self.repeatedWrites
     }
 
+    func explainMissingJourneys() -> FailureCause? {
+        guard let recheck = self.run.report.journeys?.recheck else { return nil }
+        let regions = recheck.missingByRegion.filter { $0.value > 0 }.keys.sorted()
+        let finding =
+            "\(recheck.missing) of \(CauseText.count(recheck.confirmed, of: "confirmed journey")) "
+            + "failed the recheck in \(regions.joined(separator: " or "))"
+        let dropped = self.run.observed.expectations.compactMap(\.harm).first { $0.route != nil }
+        return (dropped.map(Self.describeHarm) ?? self.explainAudit())?.appending("; " + finding)
+            ?? FailureCause(kind: .missingJourneys, sentence: finding)
+    }
+
+    static func describeHarm(_ harm: RunReport.Evidence.Harm) -> FailureCause {
+        guard let route = harm.route else {
+            return FailureCause(
+                kind: .discardedRecords,
+                subject: [harm.table],
+                sentence:
+                    "the trigger of \(harm.table) in \(harm.region ?? "a region") "
+                    + "gave up on records"
+                    + (harm.error.map { " (\($0))" } ?? "")
+            )
+        }
+        return FailureCause(
+            kind: .hiddenErrors,
+            subject: [route],
+            sentence: "calls to \(route) succeeded while writes to the table \(harm.table) failed, "
+                + "and no retry made up for them"
+        )
+    }
+
     func explainBacklog(_ subject: RunReport.Evidence.UnmetCheck) -> FailureCause? {
         let links = (self.run.report.timeline?.behind ?? []).filter {
             [nil, $0.from].contains(subject.region) && [nil, $0.to].contains(subject.destination)

@@ -11,8 +11,10 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case concurrentUpdates = "concurrent-updates"
         case conditionRace = "condition-race"
         case crossRegionDependency = "cross-region-dependency"
+        case discardedRecords = "discarded-records"
         case hangingRequests = "hanging-requests"
         case hiddenErrors = "hidden-errors"
+        case missingJourneys = "missing-journeys"
         case missingTable = "missing-table"
         case noFailover = "no-failover"
         case noHealthyRegion = "no-healthy-region"
@@ -86,7 +88,15 @@ public struct FailureCause: Codable, Equatable, Sendable {
             return data.explainAudit()?.appending("; \(check.failure ?? "")")
         }
         guard let evidence = run.evidence(for: check) else { return nil }
+        // The causes of losses cover all items, so they cannot explain the count of only some.
+        if let metric = check.metric, metric.countsLosses,
+            run.report.metric(metric)?.value ?? 0 > check.value ?? .infinity
+        {
+            return nil
+        }
         return switch check.metric {
+        case .missing: data.explainMissingJourneys()
+        case .dropped, .discardedRecords: evidence.harm.map(DataCauses.describeHarm)
         case .lost, .discarded: LossCauses(run: run).explain(includingVanished: true)
         case .overwritten, .conflicts: LossCauses(run: run).explain(includingVanished: false)
         case .lag, .exposure: data.explainBacklog(evidence)

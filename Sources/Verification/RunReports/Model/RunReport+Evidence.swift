@@ -8,8 +8,17 @@ extension RunReport {
     ///
     /// The types in `ExperimentMetrics/Evidence` define the members.
     public struct Evidence: ReportPart {
+        /// The route that dropped writes to a table, or the region whose trigger discarded records.
+        public struct Harm: ReportPart {
+            public var table = ""
+            public var route, region, error: String?
+
+            public init() {}
+        }
+
         /// The traffic during the longest downtime of an expectation that did not pass.
         public struct UnmetCheck: ReportPart {
+            public var harm: Harm?
             public var text = ""
             public var region, destination, service: String?
             @OmitIfNil public var period: ReportPeriod?

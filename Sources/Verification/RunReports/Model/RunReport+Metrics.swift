@@ -6,6 +6,8 @@ public enum CheckKind: String, ReportEnum {
     case metric, verify
     /// A report lists these kinds only if they fail.
     case service, program, template, `operator`
+    /// A metric that no expectation limits, which a report lists only if it may not be zero.
+    case harm
 }
 
 extension RunReport {

@@ -86,6 +86,7 @@ public struct RunReport: ReportPart {
     public var services: [ServiceCopy] = []
     public var router: Router?
     public var verify: Audit?
+    @OmitIfNil public var journeys: Journeys?
 
     // MARK: Other runs
 

@@ -20,7 +20,7 @@ struct RunCheck: Equatable, Sendable {
     var isListedOnlyOnFailure: Bool {
         switch self.kind {
         case .metric, .verify: false
-        case .service, .program, .template, .operator: true
+        case .service, .program, .template, .operator, .harm: true
         }
     }
 

@@ -6,6 +6,7 @@ import { showFigures, showSteps, showWrites } from "report/details.js";
 import { fill, make, result, verdictLabels } from "report/elements.js";
 import { showExpectations, showFailover, showPhases } from "report/expectations.js";
 import { count } from "report/format.js";
+import { journeyFold } from "report/journeys.js";
 import { showKinds } from "report/modes.js";
 import { showRepeat, showSettings } from "report/settings.js";
 import { causeList, causesTitle, metric, plural, showSummary } from "report/summary.js";
@@ -31,6 +32,7 @@ function folds() {
     .filter(([number]) => number > 0).map(([number, word]) => make("span", { class: word === "lost" && "result broken" }, `${count(number)} ${word}`));
   return [
     report.verify && { id: "verify", title: "Verify", show: showVerify, note: result(report.verify.result), isOpen: report.verify.result !== "held" },
+    journeyFold(),
     { id: "timeline", title: "Timeline", show: showTimeline, note: charts.length > 0 && plural(charts.length, "chart"), isOpen: true },
     { id: "causes", title: causesTitle(report), show: () => fill("causes", causeList(report, 3)), isOpen: true },
     expectations,

@@ -1,0 +1,40 @@
+import JSON
+
+/// The place of one value in a JSON document, such as `$.orders[0].id`.
+struct JSONPath: Sendable {
+    private enum Step: Sendable {
+        case member(String)
+        case element(Int)
+    }
+
+    let source: String
+    private var steps: [Step] = []
+
+    init?(_ source: String) {
+        self.source = source
+        var rest = source[...]
+        guard rest.popFirst() == "$" else { return nil }
+        while let sign = rest.popFirst() {
+            let word = rest.prefix { !".[]*".contains($0) }
+            rest = rest[word.endIndex...]
+            if sign == ".", !word.isEmpty {
+                self.steps.append(.member(String(word)))
+            } else if sign == "[", rest.popFirst() == "]", let index = Int(word), index >= 0 {
+                self.steps.append(.element(index))
+            } else {
+                return nil
+            }
+        }
+    }
+
+    /// Returns the string, number or Boolean at the path as text.
+    func text(in document: JSONValue) -> String? {
+        let value = self.steps.reduce(Optional(document)) { value, step in
+            switch step {
+            case .member(let name): value?[name]
+            case .element(let index): value?.array?.dropFirst(index).first
+            }
+        }
+        return value?.string ?? value?.numberText ?? value?.bool.map { "\($0)" }
+    }
+}

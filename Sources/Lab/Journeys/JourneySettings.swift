@@ -1,0 +1,224 @@
+import JSON
+import Primitives
+import ServiceRouting
+public import Topology
+public import YAML
+
+/// The keys `journey` and `rate` of an experiment's customers.
+public struct JourneySettings: Sendable {
+    var steps: [JourneyStep] = []
+    /// The new journeys per second, from all locations together.
+    public fileprivate(set) var rate = 10
+
+    fileprivate static let stepsMax = 20
+    fileprivate static let rateMax = 500
+    fileprivate static let inFlightMax: UInt64 = 2_000
+
+    public var hasRecheck: Bool { self.steps.contains(where: \.isRechecked) }
+    /// The names of the steps, numbered where they repeat.
+    public var stepNames: [String] {
+        self.steps.enumerated().map { index, step in
+            let isRepeated = self.steps[..<index].contains { $0.name == step.name }
+            return step.name + (isRepeated ? " (step \(index + 1))" : "")
+        }
+    }
+
+    /// Whether the locations compete for the same value.
+    var isContested: Bool { self.steps.contains { $0.placeholders.contains("shared") } }
+}
+
+extension YAMLConfigReader {
+    /// Reads the journey of the mapping `customers`, if it has one.
+    public mutating func readJourney(of customers: YAMLNode?, locations: Int) -> JourneySettings? {
+        guard let list = customers?["journey"] else {
+            if let rate = customers?["rate"] {
+                self.reportError(line: rate.line, "rate counts journeys; add a journey")
+            }
+            return nil
+        }
+        guard (1...JourneySettings.stepsMax).contains(list.elements.count) else {
+            self.reportError(
+                line: list.line,
+                "journey must list 1 to \(JourneySettings.stepsMax) steps, "
+                    + "such as - {call: POST /orders}"
+            )
+            return nil
+        }
+        var journey = JourneySettings()
+        let rates = 1...JourneySettings.rateMax
+        journey.rate =
+            self.parseScalar(
+                customers?["rate"],
+                of: "rate",
+                allowed: "1/s to \(rates.upperBound)/s"
+            ) {
+                CallRules.parseRate($0).flatMap { rates.contains($0) ? $0 : nil }
+            } ?? journey.rate
+        for node in list.elements {
+            guard let step = self.readStep(node) else { return nil }
+            self.check(step, after: journey.steps, line: node.line)
+            journey.steps.append(step)
+        }
+        if journey.isContested, locations < 2 {
+            self.reportError(line: list.line, "{shared} needs two locations; add regions: all")
+        }
+        let duration = journey.steps.reduce(0) { $0 + $1.pause + $1.timeout }
+        if UInt64(journey.rate) * duration / .seconds(1) > JourneySettings.inFlightMax {
+            self.reportError(
+                line: list.line,
+                "over \(JourneySettings.inFlightMax) journeys could be in flight; "
+                    + "lower the rate, the pauses or the timeouts"
+            )
+        }
+        return journey
+    }
+
+    private mutating func check(_ step: JourneyStep, after earlier: [JourneyStep], line: Int) {
+        let known = ["n", "shared"] + earlier.flatMap { $0.saves.map(\.name) }
+        if let name = step.placeholders.first(where: { !known.contains($0) }) {
+            self.reportError(
+                line: line,
+                "no earlier step saves \(Self.quoted(name)); "
+                    + "use {\(known.joined(separator: "}, {"))}, "
+                    + "or put a space after a literal {"
+            )
+        }
+        for (name, _) in step.saves
+        where known.contains(name) || name.isEmpty || !name.utf8.allSatisfy(JourneyText.isNameByte)
+        {
+            self.reportError(
+                line: line,
+                "cannot save \(Self.quoted(name)); choose a new name of letters, digits, - and _"
+            )
+        }
+        if step.isRechecked, earlier.isEmpty {
+            self.reportError(line: line, "recheck needs an earlier step that confirms something")
+        }
+    }
+
+    private mutating func readStep(_ node: YAMLNode) -> JourneyStep? {
+        guard case .mapping = node.content else { return self.readCall(node) }
+        let keys = [
+            "call", "url", "method", "body", "headers", "status", "match", "timeout", "after",
+            "save", "recheck",
+        ]
+        guard let fields = self.readFields(node, of: "a step", known: keys),
+            var step = self.readTarget(fields, line: node.line)
+        else { return nil }
+        self.readHeaders(fields["headers"], into: &step)
+        if let body = fields["body"] { self.readBody(body, into: &step) }
+        if let status = fields["status"] {
+            step.statuses = (status.elements.isEmpty ? [status] : status.elements).flatMap {
+                self.parseScalar($0, of: "status", allowed: "200, 2xx or 200,404") {
+                    CallRules.parseStatusRanges($0)
+                } ?? []
+            }
+        }
+        step.match = self.readString(fields["match"], of: "match", allowed: "text in quotes").map(
+            JourneyText.init
+        )
+        step.timeout =
+            self.readDuration(fields["timeout"], of: "timeout", max: .seconds(60)) ?? step.timeout
+        if step.timeout == 0 { self.reportError(line: node.line, "timeout must be above 0s") }
+        step.pause = self.readDuration(fields["after"], of: "after", max: .seconds(60)) ?? 0
+        step.isRechecked = self.readBoolean(fields, key: "recheck")
+        let saves = fields["save"].flatMap {
+            self.readEntries($0, of: "save", under: " under save")
+        }
+        step.saves = (saves ?? []).compactMap { entry in
+            self.parseScalar(entry.value, of: "save", allowed: "a path such as $.order.id") {
+                JSONPath($0)
+            }
+            .map { (entry.key, $0) }
+        }
+        return step
+    }
+
+    /// Reads `call`, or `url` and `method` as a probe has them.
+    private mutating func readTarget(_ fields: YAMLFields, line: Int) -> JourneyStep? {
+        if let call = fields["call"], fields["url"] == nil, fields["method"] == nil {
+            return self.readCall(call)
+        }
+        guard fields["call"] == nil, var url = fields["url"], let path = url.text else {
+            self.reportError(
+                line: line,
+                "a step needs either call: POST /orders, or url and method"
+            )
+            return nil
+        }
+        let method = self.readString(fields["method"], of: "method", allowed: "an HTTP method")
+        url.content = .scalar("\(method ?? (fields["body"] == nil ? "GET" : "POST")) \(path)")
+        return self.readCall(url)
+    }
+
+    private mutating func readCall(_ node: YAMLNode) -> JourneyStep? {
+        let allowed = "a method and a percent-encoded path, such as \"GET /orders/{id}\""
+        return self.parseScalar(node, of: "call", allowed: allowed) { text in
+            let words = text.split(separator: " ").map(String.init)
+            guard words.count == 2, let method = CallRules.parseMethod(words[0]),
+                words[1].hasPrefix("/"),
+                words[1].utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "#") })
+            else { return nil }
+            return JourneyStep(method: method, path: JourneyText(words[1]))
+        }
+    }
+
+    private mutating func readHeaders(_ node: YAMLNode?, into step: inout JourneyStep) {
+        let entries =
+            node.flatMap { self.readEntries($0, of: "headers", under: " under headers") } ?? []
+        guard entries.count <= CallRules.headersMax else {
+            return self.reportError(
+                line: node?.line,
+                "a step has at most \(CallRules.headersMax) headers"
+            )
+        }
+        for entry in entries {
+            let name = "the header \(Self.quoted(entry.key))"
+            let value = self.readString(entry.value, of: name, allowed: "text in quotes") ?? ""
+            if CallRules.reservedHeaders.contains(entry.key.lowercased()) {
+                self.reportError(line: entry.line, "Atoll sets \(name) itself; remove it")
+            } else if !CallRules.isValidHeader(name: entry.key, value: value) {
+                self.reportError(
+                    line: entry.line,
+                    "\(name) is invalid; write Name: value, on one line"
+                )
+            }
+            step.headers.append((entry.key, JourneyText(value)))
+        }
+    }
+
+    private mutating func readBody(_ node: YAMLNode, into step: inout JourneyStep) {
+        let text = node.text ?? String(decoding: self.readJSON(node).serialized(), as: UTF8.self)
+        let type = step.header("content-type")?.source.lowercased()
+        step.body = JourneyText(text)
+        if type?.contains("x-www-form-urlencoded") == true {
+            step.bodyEncoding = .url
+            guard node.text == nil else { return }
+            self.reportError(
+                line: node.line,
+                "write the body of a form as text, such as \"a=1&b={n}\""
+            )
+        } else if node.text == nil
+            || type?.contains("json") ?? (text.hasPrefix("{") || text.hasPrefix("["))
+        {
+            step.bodyEncoding = .json
+        }
+    }
+
+    private mutating func readJSON(_ node: YAMLNode) -> JSONValue {
+        switch node.content {
+        case .scalar(let text):
+            if node.isNull { return .null }
+            let literal = node.isQuoted ? nil : try? JSONValue(parsing: Array(text.utf8))
+            return literal.flatMap { $0.numberText != nil || $0.bool != nil ? $0 : nil }
+                ?? .string(text)
+        case .sequence(let elements): return .array(elements.map { self.readJSON($0) })
+        case .mapping:
+            let entries = self.readEntries(node, of: "body", under: " under body") ?? []
+            if entries.count == 1, entries[0].value.isNull, entries[0].value.text == "" {
+                self.reportError(line: node.line, "put a placeholder in quotes, as in \"{n}\"")
+            }
+            return .object(entries.map { JSONValue.Member($0.key, self.readJSON($0.value)) })
+        }
+    }
+}

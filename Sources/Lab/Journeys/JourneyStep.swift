@@ -1,0 +1,138 @@
+import CommandKit
+import EventLoop
+import HTTP
+import HTTPClient
+import JSON
+import Primitives
+import RunReports
+import ServiceRouting
+import Topology
+
+/// The values and cookies that a journey's earlier steps left for the next one.
+struct JourneySession {
+    var values: [String: String]
+    var cookies = CookieJar()
+
+    var byteCount: Int {
+        self.values.values.reduce(self.cookies.header?.utf8.count ?? 0) { $0 + $1.utf8.count + 64 }
+    }
+}
+
+/// One call of a journey, and the response that it expects.
+struct JourneyStep: Sendable {
+    var method: String
+    var path: JourneyText
+    var headers: [(name: String, value: JourneyText)] = []
+    var body = JourneyText("")
+    var bodyEncoding = JourneyText.Encoding.plain
+    var statuses: [ClosedRange<Int>] = [200...299]
+    var match: JourneyText?
+    var saves: [(name: String, path: JSONPath)] = []
+    var timeout: Nanoseconds = .seconds(1)
+    /// The pause before the call.
+    var pause: Nanoseconds = 0
+    var isRechecked = false
+
+    private static let savedBytesMax = 8_192
+    private static let shownLengthMax = 200
+
+    var name: String { "\(self.method) \(self.path.source)" }
+
+    var placeholders: [String] {
+        ([self.path, self.body, self.match] + self.headers.map(\.value)).flatMap { $0?.names ?? [] }
+    }
+
+    func header(_ name: String) -> JourneyText? {
+        self.headers.first { $0.name.lowercased() == name }?.value
+    }
+
+    /// Makes the call, and adds its cookies and saved values to the session.
+    @MainLoop func call(
+        port: UInt16,
+        session: inout JourneySession,
+        tag: JourneyTag? = nil,
+        on loop: EventLoop
+    ) async -> RunReport.Journeys.Call {
+        let target = self.path.expand(session.values, as: .url)
+        var call = RunReport.Journeys.Call()
+        call.request = "\(self.method) \(target.prefix(Self.shownLengthMax))"
+        guard let request = self.makeRequest(target, port: port, session: session, tag: tag) else {
+            call.problem = "a saved value has a character that a header cannot carry"
+            return call
+        }
+        let result = await withCheckedContinuation { continuation in
+            loop.callService(request, port: port, timeout: self.timeout) {
+                continuation.resume(returning: $0)
+            }
+        }
+        switch result {
+        case .success(let response):
+            call.status = response.status
+            call.region = response.values(ofHeader: "x-atoll-region").first
+            for line in response.values(ofHeader: "set-cookie") { session.cookies.store(line) }
+            call.problem = self.judge(response, session: &session)
+            call.body = String(decoding: response.body.prefix(Self.shownLengthMax), as: UTF8.self)
+        case .failure(.timedOut):
+            call.problem = "no response within \(UnitValueParser.format(nanoseconds: self.timeout))"
+        case .failure(let failure): call.problem = failure.description
+        }
+        return call
+    }
+
+    private func makeRequest(
+        _ target: String,
+        port: UInt16,
+        session: JourneySession,
+        tag: JourneyTag?
+    ) -> [UInt8]? {
+        let headers = self.headers.map { ($0.name, $0.value.expand(session.values, as: .plain)) }
+        guard headers.allSatisfy(CallRules.isValidHeader) else { return nil }
+        let own = { (name: String) in self.header(name)?.expand(session.values, as: .plain) }
+        let host = own("host") ?? "127.0.0.1:\(port)"
+        var builder = HTTPRequestBuilder(method: self.method, target: target, host: host)
+        for (name, value) in headers where !["host", "cookie"].contains(name.lowercased()) {
+            builder.setHeader(name, value)
+        }
+        let cookies = [own("cookie"), session.cookies.header].compactMap { $0 }
+        if !cookies.isEmpty { builder.setHeader("Cookie", cookies.joined(separator: "; ")) }
+        if self.bodyEncoding == .json, own("content-type") == nil {
+            builder.setHeader("Content-Type", "application/json")
+        }
+        if let tag { builder.setHeader(JourneyTag.header, tag.value) }
+        builder.setHeader("Connection", "close")
+        let body = self.body.expand(session.values, as: self.bodyEncoding)
+        return builder.serialize(body: Array(body.utf8))
+    }
+
+    /// Returns why a response fails the step, or nil after saving its values.
+    private func judge(_ response: ServiceResponse, session: inout JourneySession) -> String? {
+        guard self.statuses.contains(where: { $0.contains(response.status) }) else {
+            return "HTTP \(response.status)"
+        }
+        if let match = self.match, !match.occurs(in: response.body, with: session.values) {
+            let text = match.expand(session.values, as: .plain).prefix(Self.shownLengthMax)
+            return "the body lacks \"\(text)\""
+        }
+        guard !self.saves.isEmpty else { return nil }
+        guard let json = try? JSONValue(parsing: response.body) else {
+            return "the body is no JSON"
+        }
+        for (name, path) in self.saves {
+            guard let value = path.text(in: json), !value.isEmpty else {
+                return "the body has no value at \(path.source)"
+            }
+            guard value.utf8.count <= Self.savedBytesMax else {
+                return "the value at \(path.source) exceeds \(Self.savedBytesMax) bytes"
+            }
+            session.values[name] = value
+        }
+        return nil
+    }
+}
+
+extension RunReport.Journeys.Call {
+    /// Whether the service worked, but did not respond as the step expects.
+    var isMismatch: Bool {
+        self.problem != nil && self.status.map { $0 < 500 && $0 != 408 && $0 != 429 } == true
+    }
+}

@@ -1,0 +1,23 @@
+public import ExperimentMetrics
+
+/// The header that gives the router a call's journey and customer; services never see it.
+public struct JourneyTag: Sendable {
+    public static let header = "x-atoll-journey"
+
+    let step: RoutedCall.JourneyStep
+    /// The number of earlier journeys from the same location, which selects the customer.
+    let round: Int
+
+    public init(_ step: RoutedCall.JourneyStep, round: Int) {
+        self.step = step
+        self.round = round
+    }
+
+    init?(elements: [String]) {
+        let numbers = elements.compactMap { UInt32($0) }.map { Int($0) }
+        guard numbers.count == 3 else { return nil }
+        self.init(.init(journey: numbers[0], step: numbers[1]), round: numbers[2])
+    }
+
+    public var value: String { "\(self.step.journey), \(self.step.step), \(self.round)" }
+}

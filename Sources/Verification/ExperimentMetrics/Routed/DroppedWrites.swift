@@ -1,0 +1,180 @@
+import Checkers
+import History
+
+/// The calls of one route that succeeded while a write to one table failed permanently.
+public struct DroppedWrites: Sendable {
+    public let route: String
+    public let table: String
+    fileprivate let tables: [UInt32]
+    /// The starts of the calls that may have lost their write, and of those that certainly did.
+    fileprivate let possible, certain: [HistoryTime]
+}
+
+/// Finds the services' writes that failed, and that no retry or queue made up for.
+private struct AbandonedWriteFinder {
+    private let run: RunMeasurements
+    private let byStart: [HistoryTime: [HistoryOperation]]
+    /// The writes of each item that took effect, or whose condition was evaluated.
+    private let decided: [InternedKey: [HistoryOperation]]
+    private let versionTimes: [InternedKey: [HistoryTime]]
+
+    init(_ run: RunMeasurements) {
+        let evidence = run.rawHistory.evidence
+        self.run = run
+        self.byStart = Dictionary(grouping: evidence.operations) { $0.invokedAt }
+        let decided = evidence.operations.filter {
+            $0.kind.isWrite && ($0.outcome == .ok || $0.outcome == .conditionFailed)
+        }
+        self.decided = Dictionary(grouping: decided) { $0.key }
+        let versions = evidence.applied.filter { $0.region == $0.timestamp.region }
+        self.versionTimes = Dictionary(grouping: versions) { $0.key }.mapValues {
+            $0.compactMap { $0.time }
+        }
+    }
+
+    /// Returns the items that a request failed to write.
+    private func failedItems(of request: ClientAttempt) -> [InternedKey] {
+        let parts = self.byStart[request.start, default: []].filter { $0.region == request.region }
+        let error = request.error.map { self.run.names.displayName($0) } ?? ""
+        // A failed condition is a decision, to which the service may rightly respond with success.
+        guard !ResponseClassifier.conditionErrors.contains(error),
+            !parts.contains(where: { $0.outcome == .conditionFailed })
+        else { return [] }
+        return parts.filter { $0.kind.isWrite && $0.outcome != .ok }.map { $0.key }
+    }
+
+    /// Whether an item of a failed request has no version from the whole run.
+    func isNeverWritten(_ request: ClientAttempt) -> Bool {
+        self.failedItems(of: request).contains {
+            self.decided[$0] == nil && self.versionTimes[$0] == nil
+        }
+    }
+
+    /// Whether nothing made up for a write that failed during a call.
+    ///
+    /// Other customers also write a shared item. A later write to such an item counts only if the
+    /// same call sent it, or if no call was in flight (`busy`).
+    func isAbandoned(_ request: ClientAttempt, in call: ClientAttempt, busy: IntervalSet) -> Bool {
+        self.failedItems(of: request).contains { key in
+            let writes = self.decided[key, default: []]
+            let later = writes[writes.partitionPoint { $0.invokedAt <= request.start }...]
+            guard writes.count > 1 else {
+                return later.isEmpty && self.versionTimes[key]?.max() ?? 0 < request.start
+            }
+            return !later.prefix(Self.laterWritesMax).contains {
+                $0.invokedAt < call.end
+                    ? self.run.callers[$0.id] == request.caller
+                    : $0.invokedAt < self.run.observedUntil - ClientAttempt.timeout
+                        && !busy.overlaps(HistoryInterval($0.invokedAt, $0.invokedAt + 1))
+            }
+        }
+    }
+
+    private static let laterWritesMax = 1_000
+}
+
+extension RunMeasurements {
+    /// Returns the dropped writes of a table or of all tables, the largest group first.
+    public func droppedWrites(on table: String? = nil) -> [DroppedWrites] {
+        let writes = self.serviceWork.filter { !$0.kind.isRead }
+        let failing = writes.filter { $0.requests.values.joined().contains(where: Self.isFailure) }
+        guard !failing.isEmpty, self.observation.bug != .droppedWritesIgnored else { return [] }
+        let finder = AbandonedWriteFinder(self)
+        let isQueued = writes.allSatisfy { $0.routes.isEmpty }
+        let groups = failing.flatMap {
+            isQueued ? self.droppedFromQueue($0, finder) : self.droppedInCalls($0, finder)
+        }
+        return groups.filter { group in
+            !group.possible.isEmpty
+                && group.tables.contains {
+                    table == nil || self.names.displayName(InternedTable($0)) == table
+                }
+        }.sorted { ($0.certain.count, $0.possible.count) > ($1.certain.count, $1.possible.count) }
+    }
+
+    func countDroppedWrites(_ subject: MetricSelector) -> MetricReading {
+        let isWritten = self.routedServiceAttempts.contains {
+            !$0.isRead && self.isWork($0, selectedBy: subject)
+        }
+        guard isWritten else {
+            return .unknown("no service behind a router wrote to \(subject.table ?? "a table")")
+        }
+        let groups = self.droppedWrites(on: subject.table)
+        let low = UInt64(Set(groups.flatMap { $0.certain }).count)
+        let high = UInt64(Set(groups.flatMap { $0.possible }).count)
+        guard let main = groups.first, low < high else { return .known(high) }
+        return .between(
+            low,
+            high,
+            "calls to \(main.route) succeeded while writes to \(main.table) failed permanently; "
+                + "if customers do not depend on those, limit dropped to another table or count"
+        )
+    }
+
+    private static func isFailure(_ request: ClientAttempt) -> Bool {
+        request.outcome != .served && request.outcome != .invalid
+    }
+
+    private func droppedInCalls(_ work: ServiceWork, _ finder: AbandonedWriteFinder)
+        -> [DroppedWrites]
+    {
+        let calls = work.routes.flatMap { $0.attempts }
+        let busy = calls.times(until: self.observedUntil) { _ in true }
+        let reported = calls.times(until: self.observedUntil) { $0.outcome != .served }
+        let sent = work.starts { _ in true }
+        let stored = self.serviceWork.filter { !$0.kind.isRead }.map {
+            $0.starts { $0.outcome == .served }
+        }
+        let failures = work.requests.mapValues { $0.filter(Self.isFailure) }
+        return work.routes.map { route in
+            let served = route.attempts.filter { $0.outcome == .served }
+            let early = served.prefix { $0.end < self.faultSpan.from }
+            let alwaysWrites =
+                !route.isRead && early.count >= Self.baselineCallsMin
+                && early.allSatisfy { sent[$0.region]?.overlaps($0.span) == true }
+            var (possible, certain) = ([HistoryTime](), [HistoryTime]())
+            for call in served {
+                let own = failures[call.region] ?? []
+                let abandoned = own[own.partitionPoint { $0.start < call.start }...]
+                    .prefix { $0.start < call.end }.lazy
+                    .filter { finder.isAbandoned($0, in: call, busy: busy) }
+                guard !abandoned.isEmpty else { continue }
+                let isUnreported = abandoned.contains { !reported.overlaps($0.startInstant) }
+                let lacksWrite =
+                    alwaysWrites
+                    && !stored.contains { $0[call.region]?.overlaps(call.span) == true }
+                if isUnreported || lacksWrite { possible.append(call.start) }
+                if isUnreported && lacksWrite { certain.append(call.start) }
+            }
+            return self.makeDroppedWrites(work, route, possible: possible, certain: certain)
+        }
+    }
+
+    /// A service that writes nothing during its calls stores their work later, from a queue.
+    private func droppedFromQueue(_ work: ServiceWork, _ finder: AbandonedWriteFinder)
+        -> [DroppedWrites]
+    {
+        let routes = self.routed?.allRoutes.filter { !$0.isRead } ?? []
+        guard let route = routes.max(by: { $0.calls.count < $1.calls.count }) else { return [] }
+        let failed = work.requests.values.joined().filter {
+            Self.isFailure($0) && $0.end < self.observedUntil && finder.isNeverWritten($0)
+        }
+        let starts = failed.grouped { $0.target }.map { $0[0].start }
+        return [self.makeDroppedWrites(work, route, possible: starts, certain: [])]
+    }
+
+    private func makeDroppedWrites(
+        _ work: ServiceWork,
+        _ route: RouteTraffic,
+        possible: [HistoryTime],
+        certain: [HistoryTime]
+    ) -> DroppedWrites {
+        DroppedWrites(
+            route: route.name,
+            table: work.kind.tableNames(self.names) ?? "",
+            tables: work.kind.tables,
+            possible: possible,
+            certain: certain
+        )
+    }
+}

@@ -1,0 +1,129 @@
+import History
+
+/// One kind of DynamoDB request of the routed services, and the calls that may have caused it.
+///
+/// Atoll sees calls and requests on different connections, so only their times connect them.
+struct ServiceWork: Sendable {
+    let kind: WorkKind
+    /// The requests by the region of the copy that sent them, in the order of their starts.
+    let requests: [RegionRank: [ClientAttempt]]
+    /// The routes during whose calls the services send these requests; empty for background work.
+    private(set) var routes: [RouteTraffic] = []
+    /// The names of the routes in which only some calls need this work.
+    private var mixedRoutes: Set<String> = []
+
+    private init(kind: WorkKind, requests: [RegionRank: [ClientAttempt]]) {
+        self.kind = kind
+        self.requests = requests
+    }
+
+    static func findAll(behind routed: RoutedTraffic, in run: RunMeasurements) -> [ServiceWork] {
+        let attempts = run.routedServiceAttempts.sorted { $0.start < $1.start }
+        var homes: [InternedString?: RegionRank] = [:]
+        for caller in Set(attempts.compactMap { $0.caller }) {
+            homes[caller] = run.homeRegion(of: caller)
+        }
+        let start = run.faultSpan.from
+        let writing = routed.allRoutes.filter { !$0.isRead }
+        // A long poll is always in flight, so it would seem to cause every request.
+        let all = routed.allRoutes.filter { !$0.isRead || !$0.isSlow }
+        let candidates = [writing, all].map { routes in
+            (routes: routes, busy: routes.flatMap { $0.attempts }.times(until: start) { _ in true })
+        }
+        let streams = WorkClassifier(attempts, names: run.names, faultStart: start, bug: nil)
+            .streams
+        return streams.map { stream in
+            var work = ServiceWork(
+                kind: stream.kind,
+                requests: Dictionary(grouping: stream.attempts) { homes[$0.caller] ?? $0.region }
+            )
+            let early = stream.attempts.prefix { $0.start < start }
+            let owners = candidates.dropFirst(stream.kind.isRead ? 1 : 0).first { _, busy in
+                3 * early.count { busy.overlaps($0.startInstant) } >= 2 * early.count
+            }
+            work.routes = owners?.routes ?? []
+            work.findMixedRoutes(from: early, before: start)
+            return work
+        }
+    }
+
+    private mutating func findMixedRoutes(
+        from requests: ArraySlice<ClientAttempt>,
+        before start: HistoryTime
+    ) {
+        let calls = self.routes.map { Array($0.attempts.prefix { $0.start < start }) }
+        let busy = calls.map { $0.times(until: start) { _ in true } }
+        let sent = IntervalSet(requests.map { $0.startInstant })
+        // A request proves its route only if no other route had a call in flight.
+        let owners = sent.intervals.map { time in busy.indices.filter { busy[$0].overlaps(time) } }
+        for index in Set(owners.filter { $0.count == 1 }.joined()) {
+            let needing = min(requests.count, calls[index].count { sent.overlaps($0.span) })
+            if 20 * (needing + 1) < 19 * calls[index].count {
+                self.mixedRoutes.insert(self.routes[index].name)
+            }
+        }
+    }
+
+    /// Returns the calls of a mixed route that did this work, or that may have failed to.
+    func part(of route: RouteTraffic, among all: [ServiceWork]) -> RouteTraffic? {
+        guard self.mixedRoutes.contains(route.name) else { return nil }
+        let failures = { (work: ServiceWork) in
+            work.requests.values.joined().filter { !$0.tookEffect }.map { $0.startInstant }
+        }
+        let (own, any) = (IntervalSet(failures(self)), IntervalSet(all.flatMap(failures)))
+        var served = self.requests.values.joined().filter { $0.isGood }.map { $0.start }.sorted()[
+            ...
+        ]
+        return route.filter { call in
+            guard call.isGood else { return own.overlaps(call.span) || !any.overlaps(call.span) }
+            served = served.drop { $0 < call.start }
+            return served.first ?? .max <= call.end && served.popFirst() != nil
+        }
+    }
+
+    /// Returns the starts of the selected requests of each copy.
+    func starts(where isIncluded: (ClientAttempt) -> Bool) -> [RegionRank: IntervalSet] {
+        self.requests.mapValues { IntervalSet($0.filter(isIncluded).map { $0.startInstant }) }
+    }
+
+    /// Returns the downtime of the calls that need this work, however small their share of a route.
+    func customerDowntimes(faults: FaultPeriods, until end: HistoryTime) -> [Downtime] {
+        let failed = self.starts { !$0.tookEffect }
+        guard failed.values.contains(where: { $0.length > 0 }) else { return [] }
+        let served = self.starts { $0.isGood }
+        return self.routes.flatMap { route in
+            let indexes = route.attempts.indices.filter { index in
+                let call = route.attempts[index]
+                return (call.isGood ? served : failed)[call.region]?.overlaps(call.span) == true
+            }
+            return route.regionDowntimes(of: indexes, faults: faults, until: end)
+        }
+    }
+
+    /// Whether the work kept its usual proportion to the customers' calls during a period.
+    ///
+    /// Clients that wait for each response send fewer calls to a distant region. The work then
+    /// falls with the demand, and no customer is without service.
+    func followsDemand(
+        during period: HistoryInterval,
+        usual before: HistoryInterval,
+        among allRoutes: [RouteTraffic]
+    ) -> Bool {
+        let done = IntervalSet(self.starts { $0.outcome == .served }.values.flatMap(\.intervals))
+        var (usualDemand, demand) = (0.0, 0.0)
+        for route in self.routes.isEmpty ? allRoutes : self.routes {
+            let early = route.attempts(during: before)
+            let needing = self.routes.isEmpty ? early.count : early.count { done.overlaps($0.span) }
+            usualDemand += Double(needing)
+            demand +=
+                Double(route.attempts(during: period).count * needing) / Double(max(1, early.count))
+        }
+        let expected = Double(done.parts(in: before).count) * demand / max(1, usualDemand)
+        return Double(done.parts(in: period).count + 1) >= 0.85 * expected
+    }
+}
+
+extension ClientAttempt {
+    var span: HistoryInterval { HistoryInterval(self.start, self.end) }
+    var startInstant: HistoryInterval { HistoryInterval(self.start, self.start + 1) }
+}
