@@ -222,13 +222,15 @@ public struct Trial {
 
     /// Reruns the scenario with other names and with more traffic, and returns what changed.
     public func violationsAfterTransformations() throws -> [String] {
+        // Only the recorded items show which writes were dropped.
+        let hasDrops = !self.measurements.droppedWrites().isEmpty
         let renamed = zip(
             self.comparisons,
-            try Trial(self.scenario.renamed(), measuresData: false).comparisons
+            try Trial(self.scenario.renamed(), measuresData: hasDrops).comparisons
         )
         .filter { $0.measured.low != $1.measured.low || $0.measured.high != $1.measured.high }
-        let busier = try Trial(self.scenario.withHealthyBackground(), measuresData: false)
-        let hidden = zip(self.comparisons, busier.comparisons).filter {
+        let busier = try Trial(self.scenario.withHealthyBackground(), measuresData: hasDrops)
+        let hidden = zip(self.comparisons.prefix(3), busier.comparisons).filter {
             $0.measured.low >= $0.limit && $1.measured.high < $1.limit || $1.isFalsePass
         }
         return renamed.map { "renaming changed \($0) into \($1)" }

@@ -62,6 +62,8 @@ public struct RunMeasurements: Sendable {
     private(set) var routed: RoutedTraffic?
     var serviceWork: [ServiceWork] { self.routed?.work ?? [] }
     private(set) var hiddenFailures: HiddenWriteFailures?
+    /// The calls with those whose writes were dropped as failures; nil if there are none.
+    private(set) var routedWithDrops: RoutedTraffic?
     /// The time at which a router or a global endpoint first sent a customer to each region.
     private(set) var firstArrivals: [RegionRank: HistoryTime] = [:]
     /// The reason why the entire experiment is inconclusive, if it is.
@@ -165,6 +167,7 @@ public struct RunMeasurements: Sendable {
             self.observation.bug != .responsesTrusted
         {
             self.hiddenFailures = HiddenWriteFailures(routed, services: services, in: self)
+            self.routedWithDrops = self.failingDroppedCalls(among: calls ?? [])
         }
         self.firstArrivals = Dictionary(
             (self.routed?.attempts ?? arrived).lazy.map { ($0.region, $0.start) },

@@ -83,7 +83,7 @@ def test_a_saved_value_cannot_add_a_header(tmp_path):
 @pytest.mark.parametrize(
     ("step", "message"),
     [
-        ('{call: "GET /orders/{order}"}', 'no earlier step saves "order"'),
+        ('{call: "GET /orders/{order}"}', "no earlier step saves 'order'"),
         ("{call: GET http://127.0.0.1/}", "a method and a percent-encoded path"),
         ("{call: GET /, save: {id: $..id}}", "a path such as $.order.id"),
         ("{call: GET /, save: {n: $.id}}", "choose a new name"),

@@ -92,6 +92,17 @@ extension RunMeasurements {
         }.sorted { ($0.certain.count, $0.possible.count) > ($1.certain.count, $1.possible.count) }
     }
 
+    /// Measures the calls again, because a customer whose write was dropped had no service.
+    func failingDroppedCalls(among calls: [RoutedCall]) -> RoutedTraffic? {
+        let dropped = Set(self.droppedWrites().flatMap { $0.certain })
+        guard !dropped.isEmpty else { return nil }
+        var calls = calls
+        for index in calls.indices where dropped.contains(calls[index].span.from) {
+            calls[index].outcome = .failed
+        }
+        return RoutedTraffic(calls, in: self)
+    }
+
     func countDroppedWrites(_ subject: MetricSelector) -> MetricReading {
         let isWritten = self.routedServiceAttempts.contains {
             !$0.isRead && self.isWork($0, selectedBy: subject)

@@ -26,8 +26,11 @@ extension RouteAnalysis {
     ) {
         self.route = route
         let traffic = StreamTraffic(route.attempts, context)
-        let byRegion = route.attempts.grouped { $0.region }
-        let regions = byRegion.count > 1 ? byRegion.map { StreamTraffic($0, context) } : []
+        // A location's calls stay one share of the traffic, whichever region serves them.
+        let shares = Array(route.calls.indices).grouped {
+            route.calls[$0].origin?.location ?? route.calls[$0].region
+        }.map { $0.map { route.attempts[$0] } }
+        let regions = shares.count > 1 ? shares.map { StreamTraffic($0, context) } : []
         let estimate = DowntimeEstimator(traffic, regions: regions)
         // Silence proves an outage only if some call failed and no new route took this one's place.
         let certain = estimate.certain.intervals.compactMap { period -> HistoryInterval? in

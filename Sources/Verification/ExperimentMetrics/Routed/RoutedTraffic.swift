@@ -85,7 +85,9 @@ struct RoutedTraffic: Sendable {
         in run: RunMeasurements
     ) {
         let end = run.observedUntil
-        let unserved = (run.routed?.attempts ?? self.attempts).times(until: end) { !$0.tookEffect }
+        let unserved = ((run.routed?.attempts ?? []) + self.attempts).times(until: end) {
+            !$0.tookEffect
+        }
         let new = routes.filter { $0.attempts[0].start >= context.faults.start }.flatMap {
             $0.attempts
         }

@@ -38,7 +38,9 @@ extension RunMeasurements {
     /// Returns the calls that a subject selects; nil if it is not about the router.
     func routedTraffic(for subject: MetricSelector) -> RoutedTraffic? {
         guard self.selectsRouter(subject), let all = self.routed else { return nil }
-        guard let route = subject.route else { return all }
+        guard let route = subject.route else {
+            return subject.isRouterOnly ? all : self.routedWithDrops ?? all
+        }
         let calls = all.allRoutes.flatMap { $0.calls }
         return RoutedTraffic(
             RouteClassifier.select(route, from: calls).sorted { $0.span.from < $1.span.from },
