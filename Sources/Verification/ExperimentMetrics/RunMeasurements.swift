@@ -62,6 +62,7 @@ public struct RunMeasurements: Sendable {
     private(set) var routed: RoutedTraffic?
     var serviceWork: [ServiceWork] { self.routed?.work ?? [] }
     private(set) var hiddenFailures: HiddenWriteFailures?
+    private(set) var dropped: [DroppedWrites] = []
     /// The calls with those whose writes were dropped as failures; nil if there are none.
     private(set) var routedWithDrops: RoutedTraffic?
     /// The time at which a router or a global endpoint first sent a customer to each region.
@@ -167,8 +168,9 @@ public struct RunMeasurements: Sendable {
             self.observation.bug != .responsesTrusted
         {
             self.hiddenFailures = HiddenWriteFailures(routed, services: services, in: self)
-            self.routedWithDrops = self.failingDroppedCalls(among: calls ?? [])
         }
+        self.dropped = self.findDroppedWrites()
+        self.routedWithDrops = self.failingDroppedCalls(among: calls ?? [])
         self.firstArrivals = Dictionary(
             (self.routed?.attempts ?? arrived).lazy.map { ($0.region, $0.start) },
             uniquingKeysWith: min

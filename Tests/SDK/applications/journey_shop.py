@@ -75,7 +75,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         item = key or self.body["item"]
         if FLAW == "write-behind":
             threading.Timer(0.05, put_or_drop, [ID_PREFIX + item, item]).start()
-        else:
+        elif FLAW == "buffers":
+            buffer.append(item)
+        elif FLAW != "standby-skips" or os.environ["AWS_REGION"] == "us-east-1":
             (put_or_drop if FLAW == "swallows" else put)(ID_PREFIX + item, item)
         return 201, {"id": ID_PREFIX + item}
 
@@ -107,6 +109,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
             time.sleep(0.3)
 
 
+def flush_until_failure():
+    while True:
+        time.sleep(0.5)
+        get("health")
+        while buffer:
+            put(buffer.pop(), "tea")
+
+
+buffer = []
+if FLAW == "buffers":
+    threading.Thread(target=flush_until_failure).start()
 if FLAW == "own-table":
     with open("shop.json") as table, contextlib.suppress(db.exceptions.ResourceInUseException):
         boto3.client("dynamodb").create_table(**json.load(table))

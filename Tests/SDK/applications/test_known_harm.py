@@ -31,6 +31,12 @@ def test_confirmed_orders_that_were_dropped_fail(tmp_path):
     assert check["bounds"]["min"] <= len(dropped(tmp_path)) <= check["bounds"]["max"]
 
 
+@pytest.mark.parametrize("flaw", ["buffers", "standby-skips"])
+def test_writes_that_were_never_sent_do_not_pass(tmp_path, flaw):
+    report = rehearse(tmp_path, shop(flaw, probe=PROBE, expect=["lost = 0"]), *ERRORS)[1]
+    assert results(report) == ["held", "undecided"]
+
+
 def test_a_minority_on_one_path_has_its_own_rto(tmp_path):
     steps = fault(f"endpoint {US} --shape errors --operation PutItem --for 5s")
     plan = shop(program=calling("POST /graphql 0.04"), steps=steps, expect=["rto < 3s"])

@@ -109,7 +109,7 @@ extension RunRecord {
             notes.append("The regions \(reason).")
         }
         if let main = self.measures.droppedWrites().first {
-            notes.append("Calls to \(main.route) succeeded while writes to \(main.table) failed.")
+            notes.append("Calls to \(main.route) succeeded without their writes to \(main.table).")
         }
         // Generated load has no failover to test.
         if !self.plan.hasLoad, self.plan.expectations.contains(where: Self.limitsDowntime),

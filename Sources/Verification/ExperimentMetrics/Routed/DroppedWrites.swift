@@ -33,7 +33,7 @@ private struct AbandonedWriteFinder {
     }
 
     /// Returns the items that a request failed to write.
-    private func failedItems(of request: ClientAttempt) -> [InternedKey] {
+    func failedItems(of request: ClientAttempt) -> [InternedKey] {
         let parts = self.byStart[request.start, default: []].filter { $0.region == request.region }
         let error = request.error.map { self.run.names.displayName($0) } ?? ""
         // A failed condition is a decision, to which the service may rightly respond with success.
@@ -76,20 +76,47 @@ private struct AbandonedWriteFinder {
 extension RunMeasurements {
     /// Returns the dropped writes of a table or of all tables, the largest group first.
     public func droppedWrites(on table: String? = nil) -> [DroppedWrites] {
+        self.dropped.filter { group in
+            group.tables.contains {
+                table == nil || self.names.displayName(InternedTable($0)) == table
+            }
+        }
+    }
+
+    func findDroppedWrites() -> [DroppedWrites] {
+        guard self.observation.bug != .droppedWritesIgnored else { return [] }
         let writes = self.serviceWork.filter { !$0.kind.isRead }
         let failing = writes.filter { $0.requests.values.joined().contains(where: Self.isFailure) }
-        guard !failing.isEmpty, self.observation.bug != .droppedWritesIgnored else { return [] }
-        let finder = AbandonedWriteFinder(self)
         let isQueued = writes.allSatisfy { $0.routes.isEmpty }
-        let groups = failing.flatMap {
-            isQueued ? self.droppedFromQueue($0, finder) : self.droppedInCalls($0, finder)
+        var groups: [DroppedWrites] = []
+        if !failing.isEmpty {
+            let finder = AbandonedWriteFinder(self)
+            groups = failing.flatMap {
+                isQueued ? self.droppedFromQueue($0, finder) : self.droppedInCalls($0, finder)
+            }
         }
-        return groups.filter { group in
-            !group.possible.isEmpty
-                && group.tables.contains {
-                    table == nil || self.names.displayName(InternedTable($0)) == table
-                }
-        }.sorted { ($0.certain.count, $0.possible.count) > ($1.certain.count, $1.possible.count) }
+        groups += self.neverSent(writes.filter { isQueued || !$0.routes.isEmpty }, besides: groups)
+        return groups.filter { !$0.possible.isEmpty }.sorted {
+            ($0.certain.count, $0.possible.count) > ($1.certain.count, $1.possible.count)
+        }
+    }
+
+    /// Returns as many further calls as lack a write; the balance does not tell which they are.
+    private func neverSent(_ work: [ServiceWork], besides known: [DroppedWrites]) -> [DroppedWrites]
+    {
+        let routes = self.routed?.allRoutes.filter { !$0.isRead } ?? []
+        // A journey's recheck observes what this rule can only suspect.
+        guard let main = routes.max(by: { $0.calls.count < $1.calls.count }), !work.isEmpty,
+            self.observation.controlPeriod == nil,
+            !(routes.allSatisfy({ $0.isJourney }) && self.observation.missing != nil)
+        else { return [] }
+        let balance = WriteBalance(of: work, in: self)
+        let count = ([routes] + routes.map { [$0] }).compactMap(balance.shortfall).min() ?? 0
+        let counted = Set(known.flatMap { $0.possible })
+        let starts = main.attempts.map { $0.start }.filter { !counted.contains($0) }.suffix(
+            max(0, count - counted.count)
+        )
+        return work.map { self.makeDroppedWrites($0, main, possible: Array(starts), certain: []) }
     }
 
     /// Measures the calls again, because a customer whose write was dropped had no service.
@@ -117,7 +144,8 @@ extension RunMeasurements {
         return .between(
             low,
             high,
-            "calls to \(main.route) succeeded while writes to \(main.table) failed permanently; "
+            "calls to \(main.route) succeeded while writes to \(main.table) failed or were "
+                + "never sent; add a journey to find out, or "
                 + "if customers do not depend on those, limit dropped to another table or count"
         )
     }
@@ -137,6 +165,8 @@ extension RunMeasurements {
             $0.starts { $0.outcome == .served }
         }
         let failures = work.requests.mapValues { $0.filter(Self.isFailure) }
+        // A copy that never sends this write may forward its calls to one that does.
+        let forwarded = failures.values.joined().sorted { $0.start < $1.start }
         return work.routes.map { route in
             let served = route.attempts.filter { $0.outcome == .served }
             let early = served.prefix { $0.end < self.faultSpan.from }
@@ -145,14 +175,14 @@ extension RunMeasurements {
                 && early.allSatisfy { sent[$0.region]?.overlaps($0.span) == true }
             var (possible, certain) = ([HistoryTime](), [HistoryTime]())
             for call in served {
-                let own = failures[call.region] ?? []
+                let own = failures[call.region] ?? forwarded
                 let abandoned = own[own.partitionPoint { $0.start < call.start }...]
                     .prefix { $0.start < call.end }.lazy
                     .filter { finder.isAbandoned($0, in: call, busy: busy) }
                 guard !abandoned.isEmpty else { continue }
                 let isUnreported = abandoned.contains { !reported.overlaps($0.startInstant) }
                 let lacksWrite =
-                    alwaysWrites
+                    alwaysWrites && failures[call.region] != nil
                     && !stored.contains { $0[call.region]?.overlaps(call.span) == true }
                 if isUnreported || lacksWrite { possible.append(call.start) }
                 if isUnreported && lacksWrite { certain.append(call.start) }
@@ -170,7 +200,10 @@ extension RunMeasurements {
         let failed = work.requests.values.joined().filter {
             Self.isFailure($0) && $0.end < self.observedUntil && finder.isNeverWritten($0)
         }
-        let starts = failed.grouped { $0.target }.map { $0[0].start }
+        // Each item of a batch stands for one call.
+        let starts = failed.grouped { $0.target }.flatMap { tries in
+            finder.failedItems(of: tries[0]).indices.map { tries[0].start + HistoryTime($0) }
+        }
         return [self.makeDroppedWrites(work, route, possible: starts, certain: [])]
     }
 

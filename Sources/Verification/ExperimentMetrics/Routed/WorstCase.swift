@@ -21,28 +21,54 @@ struct WorstCase: Sendable {
         _ context: ServiceContext,
         window: IntervalSet
     ) {
-        for seen in routed.routes.map({ $0.route }) where !seen.isJourney {
-            let doubtful = seen.newRejections + unwritten[seen.name, default: []]
-            let route = seen.assumingFailure(of: doubtful)
+        for seen in routed.routes where !seen.route.isJourney {
+            let doubtful = seen.route.newRejections + unwritten[seen.route.name, default: []]
+            let route = seen.route.assumingFailure(of: doubtful)
             guard route.attempts.contains(where: { !$0.isGood }) else { continue }
             let parts = routed.work.compactMap { $0.part(of: route, among: routed.work) }
-            for part in parts + [route] { self.addDowntime(of: part, context) }
-            for part in parts + (doubtful.isEmpty ? [] : [route]) {
-                let share = RouteAnalysis(outcomesOf: part, context, window: window).unservedShare
-                self.unservedShare = max(self.unservedShare, share?.upperBound ?? 0)
+            if doubtful.isEmpty { self.addDowntime(of: seen, context, window: window) }
+            for part in parts + (doubtful.isEmpty ? [] : [route])
+            where part.attempts.contains(where: { !$0.isGood }) {
+                let byOutcome = RouteAnalysis(outcomesOf: part, context, window: window)
+                let byRate =
+                    part.isSlow
+                    ? byOutcome
+                    : RouteAnalysis(
+                        part,
+                        context,
+                        window: window,
+                        unserved: IntervalSet(),
+                        newWork: IntervalSet()
+                    )
+                self.addDowntime(of: byRate, context, window: window)
+                for share in [byOutcome.unservedShare, byRate.unservedShare] {
+                    self.unservedShare = max(self.unservedShare, share?.upperBound ?? 0)
+                }
             }
         }
     }
 
-    private mutating func addDowntime(of route: RouteTraffic, _ context: ServiceContext) {
-        let all = route.customerDowntimes(faults: context.faults, until: context.span.until)
-        let overall = route.mostlyFailingPeriods(
-            of: Array(route.calls.indices),
-            faults: context.faults
-        )
+    private mutating func addDowntime(
+        of analysis: RouteAnalysis,
+        _ context: ServiceContext,
+        window: IntervalSet
+    ) {
+        let (route, faults, end) = (analysis.route, context.faults, context.span.until)
+        let all = route.customerDowntimes(faults: faults, until: end)
+        var periods = all.flatMap { $0.periods } + route.staysWithoutService(since: faults.start)
+        periods +=
+            route.mostlyFailingPeriods(of: Array(route.calls.indices), faults: faults).periods
+        periods += analysis.downtime.periods.filter { $0.length >= Downtime.second / 2 }
+        if route.isSlow {
+            // A client that polls sends nothing else while it waits in vain.
+            let waits = route.attempts.times(until: end) { !$0.isGood }
+            periods += waits.intervals.compactMap(faults.intervalAfterFirstFault)
+            let share = Double(waits.intersection(window).length) / Double(max(1, window.length))
+            if route.isRead { self.unservedShare = max(self.unservedShare, share) }
+        }
         var downtime = Downtime(source: .router)
         // Customers may have moved from one failing region to the next.
-        for period in IntervalSet(all.flatMap { $0.periods } + overall.periods).intervals {
+        for period in IntervalSet(periods).intervals {
             if let last = downtime.periods.last, period.from <= last.until + Downtime.second {
                 downtime.periods[downtime.periods.count - 1].until = period.until
             } else {
@@ -54,6 +80,18 @@ struct WorstCase: Sendable {
         downtime.unfinished = all.lazy.compactMap { $0.unfinished }.first
         downtime.inconclusiveReason = Self.reason
         self.downtimes.append(downtime)
+    }
+}
+
+extension RouteTraffic {
+    /// Returns the times that customers spent in a region which never served the route.
+    fileprivate func staysWithoutService(since start: HistoryTime) -> [HistoryInterval] {
+        let serving = Set(self.attempts.filter { $0.isGood }.map { $0.region })
+        return zip(self.calls, self.attempts).filter {
+            !serving.contains($1.region) && $1.start > start
+        }.map {
+            HistoryInterval(max(start, $0.origin?.routedSince ?? $1.start), $1.start)
+        }
     }
 }
 
