@@ -691,8 +691,9 @@ let lab = folder(
         module(
             "Demos",
             [
-                "ClusterFiles", "CommandKit", "DemoCatalog", "EventLoop", "Experiments", "JSON",
-                "OperatingSystem", "Primitives", "RunReports", "TemporaryClusters", "Topology",
+                "ClusterFiles", "CommandKit", "DemoCatalog", "DemoScripts", "EventLoop",
+                "Experiments", "JSON", "OperatingSystem", "Primitives", "RunReports",
+                "TemporaryClusters", "Topology",
             ],
             files: "Data"
         ),
@@ -719,6 +720,14 @@ let lab = folder(
             [
                 "Checkers", "CommandKit", "EventLoop", "ExperimentMetrics", "History", "JSON",
                 "OperatingSystem", "Primitives", "Simulation", "Topology", "UserText",
+            ]
+        ),
+        module(
+            "DemoScripts",
+            [
+                "CommandKit", "ControlAPI", "DataModel", "DemoCatalog", "DynamoAPI", "EventLoop",
+                "FaultModel", "FaultSyntax", "GlobalReplication", "JSON", "NodeCore", "PartiQL",
+                "Primitives", "Simulation", "TemporaryClusters", "Topology", "UserText", "YAML",
             ]
         ),
         module(
@@ -837,9 +846,9 @@ let cli = folder(
         module(
             "DemoCommands",
             [
-                "CommandKit", "ControlAPI", "DemoCatalog", "Demos", "EventLoop", "Experiments",
-                "JSON", "OperatingSystem", "Primitives", "TemporaryClusters", "Topology",
-                "UserText", "VerdictViews",
+                "CommandKit", "ControlAPI", "DemoCatalog", "DemoScripts", "Demos", "EventLoop",
+                "Experiments", "JSON", "OperatingSystem", "Primitives", "TemporaryClusters",
+                "Topology", "UserText", "VerdictViews",
             ]
         ),
         module(

@@ -11,13 +11,13 @@ import TemporaryClusters
     let session: DemoSession
     let style: TextStyle
 
-    /// Returns the current picture; `annotation` marks one reading.
-    func renderLines(annotation: JSONValue = .null) async -> [String] {
+    /// Returns the current picture and its readings; `annotation` marks one of them.
+    func render(annotation: JSONValue = .null) async -> (lines: [String], rows: [[String]]) {
         if let key = self.session.demo.file["ring"]?.string {
-            return await self.renderPartitions(marking: key)
+            return (await self.renderPartitions(marking: key), [])
         }
         var regions: [RegionDiagram.Region] = []
-        for (region, place) in Demo.locations.prefix(min(2, self.session.regions.count)) {
+        for (region, place) in Demo.locations.prefix(self.session.regions.count) {
             var rows: [RegionDiagram.Row] = []
             for reading in self.session.demo.file["readings"]?.members ?? [] {
                 let (value, failure) = await self.session.read(reading.value, in: region)
@@ -31,13 +31,26 @@ import TemporaryClusters
             regions.append(.init(region, place: place, rows: rows))
         }
         var picture = RegionDiagram(left: regions[0], right: regions.dropFirst().first)
-        picture.addFaults(try? await self.cluster.callControlAPI(SupervisorAPI.faults).faults)
+        let faults = try? await self.cluster.callControlAPI(SupervisorAPI.faults).faults
+        picture.addFaults(faults)
         if picture.link.fault != nil {
             picture.addReplicationBacklog(
                 try? await self.cluster.callControlAPI(SupervisorAPI.lag).lag
             )
         }
-        return picture.renderLines(self.style)
+        let rows = regions.map { $0.rows.map(\.text) }
+        return (picture.renderLines(self.style) + self.describeThirdRegion(faults), rows)
+    }
+
+    /// The picture has room for two regions, but the third can complete a quorum.
+    private func describeThirdRegion(_ faults: [FaultStatus]?) -> [String] {
+        guard let third = self.session.regions.dropFirst(2).first, let faults else { return [] }
+        let cuts = faults.filter { $0.kind == "partition" }.map { $0.title.split(separator: " ") }
+        let links = self.session.regions.prefix(2).map { region in
+            cuts.contains { $0.contains(region[...]) && $0.contains(third[...]) }
+                ? "╌╌╌╌╌╌╌ cut ╌╌╌╌╌╌╌╌" : "──── connected ─────"
+        }
+        return ["         ╰\(links[0]) \(third) \(links[1])╯"]
     }
 
     /// Renders a row for each partition and a column for each node.

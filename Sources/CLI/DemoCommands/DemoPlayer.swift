@@ -1,5 +1,6 @@
 import CommandKit
 import DemoCatalog
+import DemoScripts
 import Demos
 import EventLoop
 import Experiments
@@ -19,25 +20,20 @@ import VerdictViews
     /// The number of the step whose actions are running.
     private var runningStep: Int?
 
-    init(
-        _ demo: Demo,
-        screen: DemoScreen,
-        pacer: DemoPauseController,
-        cluster: DemoCluster,
-        on loop: EventLoop
-    ) {
+    init(_ demo: Demo, on stage: DemoStage) {
         self.demo = demo
-        self.screen = screen
-        self.pacer = pacer
-        self.cluster = cluster
-        self.loop = loop
+        self.screen = stage.screen
+        self.pacer = stage.pacer
+        self.cluster = stage.cluster
+        self.loop = stage.loop
     }
 
-    func play() async throws(ClusterError) {
+    /// Plays the steps, and returns them as slides.
+    func play() async throws(ClusterError) -> [Slide] {
         self.screen.printTitle(self.demo.textField(named: "title"))
         self.screen.printParagraph(self.demo.textField(named: "summary"))
         self.screen.prompt("starting a cluster on this machine …")
-        let cluster = try await self.cluster.start(for: self.demo)
+        let cluster = try await self.cluster.start(topology: self.demo.topology)
         let session = DemoSession(
             self.demo,
             table: Demo.table,
@@ -47,14 +43,19 @@ import VerdictViews
         )
         for action in self.demo.file.arrayMember("setup") { _ = try await session.perform(action) }
         self.screen.removePrompt()
+        session.finishSetup()
         let nodes = DisplayFormat.pluralize(cluster.state.nodes.count, "node")
         self.screen.printNote("This demo runs on a real cluster of \(nodes) on this machine.")
         let view = DemoClusterView(cluster: cluster, session: session, style: self.screen.style)
-        self.screen.drawFinalDiagram(await view.renderLines())
+        var slides = [await self.drawSlide(self.demo.textField(named: "summary"), view: view)]
         for (number, step) in zip(1..., self.demo.file.arrayMember("steps")) {
-            try await self.playStep(step, number: number, view: view)
+            slides.append(try await self.playStep(step, number: number, view: view))
         }
-        if let name = self.demo.file["comparison"]?.string {
+        return slides
+    }
+
+    func finish(comparesModes: Bool) async throws(ClusterError) {
+        if comparesModes, let name = self.demo.file["comparison"]?.string {
             try await self.runComparison(named: name)
         }
         self.screen.printSuggestedCommands(
@@ -63,28 +64,46 @@ import VerdictViews
     }
 
     private func playStep(_ step: JSONValue, number: Int, view: DemoClusterView)
-        async throws(ClusterError)
+        async throws(ClusterError) -> Slide
     {
         let text = view.session.expandText(step["text"])
         self.screen.printStep(number, text: text)
         await self.pacer.waitForStep(text, on: self.screen)
         self.runningStep = number
+        defer { self.runningStep = nil }
+        let eventCount = view.session.events.count
+        var log: [String] = []
         if self.screen.isLive { MainLoop.startTask { await self.redraw(view, during: number) } }
         for action in step.arrayMember("run") {
-            for line in try await view.session.perform(action) { self.screen.printNote(line) }
+            for line in try await view.session.perform(action) {
+                self.screen.printNote(line)
+                log.append(line)
+            }
         }
         self.runningStep = nil
-        self.screen.drawFinalDiagram(
-            await view.renderLines(annotation: view.session.mark(of: step))
-        )
-        let result = view.session.expandText(step["result"])
-        self.screen.printParagraph(result)
-        await self.pacer.pauseForReading(result)
+        var slide = await self.drawSlide(text, view: view, annotation: view.session.mark(of: step))
+        slide.log = log
+        slide.events = Array(view.session.events[eventCount...])
+        slide.result = view.session.expandText(step["result"])
+        self.screen.printParagraph(slide.result)
+        await self.pacer.pauseForReading(slide.result)
+        return slide
+    }
+
+    private func drawSlide(_ text: String, view: DemoClusterView, annotation: JSONValue = .null)
+        async -> Slide
+    {
+        let (lines, rows) = await view.render(annotation: annotation)
+        self.screen.drawFinalDiagram(lines)
+        var slide = Slide(text: text)
+        slide.rows = rows
+        if rows.isEmpty { slide.picture = lines }
+        return slide
     }
 
     private func redraw(_ view: DemoClusterView, during step: Int) async {
         while self.runningStep == step {
-            let lines = await view.renderLines()
+            let lines = await view.render().lines
             if self.runningStep == step { self.screen.drawDiagram(lines) }
             await self.loop.sleep(milliseconds: Self.redrawMilliseconds)
         }
@@ -103,11 +122,4 @@ import VerdictViews
         self.screen.printLines(["", "Comparison report: \(saved.page)"])
     }
 
-    /// Stops the cluster and the experiment, deletes their files and restores the terminal.
-    func close() async {
-        self.runningStep = nil
-        self.screen.close()
-        await self.cluster.close()
-        self.pacer.restoreTerminal()
-    }
 }

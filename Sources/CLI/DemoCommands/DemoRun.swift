@@ -1,13 +1,27 @@
 import CommandKit
-import DemoCatalog
 import Demos
 import EventLoop
 import Experiments
 import OperatingSystem
 
+/// The terminal and the temporary cluster of one demo.
+@MainLoop struct DemoStage {
+    let screen: DemoScreen
+    let pacer: DemoPauseController
+    let cluster: DemoCluster
+    let loop: EventLoop
+
+    fileprivate func close() async {
+        self.screen.close()
+        await self.cluster.close()
+        self.pacer.restoreTerminal()
+    }
+}
+
 /// Runs a demo, and cleans up in the same way after its end, an error or a signal.
 struct DemoRun: Sendable {
-    let demo: Demo
+    typealias Body = @MainLoop (DemoStage) async throws(ClusterError) -> Void
+
     let style: TextStyle
     let isLive: Bool
     let isAutomatic: Bool
@@ -15,10 +29,16 @@ struct DemoRun: Sendable {
 
     private enum Outcome { case played, failed(ClusterError), interrupted }
 
+    func run(_ body: @escaping Body) throws {
+        raiseFileDescriptorLimit()
+        let failure = try MainLoop.run { loop in await self.run(body, on: loop) }
+        if let failure { throw failure }
+    }
+
     /// Returns the error if the demo failed.
-    @MainLoop func run(on loop: EventLoop) async -> ClusterError? {
+    @MainLoop private func run(_ body: @escaping Body, on loop: EventLoop) async -> ClusterError? {
         var signals: [SignalSubscription] = []
-        var player: DemoPlayer?
+        var stage: DemoStage?
         let ending = await withCheckedContinuation {
             (waiter: CheckedContinuation<Outcome, Never>) in
             var waiter: CheckedContinuation<Outcome, Never>? = waiter
@@ -31,11 +51,11 @@ struct DemoRun: Sendable {
             }
             // The signal handlers must exist before any file or process does.
             do throws(ClusterError) {
-                let made = try self.makePlayer(on: loop) { end(.interrupted) }
-                player = made
+                let made = try self.makeStage(on: loop) { end(.interrupted) }
+                stage = made
                 MainLoop.startTask {
                     do throws(ClusterError) {
-                        try await made.play()
+                        try await body(made)
                         end(.played)
                     } catch {
                         end(.failed(error))
@@ -45,24 +65,24 @@ struct DemoRun: Sendable {
                 end(.failed(error))
             }
         }
-        await player?.close()
+        await stage?.close()
         for signal in signals { signal.cancel() }
         switch ending {
         case .played: return nil
         case .failed(let error): return error
-        // The player's task may still be waiting for the stopped cluster.
+        // The demo's task may still be waiting for the stopped cluster.
         case .interrupted: exit(128 + SIGINT)
         }
     }
 
-    @MainLoop private func makePlayer(
+    @MainLoop private func makeStage(
         on loop: EventLoop,
         onOutputClosed: @escaping () -> Void
-    ) throws(ClusterError) -> DemoPlayer {
+    ) throws(ClusterError) -> DemoStage {
         let cluster = try DemoCluster(on: loop)
         let screen = DemoScreen(self.style, isLive: self.isLive)
         screen.onOutputClosed = onOutputClosed
         let pacer = DemoPauseController(isAutomatic: self.isAutomatic, pace: self.pace, on: loop)
-        return DemoPlayer(self.demo, screen: screen, pacer: pacer, cluster: cluster, on: loop)
+        return DemoStage(screen: screen, pacer: pacer, cluster: cluster, loop: loop)
     }
 }

@@ -1,5 +1,6 @@
 import CommandKit
 import OperatingSystem
+import UserText
 
 /// Prints permanent text, and below it a picture that is redrawn while a step runs.
 ///
@@ -40,6 +41,13 @@ import OperatingSystem
         self.printLines((self.endsWithBlankLine ? [] : [""]) + numbered)
     }
 
+    func printNarration(_ text: String) {
+        let lines = Self.wrapped(text, at: Self.textWidth).map(self.style.bold)
+        self.printLines((self.endsWithBlankLine ? [] : [""]) + lines)
+    }
+
+    func clear() { self.write("\u{1B}[H\u{1B}[J") }
+
     func printNote(_ text: String) {
         self.printLines(Self.wrapped(text, at: Self.textWidth).map(self.style.dim))
     }
@@ -57,8 +65,8 @@ import OperatingSystem
     /// Prints lines without wrapping them.
     func printLines(_ lines: [String]) {
         self.write(
-            self.erasure + Self.joinWithMargin(lines)
-                + (self.isLive ? Self.joinWithMargin(self.picture) : "")
+            self.erasure + self.joinWithMargin(lines)
+                + (self.isLive ? self.joinWithMargin(self.picture) : "")
         )
         self.endsWithBlankLine = lines.last?.isEmpty ?? self.endsWithBlankLine
     }
@@ -68,14 +76,14 @@ import OperatingSystem
     func drawDiagram(_ picture: [String]) {
         let lines = (self.endsWithBlankLine ? [] : [""]) + picture + [""]
         guard lines != self.picture else { return }
-        if self.isLive { self.write(self.erasure + Self.joinWithMargin(lines)) }
+        if self.isLive { self.write(self.erasure + self.joinWithMargin(lines)) }
         self.picture = lines
     }
 
     /// Draws a picture and makes it permanent.
     func drawFinalDiagram(_ picture: [String]) {
         self.drawDiagram(picture)
-        if !self.isLive { self.write(Self.joinWithMargin(self.picture)) }
+        if !self.isLive { self.write(self.joinWithMargin(self.picture)) }
         self.picture = []
         self.endsWithBlankLine = true
     }
@@ -105,8 +113,9 @@ import OperatingSystem
         self.isLive && !self.picture.isEmpty ? "\u{1B}[\(self.picture.count)A\u{1B}[J" : ""
     }
 
-    private static func joinWithMargin(_ lines: [String]) -> String {
-        lines.map { ($0.isEmpty ? "" : self.margin + $0) + "\n" }.joined()
+    private func joinWithMargin(_ lines: [String]) -> String {
+        let text = lines.map { ($0.isEmpty ? "" : Self.margin + $0) + "\n" }.joined()
+        return TextEscaper.sanitizeOutput(text, style: self.style)
     }
 
     private func write(_ text: String) {

@@ -24,6 +24,10 @@ public struct RegionDiagram: Sendable {
             self.warning = warning
         }
 
+        var text: String {
+            "\(self.label): \(self.valueText)" + (self.warning.map { " (\($0))" } ?? "")
+        }
+
         fileprivate var valueText: String { self.value.map { "\($0)" } ?? "–" }
     }
 

@@ -1,6 +1,5 @@
 import ClusterFiles
 import CommandKit
-import DemoCatalog
 import DemoCommands
 import Experiments
 import JSON
@@ -73,7 +72,7 @@ enum VersionAndHelpCommands {
         case "EFFECT": return RequestFaultEffect.names
         case "SHELL": return ["bash", "fish", "zsh"]
         case "EXPERIMENT": return ExperimentCommands.names
-        case "DEMO": return Demo.all.map(\.name)
+        case "DEMO": return DemoCommand.names
         case "EXAMPLE": return ExampleCommand.names
         case "TOPOLOGY": return TopologyFiles.standard.names
         case "REGION", "NODE", "TARGET", "A", "B":

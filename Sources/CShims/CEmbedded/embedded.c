@@ -185,6 +185,9 @@ END
 BEGIN("page/simulation.js")
 #embed "../../Platform/Dashboard/Page/simulation.js"
 END
+BEGIN("page/space-time.js")
+#embed "../../Platform/Dashboard/Page/space-time.js"
+END
 BEGIN("page/stage.js")
 #embed "../../Platform/Dashboard/Page/stage.js"
 END
@@ -265,6 +268,9 @@ BEGIN("report/index.html")
 END
 BEGIN("report/journeys.js")
 #embed "../../Lab/Experiments/Reports/Data/journeys.js"
+END
+BEGIN("report/loss-diagram.js")
+#embed "../../Lab/Experiments/Reports/Data/loss-diagram.js"
 END
 BEGIN("report/main.js")
 #embed "../../Lab/Experiments/Reports/Data/main.js"
@@ -892,6 +898,48 @@ BEGIN("demos/leader-dies.yaml")
 END
 BEGIN("demos/hot-key.yaml")
 #embed "../../Lab/Demos/Data/hot-key.yaml"
+END
+BEGIN("demo-files/causal-order.yaml")
+#embed "../../Lab/Demos/Data/files/causal-order.yaml"
+END
+BEGIN("demo-files/clock-skew.yaml")
+#embed "../../Lab/Demos/Data/files/clock-skew.yaml"
+END
+BEGIN("demo-files/delete-or-update.yaml")
+#embed "../../Lab/Demos/Data/files/delete-or-update.yaml"
+END
+BEGIN("demo-files/half-a-transaction.yaml")
+#embed "../../Lab/Demos/Data/files/half-a-transaction.yaml"
+END
+BEGIN("demo-files/lost-update.yaml")
+#embed "../../Lab/Demos/Data/files/lost-update.yaml"
+END
+BEGIN("demo-files/monotonic-reads.yaml")
+#embed "../../Lab/Demos/Data/files/monotonic-reads.yaml"
+END
+BEGIN("demo-files/read-your-writes.yaml")
+#embed "../../Lab/Demos/Data/files/read-your-writes.yaml"
+END
+BEGIN("demo-files/two-winners.yaml")
+#embed "../../Lab/Demos/Data/files/two-winners.yaml"
+END
+BEGIN("demo-files/write-skew.yaml")
+#embed "../../Lab/Demos/Data/files/write-skew.yaml"
+END
+BEGIN("handout/handout.css")
+#embed "../../Lab/Demos/Data/handout/handout.css"
+END
+BEGIN("handout/index.html")
+#embed "../../Lab/Demos/Data/handout/index.html"
+END
+BEGIN("handout/main.js")
+#embed "../../Lab/Demos/Data/handout/main.js"
+END
+BEGIN("handout/orders.js")
+#embed "../../Lab/Demos/Data/handout/orders.js"
+END
+BEGIN("handout/parts.js")
+#embed "../../Lab/Demos/Data/handout/parts.js"
 END
     {0, 0},
 };

@@ -26,9 +26,9 @@ import Topology
         if self.isClosed { throw ClusterError("the demo was interrupted", hint: "") }
     }
 
-    public func start(for demo: Demo) async throws(ClusterError) -> TestClusterHandle {
+    public func start(topology yaml: String) async throws(ClusterError) -> TestClusterHandle {
         try self.throwIfClosed()
-        let text = Array(demo.topology.utf8)
+        let text = Array(yaml.utf8)
         let topology: Topology
         do {
             topology = try Topology(yaml: text, path: self.directory.topology)
@@ -66,6 +66,7 @@ import Topology
         self.isClosed = true
         while self.isStarting { await self.loop.sleep(milliseconds: 20) }
         await self.cluster?.stop()
+        self.cluster = nil
         await self.experiment?.stop()
         try? Files.remove(self.directory.path)
     }
@@ -82,7 +83,7 @@ extension Demo {
     public var regions: [String] { Self.locations.prefix(self.regionCount).map(\.region) }
 
     /// The topology of the demo's temporary cluster, as YAML.
-    var topology: String {
+    public var topology: String {
         let regions = self.regions.map { "{name: \($0), nodes: \(self.textField(named: "nodes"))}" }
         let settings = ["dax": "dax: {nodes: 1}", "capacity": "capacity: x0.01"]
         return """

@@ -13,11 +13,16 @@ public import JSON
     public let tables: [String]
     private let runner: DemoActionRunner
     private var scope: DemoVariableScope
+    private var recorder: DiagramRecorder
+
+    /// The diagram so far.
+    public var events: [DiagramEvent] { self.recorder.events }
 
     public init(_ demo: Demo, table: String, regions: [String], port: UInt16, on loop: EventLoop) {
         let second = demo.file["second"].map { "\(table)-\($0.displayText)" }
         let names = regions.map(JSONValue.string)
         (self.demo, self.regions, self.tables) = (demo, regions, [table, second].compactMap { $0 })
+        self.recorder = DiagramRecorder(regions: regions)
         self.runner = DemoActionRunner(definitions: demo.actions, controlPort: port, on: loop)
         self.scope = DemoVariableScope(variables: [
             "regions": .array(names), "in": names[0], "a": names[0],
@@ -37,7 +42,26 @@ public import JSON
         var scope = self.scope
         let outcome = try await self.runner.run([action], in: &scope)
         self.scope = scope
+        try await self.recordDiagram()
         return outcome.log
+    }
+
+    /// Starts the diagram, which omits the setup's writes.
+    public func finishSetup() { self.recorder.reset() }
+
+    private func recordDiagram() async throws(ClusterError) {
+        let names = self.demo.file.stringArrayMember("diagram")
+        guard !names.isEmpty, !self.isCanceled else { return }
+        var scope = self.scope
+        let faults = try await self.runner.run([["http": "GET /v1/faults"]], in: &scope).value
+        self.recorder.observe(faults: faults.arrayMember("faults"))
+        for name in names {
+            let report = try await self.runner.run([["versions": .string(name)]], in: &scope).value
+            self.recorder.observe(item: report, named: name)
+        }
+        self.scope["loss"] = .string(
+            self.events.describeLosses(from: 0, regions: self.regions).last ?? ""
+        )
     }
 
     /// Returns a reading's number or the reason why it failed; both are nil for an absent item.

@@ -31,13 +31,10 @@ struct LostWriteExplainer {
         for record in self.history.evidence.applied where record.region != record.timestamp.region {
             replicated.insert(names.tableNumber(of: record.key))
         }
-        var firstQueries: [UInt32: [RegionRank: HistoryTime]] = [:]
-        for query in self.history.evidence.pageRequests {
-            firstQueries[query.table.number, default: [:]].merge(
-                [query.region: query.time],
-                uniquingKeysWith: min
-            )
-        }
+        let firstQueries = Dictionary(
+            grouping: self.history.evidence.pageRequests,
+            by: \.table.number
+        ).mapValues { Dictionary($0.map { ($0.region, $0.time) }, uniquingKeysWith: min) }
         return (0..<self.history.keyCount).flatMap {
             number -> [(key: InternedKey, loss: ExplainedWriteLoss)] in
             let key = InternedKey(UInt32(number))
@@ -74,11 +71,31 @@ struct LostWriteExplainer {
                     kind
                 )
                 loss.operation = write.operation.id
+                loss.sample = self.makeSample(of: write, key: loss.key, among: writes)
                 loss.reason.api = write.request.map { names.displayName($0.api) }
                 loss.reason.update = write.request?.update.map { names.displayName($0) }
                 loss.reason.condition = self.conditionExpression(of: write)
                 return (key, loss)
             }
+        }
+    }
+
+    private func makeSample(
+        of write: AcknowledgedWrite,
+        key: String,
+        among writes: [AcknowledgedWrite]
+    ) -> WriteLossCause.Sample? {
+        let side = { (timestamp: HistoryTimestamp) -> WriteLossCause.Sample.Side in
+            let next = writes[writes.partitionPoint { $0.timestamp < timestamp }...].first
+            let time = next?.timestamp == timestamp ? next?.operation.returnedAt : nil
+            return (self.history.names.displayName(region: timestamp.region), timestamp.time, time)
+        }
+        return write.loss.map {
+            .init(
+                key: key,
+                loser: side(write.timestamp),
+                winner: $0.winner.map { side($0.timestamp) }
+            )
         }
     }
 

@@ -7,6 +7,7 @@ public struct ExplainedWriteLoss: Sendable {
     public var key: String
     /// The ID of the recorded operation, if any.
     var operation: UInt64?
+    var sample: WriteLossCause.Sample?
     public var reason: WriteLossReason
     /// The attributes in which the losing item differs from the winning one, if known.
     public var attributes: [String] = []
@@ -62,6 +63,16 @@ public struct WriteLossReason: Hashable, Sendable {
 
 /// The losses that share a table, a family of keys and a reason.
 public struct WriteLossCause: Sendable {
+    /// One recorded write that was lost, and the write that replaced it, if any.
+    public struct Sample: Sendable {
+        public typealias Side = (region: String, timestamp: UInt64, acknowledgedAt: HistoryTime?)
+
+        public var key: String
+        public var loser: Side
+        public var winner: Side?
+    }
+
+    public let sample: Sample?
     public let table: String
     public let keyPattern: String
     public let reason: WriteLossReason
@@ -103,6 +114,7 @@ public struct WriteLossCause: Sendable {
         (self.table, self.reason) = (losses[0].table, losses[0].reason)
         (self.count, self.items) = (losses.count, keys.count)
         self.keyPattern = KeyPatternInference.inferPattern(of: keys)
+        self.sample = losses.lazy.compactMap(\.sample).first
         self.example = losses.first { $0.conflict != nil }?.conflict?.id
         self.attributes = Set(losses.flatMap(\.attributes)).sorted()
     }

@@ -22,7 +22,7 @@ private func play(_ actions: [JSONValue], statuses: [Int] = []) throws -> (
             }
             defer { server.close() }
             let session = DemoSession(
-                Demo.all[0],
+                try #require(Demo.all.first { $0.file["diagram"] == nil }),
                 table: "t",
                 regions: ["x"],
                 port: server.port,

@@ -88,6 +88,15 @@ def test_a_demo_runs_and_cleans_up(cluster, page, title):
     assert not page.complaints
 
 
+def test_the_link_of_the_quorum_stays_connected(page):
+    for name in ("Start: Strong or fast", "Write to both", "Cut, write and read"):
+        page.button(name).click()
+    expect(page.tab.locator(".demo-link")).to_have_text(["cut", "cut"])
+    expect(page.tab.locator(".demo-outer-link")).to_have_text("connected")
+    page.button("End the demo").click()
+    expect(page.tab.locator(".demo-list")).to_be_visible()
+
+
 def test_cleanup_deletes_only_the_tables_of_demos(cluster):
     body = f'{{"table": "orders", "regions": ["{US}"]}}'
     status, text = request(cluster, "POST", "/v1/stories/cleanup", body)
@@ -133,7 +142,10 @@ def test_keys_choose_a_demo_and_switch_the_layout(page):
     expect(page.tab.locator(".is-latest")).to_contain_text("17 visitors")
     expect(page.tab.locator(".demo-link")).to_have_text("cut")
     page.check()
-    page.button("End the demo").click()
+    for name in ("Heal", "Show the conflict"):
+        page.button(name, page.tab.locator("#demos")).click()
+    expect(page.tab.locator(".shows-diagram .space-time")).to_contain_text("page hits=10 lost")
+    page.button("Clean up and finish").click()
     expect(page.tab.locator(".demo-list")).to_be_visible()
 
 

@@ -62,6 +62,10 @@ get:
   - value: "$response.body.Item.{number}.N.sum()"
     log: "{in} GetItem {get} {note} → {it} {response.error}"
 
+# Returns an item's version in each region, and its conflicts.
+versions:
+  - {http: POST /v1/item, body: {table: $table, key: {id: {S: $versions}}}}
+
 # These take a table, and return its items, their count, and the sum of their numbers.
 scan:
   - {dynamodb: Scan, table: $scan, request: {ConsistentRead: true}, select: $it.body.Items}

@@ -4,6 +4,7 @@ affects: the clocks of {b}
 number: price
 setup: [prepare: {ring: 8}]
 readings: {price: {get: ring}}
+diagram: [ring]
 steps:
   - text: >-
       Set the clocks of {b} 5 s ahead, and pause replication. {b} sets the price to 10. After that,
@@ -18,12 +19,14 @@ steps:
     result: Both writes are acknowledged, and 12 is the newer one.
   - text: Deliver both changes. The later write wins, but by whose clock?
     button: Deliver both
+    showsDiagram: true
     pendingLeft: 0
     run:
       - deliver-all: $table
       - {get: ring, is: 10, waits: true, as: price}
       - {get: ring, in: $b, is: 10}
       - pending: 0
+      - {versions: ring, select: $it.conflicts.count(), above: 0, waits: true}
     mark: {reading: price, in: $a, text: 12 is lost}
     result: >-
       Both regions have {price}. The newer write lost, because the older one has the later
@@ -47,5 +50,6 @@ steps:
 next:
   run clock-skew: as an experiment
   up --detach: three regions
-  fault clock eu-west-1 --offset +2s: now write to both
+  fault clock eu-west-1 --offset +2s: skew a clock
+  load --reads 0 --hot-key 80: all write one item
   conflicts: find writes lost to skew

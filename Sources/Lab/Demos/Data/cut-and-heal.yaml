@@ -4,6 +4,7 @@ affects: the link between {a} and {b}
 number: rings
 setup: [prepare: {}]
 readings: {orders known: {count: $table}}
+diagram: [order-1, order-2, order-3, order-4, order-5]
 steps:
   - text: Cut the link. Both regions keep taking orders, and each order is a separate item.
     button: Cut and take orders
@@ -31,6 +32,7 @@ steps:
 next:
   run cut-and-heal: as an experiment
   up --detach: three regions
-  fault partition us-east-1 eu-west-1 --for 30s: now write to both
+  load: write in all of them
+  fault partition us-east-1 eu-west-1 --for 30s: cut a link
   lag: see pending writes
   diff --wait 40s: check convergence

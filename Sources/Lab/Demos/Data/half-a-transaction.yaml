@@ -3,6 +3,7 @@ summary: Another region sees one write of a transfer without the other.
 number: money
 setup: [prepare: {alice: 100, bob: 0}]
 readings: {Alice: {get: alice}, Bob: {get: bob}, sum: {sum: $table}}
+diagram: [alice, bob]
 steps:
   - text: >-
       Alice has 100, and Bob has nothing. Pause replication, and move 40 in one transaction in {a}.

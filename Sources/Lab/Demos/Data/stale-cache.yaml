@@ -4,6 +4,7 @@ needs: dax
 number: price
 setup: [prepare: {ring: 10}]
 readings: {table: {get: ring}, cache: {get: ring, cached: true}}
+diagram: [ring]
 steps:
   - text: >-
       A ring costs 10, and {b} reads that through its DAX cache. Then {a} sets 12, through its own

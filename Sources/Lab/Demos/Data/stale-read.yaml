@@ -3,6 +3,7 @@ summary: A price changes in one region. Who still reads the old one?
 number: price
 setup: [prepare: {ring: 10}]
 readings: {price: {get: ring}}
+diagram: [ring]
 steps:
   - text: >-
       A ring costs 10. Pause replication, to see it in slow motion, and raise the price in {a}.
@@ -30,5 +31,6 @@ steps:
     result: "{b} returns {price}. The time until this delivery is the replication lag."
 next:
   up --detach: three regions
+  load: a table with traffic
   fault slow us-east-1 eu-west-1 --latency 1s: slow one link
   lag: replication lag

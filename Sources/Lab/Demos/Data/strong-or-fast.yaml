@@ -32,7 +32,8 @@ steps:
       Cut {b} off, and set 12 in {a}. Then read both tables in {b}, with strongly consistent reads.
     button: Cut, write and read
     run:
-      - fault: partition {b} rest
+      - fault: partition {b} {a}
+      - fault: partition {b} {regions.2}
       - {put: {ring: 12}, note: (MREC)}
       - {put: {ring: 12}, table: $second, note: (MRSC), waits: true}
       - {get: ring, in: $b, note: (MREC), is: 10, as: old}

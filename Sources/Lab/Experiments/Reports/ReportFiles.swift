@@ -1,6 +1,6 @@
 public import CommandKit
 import Dashboard
-import JSON
+public import JSON
 import Primitives
 public import RunReports
 import UserText
@@ -27,13 +27,18 @@ public enum ReportFiles {
         }
     }
 
-    /// Returns a page that contains its style sheet, its scripts and its data.
     public static func renderHTML(_ report: RunReport) -> [UInt8] {
+        self.renderPage(in: "report/", styleSheet: "report.css", data: report.json)
+    }
+
+    /// Returns the page of an embedded folder, with its style sheet, its scripts and its data.
+    public static func renderPage(in folder: String, styleSheet: String, data: JSONValue) -> [UInt8]
+    {
         let text = { (name: String) in
-            String(decoding: EmbeddedFiles.bytes(of: "report/" + name), as: UTF8.self)
+            String(decoding: EmbeddedFiles.bytes(of: folder + name), as: UTF8.self)
         }
-        let modules = EmbeddedFiles.names.filter { $0.hasPrefix("report/") && $0.hasSuffix(".js") }
-        let imports = modules.map { name in
+        let modules = EmbeddedFiles.names.filter { $0.hasPrefix(folder) && $0.hasSuffix(".js") }
+        let imports = (modules + ["page/space-time.js"]).map { name in
             let code = String(
                 decoding: Base64.encoded(EmbeddedFiles.bytes(of: name)),
                 as: UTF8.self
@@ -42,8 +47,8 @@ public enum ReportFiles {
         }
         let parts = text("index.html").split(separator: "ATOLL_INSERT").map { Array($0.utf8) }
         let insertions = [
-            Array(text("report.css").utf8),
-            DashboardAssets.escapeForScriptTag(report.json.serialized()),
+            Array(text(styleSheet).utf8),
+            DashboardAssets.escapeForScriptTag(data.serialized()),
             Array(imports.joined(separator: ",\n").utf8), [],
         ]
         precondition(parts.count == insertions.count, "the template has a place for each part")

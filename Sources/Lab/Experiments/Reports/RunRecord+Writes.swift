@@ -21,6 +21,21 @@ extension RunRecord {
         let causes = self.measures.lossCauses()
         report.causes = RunReport.LossCause.list(causes)
         report.causeCount = causes.count
+        for index in report.causes.indices {
+            report.causes[index].sample = causes[index].sample.map(self.makeSample)
+        }
+    }
+
+    private func makeSample(_ sample: WriteLossCause.Sample) -> RunReport.LossCause.Sample {
+        .init {
+            $0.key = sample.key
+            $0.region = sample.loser.region
+            $0.at = sample.loser.acknowledgedAt.map(self.reportTime)
+            $0.timestampMs = sample.loser.timestamp / 1_000_000
+            $0.winningRegion = sample.winner?.region
+            $0.winnerAt = sample.winner?.acknowledgedAt.map(self.reportTime)
+            $0.winningTimestampMs = sample.winner.map { $0.timestamp / 1_000_000 }
+        }
     }
 
     private func makeWrite(_ write: LostOrLateWrite, phases: [ExperimentPhase])

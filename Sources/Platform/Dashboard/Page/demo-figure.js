@@ -15,13 +15,15 @@ const drawReadings = (readings) => readings.map(({ label, value, warning }) => m
   make("dt", {}, label), warning && make("dd", { class: "broken" }, warning),
   make("dd", { class: typeof value !== "number" && "unknown" }, value)));
 
-const drawCards = (regions) => regions.map(({ name, state, link, readings }, index) => [
+const drawCards = (regions) => regions.map(({ name, state, link, outerLink, clock, readings }, index) => [
   link && make("p", { class: "demo-link", "data-state": link.state },
     make("b", {}, link.state), make("span", {}, link.pending > 0 && `${link.pending} pending`)),
   make("div", { class: "demo-region", style: { "border-color": regionColour(index) } },
     make("div", { class: "head" },
       make("b", {}, name), make("span", { class: `tone ${state.tone}` }, state.word)),
-    make("dl", { class: "readings" }, drawReadings(readings))),
+    make("dl", { class: "readings" }, drawReadings(readings)),
+    clock && make("p", { class: "undecided" }, clock)),
+  outerLink && make("p", { class: "demo-outer-link" }, outerLink.state || "connected"),
 ]);
 
 /** Fills the map's boxes, and the large cards that replace the map in the presenter layout. */
@@ -56,6 +58,9 @@ function makeRegions(run, actions) {
     renderCards(run.regions.map((name, index) => ({
       name, readings: readingsIn(name), state: regionState(film, film.momentAt(film.end), index),
       link: index > 0 && linkOf(film, [index - 1, index]),
+      outerLink: index === 2 && linkOf(film, [0, 2]),
+      clock: film.faultsAt(film.end).find(({ kind, regions }) =>
+        kind === "clock" && regions.includes(index))?.title.replace(` ${name}`, ""),
     })));
   }
   return { box, polls, draw, remove: () => [box, ...lists].forEach((e) => e.replaceChildren()) };

@@ -3,6 +3,7 @@
 import { makeFigure } from "atoll/demo-figure.js";
 import { make, put, putWhole } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
+import { drawSpaceTime } from "atoll/space-time.js";
 import { button } from "atoll/widgets.js";
 
 function makeStep(step) {
@@ -24,6 +25,7 @@ export class DemoPlayer {
     this.deliveries = makePoll(() => this.#followDeliveries());
     this.status = make("p", { role: "status", class: "broken" });
     this.affects = make("span");
+    this.diagram = make("div", { class: "demo-diagram" });
     this.progress = make("span", { class: "soft" });
     this.next = button("", () => this.advance(), { class: "primary" });
     this.stop = button("End the demo", () => this.end());
@@ -31,7 +33,8 @@ export class DemoPlayer {
       make("h2", {}, demo.title),
       make("p", { class: "demo-table soft" },
         "Table ", make("a", { href: `#tables?table=${table}` }, table), this.affects),
-      this.figure.box, make("ol", { class: "demo-steps" }, this.steps.map(({ box }) => box)),
+      this.figure.box, this.diagram,
+      make("ol", { class: "demo-steps" }, this.steps.map(({ box }) => box)),
       this.status, make("div", { class: "demo-actions" }, this.next, this.stop, this.progress));
   }
 
@@ -55,6 +58,10 @@ export class DemoPlayer {
       const text = await this.run.perform((line) => log.append(make("li", {}, line)));
       await this.#refresh();
       putWhole(result, text);
+      const { regions, events } = this.run;
+      if (events.length) this.diagram.replaceChildren(drawSpaceTime(regions, events));
+      this.diagram.firstChild?.scrollTo(1e6, 0);
+      this.box.classList.toggle("shows-diagram", "showsDiagram" in this.demo.steps[this.index]);
       this.index += 1;
     });
   }

@@ -73,11 +73,11 @@ export class DemoRun {
   async perform(onLog = () => {}) {
     this.mark = null;
     while (!this.isCanceled) {
-      const { log, failure, result, mark, nextText } = await this.send("play");
+      const { log, failure, result, mark, nextText, events } = await this.send("play");
       if (failure) throw new Error(failure);
       for (const line of log) onLog(line);
       if (typeof result !== "string") continue;
-      Object.assign(this, { mark, nextText });
+      Object.assign(this, { mark, nextText, events });
       return result;
     }
     throw new Error("The demo was ended.");

@@ -1,8 +1,9 @@
 // What happened, newest first. Each event is the way to its moment; faults show their proof.
 
 import { make, put } from "atoll/elements.js";
-import { isKnown, placeAt } from "atoll/film.js";
+import { isKnown, lagText, placeAt } from "atoll/film.js";
 import { faultKey, faultText, makeProof } from "atoll/faults.js";
+import { drawConflict } from "atoll/space-time.js";
 
 const most = 200;
 
@@ -80,7 +81,8 @@ function makeRow(actions) {
     put(time, film.timeText(event.at));
     put(text, count > 1 ? `${count} conflicts, the last: ${event.text}` : event.text.replace(/^fault f\d+: /, ""));
     button.onclick = () => show(film, event);
-    details.replaceChildren(...event.conflict ? [tellConflict(event.conflict)] : isHeal ? [makeProof({ proof: fault?.healProof }, 1)]
+    details.replaceChildren(...event.conflict ? [tellConflict(event.conflict), conflictDiagram(event.conflict, film)]
+      : isHeal ? [makeProof({ proof: fault?.healProof }, 1)]
       : fault ? tellFault(fault, isLive) : []);
   }
 
@@ -104,4 +106,12 @@ function tellConflict({ won, lost, relation }) {
   if (!isKnown(won) && !isKnown(lost)) return "";
   const why = relation !== "concurrent" && " though it was written later (clock skew)";
   return make("p", {}, make("s", {}, lost ?? "something"), " lost to ", make("b", {}, won ?? "something"), why);
+}
+
+function conflictDiagram({ winner, loser, won, lost, marginUs, relation }, { regions }) {
+  if (!regions[winner] || !regions[loser] || !isKnown(marginUs)) return "";
+  const side = (region, value, timestamp) => ({ region: regions[region].name, label: value ?? "a write", timestamp });
+  return drawConflict({
+    loser: side(loser, lost, "t"), winner: side(winner, won, `t + ${lagText(marginUs)}`), isLoserLater: relation !== "concurrent",
+  });
 }

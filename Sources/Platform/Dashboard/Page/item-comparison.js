@@ -5,6 +5,7 @@ import { lagText } from "atoll/film.js";
 import { openDeletion, openEditor } from "atoll/item-editor.js";
 import { attributeOf, changedNames, isSame, keyText, namesOf, plainText, shorten } from "atoll/item-json.js";
 import { makePoll } from "atoll/live.js";
+import { drawConflict } from "atoll/space-time.js";
 import { button, clockText, headRow, makeRenderer, regionLabel, report, scrollBox } from "atoll/widgets.js";
 import { plural } from "atoll/words.js";
 
@@ -139,9 +140,15 @@ function conflictCard({ id, winner, loser, marginNs, relation, uncertainty }) {
     : make("td", {}, make("i", { class: "soft" }, kind === "delete" ? "deleted" : "not recorded"));
   const rows = changedNames(loser.item, winner.item).slice(0, attributesMax).map((name) => make("tr", {},
     make("th", { scope: "row" }, shorten(name, 200)), cell(loser, name, { class: "is-lost-value" }), cell(winner, name)));
+  const [first] = changedNames(loser.item, winner.item);
+  const side = ({ kind, item, region, time }) => {
+    const value = item && first !== undefined && attributeOf(item, first);
+    return { region, label: value ? `${first}=${plainText(value)}` : kind, timestamp: clockText(Number(time) / 1e6) };
+  };
   return make("div", { class: "data-lost" },
     make("p", {}, make("b", {}, `The ${describe(loser)} lost`), ` to the ${describe(winner)}. ${reason} `,
       make("code", { class: "soft whole" }, `atoll conflicts ${id}`)),
+    drawConflict({ loser: side(loser), winner: side(winner), isLoserLater: relation !== "concurrent" }),
     rows.length > 0 && make("table", { class: "data-grid data-sides" },
       headRow(["Attribute", `Lost: ${loser.region}`, `Won: ${winner.region}`]), make("tbody", {}, rows)));
 }

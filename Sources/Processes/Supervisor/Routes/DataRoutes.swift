@@ -15,6 +15,7 @@ import UserText
 extension Supervisor {
     private static let operations = [
         "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Query", "Scan", "ExecuteStatement",
+        "ExecuteTransaction",
         "BatchGetItem", "BatchWriteItem", "TransactGetItems", "TransactWriteItems", "CreateTable",
         "DescribeTable", "UpdateTable", "DeleteTable", "DescribeContinuousBackups",
         "UpdateContinuousBackups", "RestoreTableToPointInTime",

@@ -111,6 +111,8 @@ import Primitives
         (run.steps, run.nextAction) = (Array(run.steps.dropFirst()), 0)
         progress.result = session.expandText(step["result"])
         progress.mark = session.mark(of: step)
+        if step["text"] == nil { session.finishSetup() }
+        progress.events = session.events.map(\.json)
         progress.nextText = run.steps.first.map { session.expandText($0["text"]) }
         return progress
     }
@@ -160,6 +162,8 @@ private enum DemoAPI {
         var failure: String?
         var result, nextText: String?
         var mark = JSONValue.null
+        /// The diagram so far.
+        var events: [JSONValue] = []
     }
     struct Read: ControlAPIMessage { var table = "", reading = "", region = "" }
     struct Reading: ControlAPIMessage {

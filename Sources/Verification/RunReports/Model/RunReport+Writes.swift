@@ -1,4 +1,5 @@
 public import ExperimentMetrics
+public import JSON
 
 extension RunReport {
     /// The writes that were unreplicated at a fault, or lost.
@@ -34,6 +35,16 @@ extension RunReport {
     public struct LossCause: ReportPart {
         public enum Severity: String, ReportEnum { case loss, unknown, harmless }
 
+        /// One lost write and its winner, with the timestamps that decided between them.
+        public struct Sample: ReportPart {
+            public var key = "", region = ""
+            public var winningRegion: String?
+            public var at, winnerAt: Seconds?
+            public var timestampMs, winningTimestampMs: UInt64?
+
+            public init() {}
+        }
+
         public var severity = Severity.loss
         public var kind = WriteLossReason.Kind.write
         public var table = "", keyPattern = ""
@@ -41,6 +52,7 @@ extension RunReport {
         public var count = 0, items = 0
         /// The ID of a conflict on one of the items.
         public var example: String?
+        @OmitIfNil public var sample: Sample?
         public var text = ""
 
         public init() {}

@@ -2,6 +2,7 @@
 import { report } from "report/data.js";
 import { code, fill, listing, make, nameText, result, table, visible } from "report/elements.js";
 import { count, digits, duration, isKnown } from "report/format.js";
+import { lossDiagram } from "report/loss-diagram.js";
 import { causeSummary, exportNote, severities } from "report/summary.js";
 import { momentButton } from "report/timeline.js";
 
@@ -67,6 +68,7 @@ function showCauses() {
       row.conditionExpression && code(`if ${row.conditionExpression}`)] },
   ];
   fill("writes", listing("Causes", columns, causes),
+    causes.map((cause, index) => lossDiagram(cause, index === 0)),
     report.causeCount > causes.length && make("p", {}, `Only ${count(causes.length)} of ${count(report.causeCount)} causes are listed.`));
 }
 

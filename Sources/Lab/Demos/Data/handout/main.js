@@ -1,0 +1,68 @@
+// Shows one view of the handout, and handles its buttons and keys.
+import { makeOrderViews } from "handout/orders.js";
+import { demo, diagram, list, make, paragraph, regionCards } from "handout/parts.js";
+
+/** A presentation remote sends PageDown and PageUp. */
+const directions = { ArrowRight: 1, PageDown: 1, " ": 1, ArrowLeft: -1, PageUp: -1 };
+const [main, back, next, place] =
+  ["main", "#back", "#next", "#place"].map((selector) => document.querySelector(selector));
+
+function makeStepsView({ slides }) {
+  let index = 0;
+  function draw() {
+    const { text, log, result, rows, picture } = slides[index];
+    return [
+      paragraph("narration", text), rows.length > 0 && regionCards(rows),
+      picture.length > 0 && make("pre", { tabIndex: 0 }, picture.join("\n")),
+      slides.some(({ events }) => events.length) &&
+        diagram(slides.slice(0, index + 1).flatMap(({ events }) => events)),
+      list("log", log), paragraph("result", result),
+    ];
+  }
+  return {
+    name: "Steps", draw, hasNext: true, place: () => `${index + 1} of ${slides.length}`,
+    canMove: (direction) => index + direction in slides, move: (direction) => index += direction,
+  };
+}
+
+const views = [demo.slides.length && makeStepsView(demo), demo.orders && makeOrderViews(show)]
+  .flat().filter(Boolean);
+const tabs = views.map((view) => make("button", { onclick: () => show(view) }, view.name));
+let current;
+
+function show(view) {
+  current = view;
+  main.replaceChildren(...view.draw().filter(Boolean));
+  main.querySelector(".space-time")?.scrollTo(1e6, 0);
+  tabs.forEach((tab, index) => tab.ariaPressed = views[index] === view);
+  // Disabling a button would drop the keyboard focus.
+  back.ariaDisabled = !view.canMove(-1);
+  next.ariaDisabled = !view.canMove(1);
+  next.hidden = !view.hasNext;
+  place.textContent = view.place();
+  scrollTo(0, 0);
+}
+
+function move(direction) {
+  if (!current.canMove(direction)) return;
+  current.move(direction);
+  show(current);
+}
+
+addEventListener("keydown", (event) => {
+  const { key, target } = event;
+  const owner = target.closest(key === " " ? "button" : ".space-time, pre");
+  const isTaken = owner && (key === " " || owner.scrollWidth > owner.clientWidth);
+  if (event.ctrlKey || event.metaKey || event.altKey || isTaken) return;
+  const choices = [...main.querySelectorAll(".choices button")];
+  const step = { ArrowDown: 1, ArrowUp: -1 }[key];
+  if (step && choices.length) choices.at((choices.indexOf(target) + step) % choices.length).focus();
+  else if (key in directions) move(directions[key]);
+  else return;
+  event.preventDefault();
+});
+back.onclick = () => move(-1);
+next.onclick = () => move(1);
+document.title = document.querySelector("h1").textContent = demo.title;
+if (tabs.length > 1) document.getElementById("modes").append(...tabs);
+show(views[0]);

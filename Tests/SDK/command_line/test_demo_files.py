@@ -1,0 +1,173 @@
+"""Demo files: playing them, searching their orders, and the table of anomalies."""
+
+import json
+import os
+import re
+import subprocess
+
+import pytest
+from conftest import ROOT
+
+from command_line import order_model
+from command_line.test_demo import Terminal, leaves_nothing, start
+
+US, EU, AP = order_model.REGIONS
+FILES = sorted((ROOT / "Sources/Lab/Demos/Data/files").iterdir())
+TABLE_PAGE = ROOT / "docs/reference/anomalies.md"
+READ = "SELECT n FROM data WHERE id = 'a'"
+ADD = "UPDATE data SET n = n + 1 WHERE id = 'a'"
+
+
+def demo(folder, *words):
+    pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    with start(words[0], folder, *words[1:], text=True, **pipes) as process:
+        output, errors = process.communicate(timeout=200)
+    return process.returncode, output, errors
+
+
+def demo_json(folder, *words):
+    status, output, errors = demo(folder, *words, "--json")
+    assert status == 0, errors
+    return json.loads(output)
+
+
+def write(folder, *steps, **keys):
+    """Writes a file whose first step is on line 2."""
+    keys |= {"tables": [{"name": "data", "key": "id"}]}
+    keys |= {"setup": ["INSERT INTO data VALUE {'id': 'a', 'n': 0}"]}
+    lines = ["steps:"] + [f"  - {json.dumps(step)}" for step in steps]
+    lines += [f"{key}: {json.dumps(value)}" for key, value in keys.items()]
+    (folder / "my.yaml").write_text("\n".join(lines))
+    return "my.yaml"
+
+
+def as_in_the_model(outcome):
+    def number(items):
+        return int(items[0]["n"]["N"]) if items else None
+
+    results = ["error" if "error" in one else number(one["items"]) for one in outcome["results"]]
+    stored = [one["item"] for one in outcome["items"]]
+    final = [number([item for item in stored if item["id"]["S"] == key]) for key in "ab"]
+    return tuple(results), tuple(final)
+
+
+@pytest.mark.parametrize("first", range(0, 500, 50))
+def test_generated_programs_have_the_outcomes_of_the_model(tmp_path, first):
+    for seed in range(first, first + 50):
+        program = order_model.generate(seed)
+        print("seed", seed, program)
+        (tmp_path / "my.yaml").write_text(json.dumps(order_model.demo_file(program)))
+        found = demo_json(tmp_path, "my.yaml", "--all-orders")["outcomes"]
+        single = order_model.outcomes(program, 1)
+        assert {as_in_the_model(one): (one["orders"], one["anomaly"]) for one in found} == {
+            outcome: (orders, outcome not in single)
+            for outcome, orders in order_model.outcomes(program, program.regions).items()
+        }, f"seed {seed}"
+
+
+def test_the_table_of_anomalies_is_current(tmp_path):
+    """REWRITE=1 updates the page."""
+    rows = ""
+    for path in FILES:
+        cells = re.findall("^title: (.*)", path.read_text()) + [f"`{path.stem}`"]
+        for mode in ("one-region", "eventual", "strong"):
+            words = [path.stem, "--all-orders", "--json", "--consistency", mode]
+            _, output, errors = demo(tmp_path, *words)
+            if "MRSC tables have no transactions" in errors:
+                cells.append("no transactions")
+                continue
+            assert not errors
+            has_anomaly = any(one["anomaly"] for one in json.loads(output)["outcomes"])
+            cells.append("**anomaly**" if has_anomaly else "safe")
+        cells += re.findall('The usual fix: (.*)."', path.read_text())
+        rows += f"| {' | '.join(cells)} |\n"
+    page = re.sub(r"(?<=---\|\n)(\|.*\n)*", rows, TABLE_PAGE.read_text(), count=1)
+    if os.environ.get("REWRITE"):
+        TABLE_PAGE.write_text(page)
+    assert TABLE_PAGE.read_text() == page
+
+
+@pytest.mark.parametrize("name", [path.stem for path in FILES])
+def test_a_copy_plays_an_anomaly_on_real_processes(tmp_path, name):
+    assert demo(tmp_path, name, "--copy", "my.yaml")[0] == 0
+    assert "already exists" in demo(tmp_path, name, "--copy", "my.yaml")[2]
+    slides = demo_json(tmp_path, "my.yaml")["slides"]
+    first, second = slides[-1]["rows"]
+    played = {line for slide in slides for line in slide["log"]}
+    played.add("at the end: " + ", ".join(first))
+    outcomes = demo_json(tmp_path, "my.yaml", "--all-orders")["outcomes"]
+    assert first == second
+    assert [one["anomaly"] for one in outcomes if played.issuperset(one["lines"])] == [True]
+
+
+def test_each_outcome_can_be_played(tmp_path):
+    outcomes = demo_json(tmp_path, "lost-update", "--all-orders")["outcomes"]
+    assert len(outcomes) == 3
+    for number, outcome in enumerate(outcomes, 1):
+        slides = demo_json(tmp_path, "lost-update", "--outcome", str(number))["slides"]
+        assert slides[-1]["rows"] == [[f"home hits={outcome['items'][0]['item']['hits']['N']}"]] * 2
+
+
+@pytest.mark.parametrize("fault", [f"partition {US} rest", f"region-down {US}", f"kill {US}"])
+def test_a_change_waits_for_the_heal_and_its_delivery(tmp_path, fault):
+    read = {"in": EU, "sql": READ}
+    steps = [{"in": US, "sql": ADD}, {"fault": fault}, {"deliver": "all"}, read]
+    steps += [{"heal": "all"}, read, {"deliver": {"to": EU}}]
+    slides = demo_json(tmp_path, write(tmp_path, *steps, regions=[US, EU, AP]))["slides"]
+    assert slides[-2]["rows"] == [["a n=1"], ["a n=0"], ["a n=0"]]
+    assert slides[-1]["rows"] == [["a n=1"], ["a n=1"], ["a n=0"]]
+
+
+def test_a_strong_table_needs_a_quorum(tmp_path):
+    steps = [{"fault": f"partition {EU} rest"}, {"in": US, "sql": ADD}, {"heal": "all"}]
+    slides = demo_json(tmp_path, write(tmp_path, *steps, consistency="strong"))["slides"]
+    assert [slide["rows"][1] for slide in slides[1:]] == [["unavailable"], ["a n=1"]]
+
+
+def test_a_wrong_expectation_stops_the_demo(tmp_path):
+    status, _, errors = demo(tmp_path, write(tmp_path, {"in": US, "sql": READ, "expect": {"n": 1}}))
+    assert status == 1 and "my.yaml:2: the result is not the expected one: n=0" in errors
+
+
+def test_keys_move_forwards_and_backwards(tmp_path):
+    terminal = Terminal("two-winners", tmp_path)
+    try:
+        terminal.shows("step 1 of")
+        for key, step in [(b" ", 2), (b"\x1b[C", 3), (b"\x1b[D", 2)]:
+            terminal.output = ""
+            terminal.press(key)
+            terminal.shows(f"step {step} of")
+        terminal.press(b"q")
+        assert terminal.process.wait(20) == 0 and leaves_nothing(tmp_path)
+    finally:
+        terminal.close()
+
+
+@pytest.mark.parametrize(
+    ("step", "message"),
+    [
+        ({"run": "touch x"}, "exactly one of say"),
+        ({"http": "GET /v1/status"}, "exactly one of say"),
+        ({"sql": READ}, "add in: us-east-1"),
+        ({"in": "mars-1", "sql": READ}, "us-east-1 or eu-west-1"),
+        ({"in": US, "sql": "SELEKT 1"}, "correct the PartiQL"),
+        ({"in": US, "sql": "SELECT * FROM other"}, "add it to tables"),
+        ({"in": US, "sql": READ + " AND n = $old"}, "has not saved"),
+        ({"in": US, "sql": "UPDATE data SET n = 1 WHERE n = 0"}, "ValidationException"),
+        ({"in": US, "sql": READ, "read": "eventual"}, "cannot vary stale reads"),
+        ({"fault": f"partition {US} {EU} --for 1s"}, "heal: all"),
+        ({"fault": "random"}, "Use one of partition"),
+        ({"deliver": "some"}, "{from: REGION}"),
+    ],
+)
+def test_a_wrong_file_names_its_line(tmp_path, step, message):
+    status, output, errors = demo(tmp_path, write(tmp_path, step), "--all-orders")
+    assert status != 0 and not output and "my.yaml:2" in errors and message in errors
+
+
+@pytest.mark.parametrize(("count", "message"), [(12, "cannot rule out"), (13, "1 to 12")])
+def test_a_search_that_is_too_large_claims_nothing(tmp_path, count, message):
+    steps = [{"in": order_model.REGIONS[index % 3], "sql": ADD} for index in range(count)]
+    name = write(tmp_path, *steps, regions=order_model.REGIONS)
+    status, output, errors = demo(tmp_path, name, "--all-orders")
+    assert (status, output) == (1, "") and message in errors

@@ -1,0 +1,58 @@
+"""A demo's handout in a real browser, by keyboard."""
+
+import pytest
+from chromium import Page, browser  # noqa: F401
+from command_line.test_demo_files import US, demo, write
+
+FITS = "document.documentElement.scrollWidth <= innerWidth"
+
+
+@pytest.fixture
+def open_handout(browser, tmp_path):  # noqa: F811
+    def open_page(*words):
+        status, output, errors = demo(tmp_path, *words, "--output", "lesson.html")
+        assert status == 0 and "\x1b" not in output, errors
+        return Page(browser, (tmp_path / "lesson.html").as_uri())
+
+    return open_page
+
+
+def press(page, *keys):
+    for key in keys:
+        page.tab.keyboard.press(key)
+        assert page.tab.evaluate(FITS)
+
+
+@pytest.mark.parametrize("size", [(1024, 768), (360, 700)], ids=["projector", "phone"])
+def test_a_reader_steps_back_and_chooses_an_order(open_handout, size):
+    page = open_handout("lost-update", "--all-orders")
+    page.tab.set_viewport_size({"width": size[0], "height": size[1]})
+    press(page, *["ArrowRight"] * 6)
+    page.shows("home hits=2 lost", "later timestamp")
+    page.check()
+    press(page, "ArrowLeft")
+    assert "hits=2 lost" not in page.text
+    press(page, "Tab", "Tab", "Enter", "ArrowDown", "Enter", "Enter")
+    page.shows("Every order from here ends in an anomaly")
+    press(page, "ArrowLeft", "ArrowDown", "ArrowDown", "Enter", "Enter", "Enter")
+    page.shows("as on one copy", "at the end: home hits=3")
+    page.button("Outcomes").press("Enter")
+    page.check()
+    page.button("Outcome 3").press("Enter")
+    page.shows("Outcome 3: ANOMALY", "t1 < t2")
+
+
+def test_a_guided_demo_draws_its_conflict(open_handout):
+    page = open_handout("clock-skew")
+    press(page, "PageDown", "PageDown")
+    page.shows("ring price=12 lost", "clock +5s")
+    page.check()
+
+
+def test_the_text_of_a_file_stays_text(open_handout, tmp_path):
+    text = "</script><img src=x>\x1b[31m ATOLL_INSERT"
+    steps = [{"say": text}, {"in": US, "sql": f"INSERT INTO data VALUE {{'id': '{text}'}}"}]
+    page = open_handout(write(tmp_path, *steps, title=text))
+    press(page, "ArrowRight")
+    assert page.text.count("</script><img src=x>") == 5
+    assert not page.tab.locator("img").count() and not page.complaints

@@ -1,0 +1,52 @@
+"""The search of all orders of a demo file, beside playing one order on a real cluster."""
+
+# The shared benchmark modules have no type annotations.
+# mypy: allow-untyped-calls
+
+import json
+import pathlib
+import subprocess
+import tempfile
+import time
+from types import SimpleNamespace
+from typing import Any
+
+from figures import Targets, table
+
+ADD = "UPDATE data SET n = n + {n} WHERE id = '%s'"
+# Both clients run the same three statements, with different numbers.
+PROGRAMS = {
+    "read, write, read": ["SELECT * FROM data", ADD % "a", "SELECT * FROM data"],
+    "one counter": [ADD % "a"] * 3,
+    "three counters": [ADD % key for key in "abc"],
+    "one counter, returned": [ADD % "a" + " RETURNING ALL NEW *"] * 3,
+}
+
+
+def measure(binary: pathlib.Path, statements: list[str], *options: str) -> tuple[float, Any]:
+    calls = [(region, text) for region in ("us-east-1", "eu-west-1") for text in statements]
+    demo = {
+        "tables": [{"name": "data", "key": "id"}],
+        "setup": [f"INSERT INTO data VALUE {{'id': '{key}', 'n': 0}}" for key in "abc"],
+        "steps": [{"in": at, "sql": text.format(n=2**i)} for i, (at, text) in enumerate(calls)],
+    }
+    with tempfile.TemporaryDirectory(prefix="atoll-bench-") as folder:
+        path = pathlib.Path(folder, "demo.yaml")
+        path.write_text(json.dumps(demo))
+        started = time.monotonic()
+        output = subprocess.check_output([str(binary), "demo", str(path), "--json", *options])
+        return time.monotonic() - started, json.loads(output)
+
+
+def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
+    times, rows = {}, []
+    for name, statements in PROGRAMS.items():
+        settings.progress(f"orders: {name}")
+        played, _ = measure(settings.binary, statements)
+        times[name], found = measure(settings.binary, statements, "--all-orders")
+        counts = [str(found["states"]), str(len(found["outcomes"]))]
+        rows.append([name, *counts, f"{times[name]:.2f} s", f"{times[name] / played:.1f}"])
+    print(table(["program", "states", "outcomes", "search", "relative to one real run"], rows))
+    targets = Targets()
+    targets.at_most("orders: the slowest search", max(times.values()), 5, "s", 2)
+    return {"seconds": times}, targets, sum(times.values())
