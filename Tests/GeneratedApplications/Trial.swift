@@ -223,7 +223,7 @@ public struct Trial {
     /// Reruns the scenario with other names and with more traffic, and returns what changed.
     public func violationsAfterTransformations() throws -> [String] {
         // Only the recorded items show which writes were dropped.
-        let hasDrops = !self.measurements.droppedWrites().isEmpty
+        let hasDrops = self.measure(MetricSelector(.dropped)).low > 0
         let renamed = zip(
             self.comparisons,
             try Trial(self.scenario.renamed(), measuresData: hasDrops).comparisons

@@ -64,7 +64,8 @@ def execute(step, items, seen):
     if step.kind == "both":
         if None in items.values():
             return "error", {}
-        return None, {key: old + step.n for key, old in items.items()}
+        # Atoll timestamps a transaction's items in their storage order, in which b is first.
+        return None, {key: items[key] + step.n for key in "ba"}
     wanted = {"claim": 0, "swap": seen}.get(step.kind, value)
     if (value is None) != (step.kind == "insert") or value != wanted:
         return "error", {}

@@ -18,7 +18,7 @@ import pytest
 from conftest import BINARY, ROOT, end_with_parent, wait_until
 
 FIXTURES = pathlib.Path(__file__).parent / "demonstrations"
-NAMES = sorted({path.stem for path in (ROOT / "Sources/Lab/Demos/Data").iterdir()} - {"actions"})
+NAMES = sorted({path.stem for path in (ROOT / "Sources/Lab/Demos/Data").glob("*.yaml")} - {"actions"})
 MEASURED = re.compile(r"\d\d:\d\d:\d\d\.\d+|\d+(?:\.\d+)? (?:µs|ms|s)\b")
 
 

@@ -144,6 +144,9 @@ def test_a_report_that_passes_shows_its_losses(
         warning = "Passed with losses: 1 acknowledged write lost, 43 versions discarded."
         assert f"  ! {warning}" in text.splitlines() and "lost 1, discarded 43" in text
         assert page.tab.inner_text(".warning") == warning
+        reason = page.tab.locator(".space-time text", has_text="<").first
+        lost, won = reason.text_content().split(" < ")
+        assert lost < won
         assert colors(page.tab.locator(".warning span, .tile.loss strong"), "color") == {"red"}
         expect(control(page.tab, "Lost writes")).to_contain_text("43 versions discarded")
         expect(control(page.tab, "RPO")).to_contain_text("peak exposure: 9.0 s, 85 writes")

@@ -44,6 +44,18 @@ import Testing
         #expect(try Campaign(seeds: seed...seed).violations == [])
     }
 
+    @Test(
+        arguments: isSample
+            ? []
+            : [
+                319, 344, 461, 677, 833, 969, 100_464, 100_513, 101_658, 101_915, 102_696, 103_839,
+                104_370, 104_482,
+            ] as [UInt64]
+    )
+    func rareRoutedApplicationsGetNoFalseVerdict(seed: UInt64) throws {
+        #expect(try Campaign(seeds: seed...seed, family: .routed).violations == [])
+    }
+
     @Test(arguments: isSample ? [.queueIgnored] : MeterBug.allCases)
     func aPropertyFindsTheInjectedBug(_ bug: MeterBug) throws {
         // About one seed in 2,000 has a queue that falls behind without a failing request.

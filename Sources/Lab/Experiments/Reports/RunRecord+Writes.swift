@@ -31,10 +31,10 @@ extension RunRecord {
             $0.key = sample.key
             $0.region = sample.loser.region
             $0.at = sample.loser.acknowledgedAt.map(self.reportTime)
-            $0.timestampMs = sample.loser.timestamp / 1_000_000
+            $0.timestamp = "\(sample.loser.timestamp)"
             $0.winningRegion = sample.winner?.region
             $0.winnerAt = sample.winner?.acknowledgedAt.map(self.reportTime)
-            $0.winningTimestampMs = sample.winner.map { $0.timestamp / 1_000_000 }
+            $0.winningTimestamp = sample.winner.map { "\($0.timestamp)" }
         }
     }
 

@@ -32,13 +32,17 @@ extension RouteAnalysis {
         }.map { $0.map { route.attempts[$0] } }
         let regions = shares.count > 1 ? shares.map { StreamTraffic($0, context) } : []
         let estimate = DowntimeEstimator(traffic, regions: regions)
+        // A route that also redirects without a fault may be serving customers with redirects.
+        let redirects = zip(route.calls, route.attempts).contains {
+            $1.end < context.faults.start && $1.outcome == .rejected && $0.status ?? 400 < 400
+        }
         // Silence proves an outage only if some call failed and no new route took this one's place.
         let certain = estimate.certain.intervals.compactMap { period -> HistoryInterval? in
             let normal = (traffic.baseline?.rate ?? 0) * Double(period.length)
             let isExplained =
                 unserved.overlaps(period.extended(before: Downtime.second + traffic.longestPause))
                 && Double(newWork.parts(in: period).count) <= max(2, normal / 2)
-            return isExplained ? period : traffic.certainFailures.extent(in: period)
+            return isExplained && !redirects ? period : traffic.certainFailures.extent(in: period)
         }
         self.downtime.route = route.name
         (self.downtime.certain, self.downtime.periods) = (

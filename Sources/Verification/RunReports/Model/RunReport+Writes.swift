@@ -40,7 +40,8 @@ extension RunReport {
             public var key = "", region = ""
             public var winningRegion: String?
             public var at, winnerAt: Seconds?
-            public var timestampMs, winningTimestampMs: UInt64?
+            /// Nanoseconds since 1970, as decimal strings.
+            public var timestamp, winningTimestamp: String?
 
             public init() {}
         }

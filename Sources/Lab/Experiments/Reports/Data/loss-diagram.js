@@ -14,18 +14,18 @@ function wasCut({ region, at, winningRegion, winnerAt }) {
 
 export function lossDiagram({ table, sample }, isOpen) {
   if (!sample) return null;
-  const { key, region, at, timestampMs, winningRegion, winnerAt, winningTimestampMs } = sample;
+  const { key, region, at, timestamp, winningRegion, winnerAt, winningTimestamp } = sample;
   const listed = report.writes.listed.find((write) =>
     write.fate !== "late" && write.table === table && write.key === key && write.at === at);
-  const side = (name, value, milliseconds) => ({
+  const side = (name, value, nanoseconds) => ({
     region: name, label: visible(value ?? key),
-    timestamp: new Date(milliseconds).toISOString().slice(11, 23),
+    timestamp: new Date(Number(nanoseconds) / 1e6).toISOString().slice(11, 23),
   });
   return make("details", isOpen ? { open: "" } : {},
     make("summary", {}, "Why a write to ", make("bdi", {}, visible(key)), " was lost"),
     drawConflict({
-      loser: side(region, listed?.value, timestampMs),
-      winner: winningRegion && side(winningRegion, listed?.winningValue, winningTimestampMs),
+      loser: side(region, listed?.value, timestamp),
+      winner: winningRegion && side(winningRegion, listed?.winningValue, winningTimestamp),
       isLoserLater: at > (winnerAt ?? at), isCut: wasCut(sample),
     }));
 }
