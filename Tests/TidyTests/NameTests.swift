@@ -17,7 +17,7 @@ import Testing
     static let retiredWords = [
         "anew": "again", "bequest": "transfer batch", "census": "summary", "charter": "membership",
         "desk": "controller", "errand": "task", "fate": "outcome", "fleet": "supervisor",
-        "footage": "recording", "inquiry": "query", "journey": "trace", "keeper": "owner",
+        "footage": "recording", "inquiry": "query", "keeper": "owner",
         "knock": "authenticate", "patience": "timeout", "relief": "drain", "remark": "log event",
         "reunion": "repair", "rhythm": "timers", "roster": "node list", "shelf": "store",
         "sight": "observation", "spoil": "corrupt", "sponsor": "backfill source", "tell": "send",

@@ -139,7 +139,7 @@ struct DemoFileCommand: Sendable {
                     : "A single copy could never give \(count) of \(total)."
             )
         )
-        lines += report.assumptions
+        lines += report.warnings.map { "! " + $0 } + report.assumptions
         if let first = report.outcomes.firstIndex(where: \.isAnomaly) {
             let option =
                 self.command.optionValue("--consistency").map { " --consistency \($0)" } ?? ""

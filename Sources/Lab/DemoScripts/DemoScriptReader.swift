@@ -131,10 +131,8 @@ extension DemoScript {
             let root = try YAMLParser.parseDocument(in: yaml)
             reader.read(root ?? YAMLNode(line: 1, content: .mapping([])), as: consistency)
         } catch {
-            reader.reportError(
-                line: error.line,
-                error.message + "; put any text with : or { in quotes"
-            )
+            let hint = error.message.contains(";") ? "" : "; put any text with : or { in quotes"
+            reader.reportError(line: error.line, error.message + hint)
         }
         guard reader.errors.isEmpty else {
             throw UsageError(

@@ -34,6 +34,20 @@ public import JSON
 
     public var stateCount: Int { self.search.nodes.count }
 
+    /// Names each request that never succeeds, because a misspelled key would hide an anomaly.
+    public var warnings: [String] {
+        self.script.requests.indices.filter { index in
+            self.indexes.keys.allSatisfy { outcome in
+                let result = outcome.results[index].map { self.values[$0] }
+                return result?["error"] != nil
+                    || self.script.requests[index].isRead && result?["items"] == []
+            }
+        }.map {
+            "The statement in line \(self.script.requests[$0].line) fails or finds nothing "
+                + "in every order."
+        }
+    }
+
     /// Sentences about what the search did not vary.
     public var assumptions: [String] {
         let skewed = zip(self.script.regions, self.leads).filter { $1 > 0 }.map {
@@ -55,7 +69,7 @@ public import JSON
         }
         return [
             "states": .integer(self.stateCount), "assumptions": .strings(self.assumptions),
-            "outcomes": .array(outcomes),
+            "warnings": .strings(self.warnings), "outcomes": .array(outcomes),
         ]
     }
 

@@ -7,6 +7,28 @@ import Topology
 
 /// Reports the progress of triggers in the partitions that this node leads.
 extension NodeHost {
+    /// The environment for trigger commands, rebuilt for each call because access keys can change.
+    var functionEnvironment: [String] {
+        let region = self.region
+        // The folder of functions lies in the cluster's directory.
+        let directory = (self.options.functions ?? "") + "/.."
+        let access = ClusterClientCredentials(
+            self.topology.security,
+            directory: directory,
+            read: readFileBytes
+        )
+        // Each function's definition supplies its own PATH.
+        return access.addingCredentials(to: .current).removingVariable("PATH")
+            .settingVariables([
+                "AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name,
+                "AWS_SDK_UA_APP_ID": GatewayAPI.Caller.triggerAppID,
+            ])
+            .settingEndpoint(
+                access.endpointURL(port: self.applyPortOffset(to: region.port)),
+                region: region.name
+            ).lines
+    }
+
     func reportTriggers(_: NoParameters) -> NodeAPI.TriggerList {
         let progress = self.triggerProgress
         return .init {

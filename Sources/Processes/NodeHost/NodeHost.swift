@@ -1,5 +1,4 @@
 import Ciphers
-import ControlAPI
 import DynamoAPI
 import EventLoop
 import Journaling
@@ -227,28 +226,6 @@ public final class NodeHost {
                 self.submitEvent(.functionReturned(call, response))
             }
         )
-    }
-
-    /// The environment for trigger commands, rebuilt for each call because access keys can change.
-    private var functionEnvironment: [String] {
-        let region = self.region
-        // The folder of functions lies in the cluster's directory.
-        let directory = (self.options.functions ?? "") + "/.."
-        let access = ClusterClientCredentials(
-            self.topology.security,
-            directory: directory,
-            read: readFileBytes
-        )
-        // Each function's definition supplies its own PATH.
-        return access.addingCredentials(to: .current).removingVariable("PATH")
-            .settingVariables([
-                "AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name,
-                "AWS_SDK_UA_APP_ID": GatewayAPI.Caller.triggerAppID,
-            ])
-            .settingEndpoint(
-                access.endpointURL(port: self.applyPortOffset(to: region.port)),
-                region: region.name
-            ).lines
     }
 
     private func makeNetwork() -> PeerNetwork {

@@ -216,12 +216,7 @@ public final class HistoryRecorder: TrafficRecorder {
                 time: now
             )
             event.caller = request.caller.map { self.names.internString($0) }
-            switch operation.condition {
-            case .exists(let exists): event.condition = .exists(exists)
-            case .previous where self.outdatedNames.contains(itemOf: operation): break
-            case .previous(let id): event.condition = .previous(self.names.internWrite(id))
-            case .text, nil: break
-            }
+            self.addCondition(of: operation, to: &event)
             if operation.kind.isWrite {
                 event.request = operation.details.makeWriteRequest(api: api, names: &self.names)
             }
@@ -229,6 +224,16 @@ public final class HistoryRecorder: TrafficRecorder {
             self.nextID += 1
         }
         return RecordedRequest(self, operations, firstID, region, operation.form)
+    }
+
+    private func addCondition(of operation: RecordedOperation, to event: inout OperationInvocation)
+    {
+        switch operation.condition {
+        case .exists(let exists): event.condition = .exists(exists)
+        case .previous where self.outdatedNames.contains(itemOf: operation): break
+        case .previous(let id): event.condition = .previous(self.names.internWrite(id))
+        case .text, nil: break
+        }
     }
 
     /// Starts the record of a request that creates, deletes or disassociates a table; nil for any

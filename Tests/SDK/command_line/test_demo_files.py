@@ -129,6 +129,12 @@ def test_a_wrong_expectation_stops_the_demo(tmp_path):
     assert status == 1 and "my.yaml:2: the result is not the expected one: n=0" in errors
 
 
+def test_a_search_names_a_statement_that_never_succeeds(tmp_path):
+    name = write(tmp_path, {"in": US, "sql": ADD}, {"in": EU, "sql": ADD.replace("'a'", "'A'")})
+    (warning,) = demo_json(tmp_path, name, "--all-orders")["warnings"]
+    assert "line 3" in warning
+
+
 def test_keys_move_forwards_and_backwards(tmp_path):
     terminal = Terminal("two-winners", tmp_path)
     try:

@@ -133,12 +133,18 @@ export function drawConflict({ loser, winner, isLoserLater, isCut }) {
     .map((side, region) => ({ ...side, kind: "write", region, id: `v${region}` }));
   if (!winner) {
     const end = { kind: "vanish", region: 0, label: "in no region at the end" };
-    return drawSpaceTime([loser.region], [...writes, end]);
+    return uncolored(drawSpaceTime([loser.region], [...writes, end]));
   }
-  return drawSpaceTime([loser.region, winner.region], [
+  return uncolored(drawSpaceTime([loser.region, winner.region], [
     isCut && { kind: "fault", region: 0, cutOff: [1] },
     ...isLoserLater ? writes.reverse() : writes,
     isCut && { kind: "heal", region: 0 },
     { kind: "deliver", region: 0, id: "v1", winner: "v1", loser: "v0" },
-  ].filter(Boolean));
+  ].filter(Boolean)));
+}
+
+/** A conflict orders its regions by role, so their usual colors would name the wrong ones. */
+function uncolored(box) {
+  for (const region of [0, 1]) box.style.setProperty(`--region-${region}`, ink);
+  return box;
 }

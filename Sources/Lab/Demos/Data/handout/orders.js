@@ -6,7 +6,7 @@ const toneOf = ({ anomaly }) => anomaly ? "anomaly" : "normal";
 
 /** Returns the two views `walk` and `outcomes`; `show(view)` draws one. */
 export function makeOrderViews(show) {
-  const { nodes, parts, outcomes, assumptions } = demo.orders;
+  const { nodes, parts, outcomes, warnings, assumptions } = demo.orders;
   /** The moves so far, each as `[part, node]`. */
   let path = [];
   // A move always leads to a later node.
@@ -49,7 +49,7 @@ export function makeOrderViews(show) {
       choice(() => pathTo(nodes.find((node) => node.outcome === index)),
         make("b", { className: toneOf(outcome) }, `Outcome ${index + 1}: ${verdictOf(outcome)}`),
         [...outcome.lines, ...outcome.causes].flatMap((line) => [line, make("br")])))),
-    paragraph("soft", assumptions.join(" ")),
+    paragraph("soft", [...warnings, ...assumptions].join(" ")),
   ];
 
   const walk = {
