@@ -2,6 +2,7 @@ import ControlAPI
 import DynamoAPI
 import EventLoop
 import NodeCore
+import OperatingSystem
 import Primitives
 import Topology
 

@@ -7,28 +7,6 @@ import History
 import JSON
 import OperatingSystem
 
-/// The path and header fields of a gateway's history file.
-public struct HistorySettings: Sendable {
-    public var file: String
-    /// The ID that all files of the recording share.
-    public var recording: String?
-    public var topology: String
-    /// The region names, indexed by the rank that timestamps use.
-    public var regions: [String]
-
-    public init(
-        file: String,
-        recording: String? = nil,
-        topology: String,
-        regions: [String]
-    ) {
-        self.file = file
-        self.recording = recording
-        self.topology = topology
-        self.regions = regions
-    }
-}
-
 /// Records the invocation and outcome of every item operation that clients send.
 ///
 /// A write is named by the attribute `w` that it sets. Otherwise it is named by its operation ID,

@@ -49,7 +49,7 @@ import Testing
             ? []
             : [
                 319, 344, 461, 677, 833, 969, 100_464, 100_513, 101_658, 101_915, 102_696, 103_839,
-                104_370, 104_482,
+                104_370, 104_482, 200_811, 201_566, 202_202,
             ] as [UInt64]
     )
     func rareRoutedApplicationsGetNoFalseVerdict(seed: UInt64) throws {

@@ -159,7 +159,9 @@ extension RunMeasurements {
     {
         let calls = work.routes.flatMap { $0.attempts }
         let busy = calls.times(until: self.observedUntil) { _ in true }
-        let reported = calls.times(until: self.observedUntil) { $0.outcome != .served }
+        let reported = Dictionary(grouping: work.routes.flatMap { $0.attempts(confirmed: false) }) {
+            $0.region
+        }.mapValues { $0.times(until: self.observedUntil) { _ in true } }
         let sent = work.starts { _ in true }
         let stored = self.serviceWork.filter { !$0.kind.isRead }.map {
             $0.starts { $0.outcome == .served }
@@ -168,7 +170,7 @@ extension RunMeasurements {
         // A copy that never sends this write may forward its calls to one that does.
         let forwarded = failures.values.joined().sorted { $0.start < $1.start }
         return work.routes.map { route in
-            let served = route.attempts.filter { $0.outcome == .served }
+            let served = route.attempts(confirmed: true)
             let early = served.prefix { $0.end < self.faultSpan.from }
             let alwaysWrites =
                 !route.isRead && early.count >= Self.baselineCallsMin
@@ -180,9 +182,15 @@ extension RunMeasurements {
                     .prefix { $0.start < call.end }.lazy
                     .filter { finder.isAbandoned($0, in: call, busy: busy) }
                 guard !abandoned.isEmpty else { continue }
-                let isUnreported = abandoned.contains { !reported.overlaps($0.startInstant) }
+                let isUnreported = abandoned.contains { request in
+                    // Only its sender, or a copy that forwards, can report a failed write.
+                    !reported.contains { region, times in
+                        (region == call.region || failures[region] == nil
+                            || failures[call.region] == nil) && times.overlaps(request.startInstant)
+                    }
+                }
                 let lacksWrite =
-                    alwaysWrites && failures[call.region] != nil
+                    alwaysWrites && call.outcome == .served && failures[call.region] != nil
                     && !stored.contains { $0[call.region]?.overlaps(call.span) == true }
                 if isUnreported || lacksWrite { possible.append(call.start) }
                 if isUnreported && lacksWrite { certain.append(call.start) }

@@ -62,6 +62,13 @@ extension RouteAnalysis {
             possible: periods,
             window: window
         ).map { min($0.low, 1)...min(1, max($0.low, $0.inDowntime + $0.inErrors)) }
+        // With so few early calls, scattered rejections may be normal.
+        let early = route.attempts.prefix { $0.end < context.faults.start }
+        if early.count < RouteTraffic.statusSamplesMin, route.attempts.allSatisfy({ $0.isGood }),
+            self.downtime.lowerBound < 2 * Downtime.second
+        {
+            self.unservedShare = self.unservedShare.map { 0...$0.upperBound }
+        }
         if context.observation.bug != .foldedWordsIgnored {
             self.raiseUpperBounds(
                 during: route.failingWordPeriods(until: context.span.until).compactMap(

@@ -18,8 +18,8 @@ struct RouteTraffic: Sendable {
     /// The indexes of the rejected calls whose status did not occur before the first fault.
     private(set) var newRejections: [Int] = []
 
-    /// Fewer responses of a slow route need not show all of its usual statuses.
-    private static let statusSamplesMin = 50
+    /// Fewer responses need not show all of a route's usual statuses.
+    static let statusSamplesMin = 50
 
     var isJourney: Bool { self.calls[0].journeyStep != nil }
     var isSlow: Bool { !self.isJourney && self.timeLimit > ClientAttempt.timeout }
@@ -58,7 +58,10 @@ struct RouteTraffic: Sendable {
         let best =
             (route.calls.compactMap { $0.outcome == .responded ? $0.status : nil }.min() ?? 200)
             / 100
-        let isRare = limit > ClientAttempt.timeout && calm.count < Self.statusSamplesMin
+        let isScattered =
+            6 * route.calls.count { (300..<500).contains($0.status ?? 0) } < route.calls.count
+        let isRare =
+            (isScattered || limit > ClientAttempt.timeout) && calm.count < Self.statusSamplesMin
         let judge = { (status: Int) -> ClientAttempt.Outcome in
             if status < 300 || status == 304 { return .served }
             if status >= 500 || status == 429 || status == 408 { return .failed }
@@ -90,6 +93,14 @@ struct RouteTraffic: Sendable {
             !isControl && self.attempts[$0].outcome == .rejected
                 && !before.contains(self.calls[$0].status ?? 0)
         }
+    }
+
+    /// Selects the calls by whether their response may mean success, as a usual redirect does.
+    func attempts(confirmed: Bool) -> [ClientAttempt] {
+        zip(self.calls, self.attempts).filter { call, attempt in
+            let isRedirect = attempt.outcome == .rejected && call.status ?? 400 < 400
+            return (attempt.outcome == .served || isRedirect) == confirmed
+        }.map { $1 }
     }
 
     func assumingFailure(of indexes: [Int]) -> RouteTraffic {
@@ -135,7 +146,9 @@ struct RouteTraffic: Sendable {
             guard let result = earlier.last, result.span.until >= call.span.until else { continue }
             copy.attempts[index].outcome = result.outcome == .succeeded ? .served : .failed
         }
-        return copy
+        // The probe has no verdict on the calls that followed its last result.
+        let last = probe.map { $0.span.until }.max() ?? .max
+        return copy.filter { $0.start <= last && ($0.end <= last || !$0.isGood) } ?? copy
     }
 
     /// Whether the route got client errors and never anything better, so that it did no work.
