@@ -3,7 +3,7 @@ public import ExperimentMetrics
 extension MeterBug {
     fileprivate var family: ScenarioFamily {
         switch self {
-        case .routesPooled, .anyStatusServes, .foldedWordsIgnored, .responsesTrusted,
+        case .routesPooled, .anyStatusServes, .responsesTrusted,
             .workersCounted, .evacuationsIgnored, .detectionAssumed, .droppedWritesIgnored:
             .routed
         case .nodeFaultsIgnored, .harmOverlooked: .allFaults

@@ -11,7 +11,6 @@ public enum MeterBug: CaseIterable, Sendable {
     case regionalTablesIgnored
     case routesPooled
     case anyStatusServes
-    case foldedWordsIgnored
     case responsesTrusted
     case workersCounted
     case evacuationsIgnored

@@ -69,16 +69,15 @@ extension RouteAnalysis {
         {
             self.unservedShare = self.unservedShare.map { 0...$0.upperBound }
         }
-        if context.observation.bug != .foldedWordsIgnored {
-            self.raiseUpperBounds(
-                during: route.failingWordPeriods(until: context.span.until).compactMap(
-                    context.faults.intervalAfterFirstFault
-                ),
-                window: window,
-                because: "some paths or queries of \(route.name) kept failing while others were "
-                    + "served; select or probe the one that counts"
-            )
-        }
+
+        self.raiseUpperBounds(
+            during: route.failingWordPeriods(until: context.span.until).compactMap(
+                context.faults.intervalAfterFirstFault
+            ),
+            window: window,
+            because: "some paths or queries of \(route.name) kept failing while others were "
+                + "served; select or probe the one that counts"
+        )
     }
 
     private mutating func raiseUpperBounds(

@@ -22,7 +22,8 @@ export function lossDiagram({ table, sample }, isOpen) {
     timestamp: new Date(Number(nanoseconds) / 1e6).toISOString().slice(11, 23),
   });
   return make("details", isOpen ? { open: "" } : {},
-    make("summary", {}, "Why a write to ", make("bdi", {}, visible(key)), " was lost"),
+    make("summary", { style: "overflow-wrap: anywhere" }, "Why a write to ",
+      make("bdi", {}, visible(key.length > 40 ? `${key.slice(0, 40)}…` : key)), " was lost"),
     drawConflict({
       loser: side(region, listed?.value, timestamp),
       winner: winningRegion && side(winningRegion, listed?.winningValue, winningTimestamp),
