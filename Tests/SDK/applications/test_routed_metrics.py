@@ -50,8 +50,8 @@ def test_a_static_page_does_not_hide_rejected_orders(place: Path) -> None:
 def test_hidden_write_failures_do_not_pass(place: Path) -> None:
     expect = "rto < 3s, availability > 60%, rto of router < 3s"
     _, report = rehearse(place, ERRORS, expect, error_status=201)
-    assert results(report) == ["undecided", "undecided", "held"]
-    assert "writes of api failed" in report["reason"]
+    assert results(report) == ["broken", "broken", "held"]
+    assert report["verdict"] == "broken"
 
 
 def test_a_dead_worker_counts_only_when_selected(place: Path) -> None:
