@@ -39,15 +39,14 @@ import TemporaryClusters
             )
         }
         let rows = regions.map { $0.rows.map(\.text) }
-        return (picture.renderLines(self.style) + self.describeThirdRegion(faults), rows)
+        return (picture.renderLines(self.style) + self.describeThirdRegion(), rows)
     }
 
     /// The picture has room for two regions, but the third can complete a quorum.
-    private func describeThirdRegion(_ faults: [FaultStatus]?) -> [String] {
-        guard let third = self.session.regions.dropFirst(2).first, let faults else { return [] }
-        let cuts = faults.filter { $0.kind == "partition" }.map { $0.title.split(separator: " ") }
+    private func describeThirdRegion() -> [String] {
+        guard let third = self.session.regions.dropFirst(2).first else { return [] }
         let links = self.session.regions.prefix(2).map { region in
-            cuts.contains { $0.contains(region[...]) && $0.contains(third[...]) }
+            self.session.hasCut(region, from: third)
                 ? "╌╌╌╌╌╌╌ cut ╌╌╌╌╌╌╌╌" : "──── connected ─────"
         }
         return ["         ╰\(links[0]) \(third) \(links[1])╯"]

@@ -46,7 +46,10 @@ public struct DemoScript: Sendable {
         /// The regions that cannot exchange changes with ``region``.
         var cutOff: [Int] = []
         var isDown = false
-        var clockOffset: Int64?
+
+        var clockOffset: Int64? {
+            if case .clock(let clock) = self.request.spec { clock.offsetNs } else { nil }
+        }
     }
 
     enum Action: Sendable {

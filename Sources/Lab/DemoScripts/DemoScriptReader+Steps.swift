@@ -234,7 +234,6 @@ extension DemoScriptReader {
         case .partition(let cut): fault.cutOff = cut.b == "rest" ? others : [try find(cut.b)]
         case .regionDown(let outage): fault.isDown = !["errors", "slow"].contains(outage.shape)
         case .kill: fault.isDown = true
-        case .clock(let clock): fault.clockOffset = clock.offsetNs
         default: break
         }
         if fault.isDown { fault.cutOff = others }

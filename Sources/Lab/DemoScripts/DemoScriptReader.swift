@@ -19,11 +19,13 @@ struct DemoScriptReader: YAMLConfigReader {
         let keys = ["title", "regions", "consistency", "tables", "setup", "steps"]
         guard let fields = self.readFields(root, of: "a demo", known: keys) else { return }
         self.script.title = self.readText(fields["title"], of: "title", max: 100) ?? "A demo"
-        let own = self.readEnum(
+        let own = self.parseScalar(
             fields["consistency"],
             of: "consistency",
-            as: DemoScript.Consistency.self
-        )
+            allowed: "eventual or strong"
+        ) {
+            ["eventual": DemoScript.Consistency.eventual, "strong": .strong][$0]
+        }
         self.script.consistency = consistency ?? own ?? .eventual
         self.readRegions(fields["regions"])
         for key in ["tables", "steps"] where fields[key] == nil {

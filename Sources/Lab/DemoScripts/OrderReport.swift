@@ -46,6 +46,17 @@ public import JSON
             "The statement in line \(self.script.requests[$0].line) fails or finds nothing "
                 + "in every order."
         }
+            + self.script.requests.filter(self.lacksSavedValue).map {
+                "The statement in line \($0.line) uses a saved value that no order finds."
+            }
+    }
+
+    private func lacksSavedValue(_ request: DemoScript.Request) -> Bool {
+        self.indexes.keys.allSatisfy {
+            self.values.parameters(of: request, results: $0.results).joined().contains([
+                "NULL": true
+            ])
+        }
     }
 
     /// Sentences about what the search did not vary.
@@ -219,8 +230,7 @@ public import JSON
                         .init(
                             text: text,
                             request: FaultRequest(.clock(clock)),
-                            region: region,
-                            clockOffset: clock.offsetNs
+                            region: region
                         )
                     )
                 )

@@ -11,7 +11,6 @@ import Simulation
 /// Runs a demo file on the database core in virtual time, with one node in each region.
 @MainLoop final class SimulatedBackend: ScriptBackend {
     private let cluster: ScriptedCluster
-    private var faults: [Int] = []
 
     init(regions: [String]) {
         var plan = ClusterPlan(
@@ -105,11 +104,11 @@ import Simulation
         guard let offset = fault.clockOffset else {
             preconditionFailure("a search keeps only clock faults")
         }
-        self.faults.append(self.cluster.injectFault(.regionClock(region: fault.region, by: offset)))
+        _ = self.cluster.injectFault(.regionClock(region: fault.region, by: offset))
     }
 
     func healFaults() {
-        while let fault = self.faults.popLast() { self.cluster.healFault(fault) }
+        preconditionFailure("the orders of a search have no heal")
     }
 
     func wait() { self.cluster.run(for: .milliseconds(20)) }

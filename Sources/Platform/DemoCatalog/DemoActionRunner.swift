@@ -24,6 +24,8 @@ import Primitives
     private let http: HTTPClient
     /// The requests that `revert` sends, oldest first.
     private var undoRequests: [JSONValue] = []
+    /// The requests of the faults that the demo has started and not reverted.
+    private(set) var faults: [JSONValue] = []
     var isCanceled = false
 
     init(definitions: JSONValue, controlPort: UInt16, on loop: EventLoop) {
@@ -130,7 +132,13 @@ import Primitives
         switch name {
         case "value": return Outcome(value: scope[name])
         case "clock": return Outcome(value: .integer(self.loop.now / 1_000))
-        case "http": return Outcome(value: try await self.send(scope.expandTemplate(action)))
+        case "http":
+            let request = scope.expandTemplate(action)
+            let response = try await self.send(request)
+            if request["http"] == "POST /v1/faults", let fault = request["body"] {
+                self.faults.append(fault)
+            }
+            return Outcome(value: response)
         case "do": return try await self.run(action.arrayMember("do"), in: &scope)
         case "each": return try await self.runForEachAction(action, in: scope)
         case "sleep":
@@ -182,6 +190,7 @@ import Primitives
             _ = try await self.send(request, undoDeadline: deadline)
             self.undoRequests.removeLast()
         }
+        self.faults = []
     }
 
     /// Sends `{http: "METHOD TARGET", body}`, and returns the response's body.

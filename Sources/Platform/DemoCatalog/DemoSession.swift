@@ -46,6 +46,13 @@ public import JSON
         return outcome.log
     }
 
+    /// Whether the demo has cut the link between two regions.
+    public func hasCut(_ one: String, from other: String) -> Bool {
+        self.runner.faults.contains {
+            $0["kind"] == "partition" && Set([$0["a"]?.string, $0["b"]?.string]) == [one, other]
+        }
+    }
+
     /// Starts the diagram, which omits the setup's writes.
     public func finishSetup() { self.recorder.reset() }
 
@@ -53,8 +60,7 @@ public import JSON
         let names = self.demo.file.stringArrayMember("diagram")
         guard !names.isEmpty, !self.isCanceled else { return }
         var scope = self.scope
-        let faults = try await self.runner.run([["http": "GET /v1/faults"]], in: &scope).value
-        self.recorder.observe(faults: faults.arrayMember("faults"))
+        self.recorder.observe(faults: self.runner.faults)
         for name in names {
             let report = try await self.runner.run([["versions": .string(name)]], in: &scope).value
             self.recorder.observe(item: report, named: name)

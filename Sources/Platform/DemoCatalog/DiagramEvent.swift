@@ -37,10 +37,7 @@ public struct DiagramEvent: Sendable {
 
     /// Returns the time of day in UTC, such as `10:42:07.123`.
     public static func formatTimestamp(_ nanoseconds: UInt64) -> String {
-        let seconds = nanoseconds / 1_000_000_000
-        let parts = [seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60]
-        return parts.map { "\(100 + $0)".dropFirst() }.joined(separator: ":") + "."
-            + "\(1_000 + nanoseconds / 1_000_000 % 1_000)".dropFirst()
+        LocalTimeFormat.localTime(nanoseconds, now: nanoseconds, offset: 0)
     }
 
     /// Returns an item such as `home hits=2`, in which `name` replaces the attributes of `key`.

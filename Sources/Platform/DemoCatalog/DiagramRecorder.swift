@@ -1,3 +1,4 @@
+import CommandKit
 import JSON
 
 /// Derives a guided demo's diagram from the items and faults that it sees after each action.
@@ -8,29 +9,27 @@ struct DiagramRecorder {
     private(set) var events: [DiagramEvent] = []
     /// The versions that each region has received, as `REGION ID`.
     private var seen: Set<String> = []
-    private var faultIDs: Set<String> = []
+    private var faultCount = 0
 
     init(regions: [String]) { self.regions = regions }
 
     /// Forgets the events of the setup.
     mutating func reset() { self.events = [] }
 
-    /// Takes the faults of `GET /v1/faults`, whose titles have the form `clock eu-west-1 +5s`.
+    /// Takes the requests of the active faults, oldest first, and draws the cuts and the clocks.
     mutating func observe(faults: [JSONValue]) {
-        let drawn = faults.filter { $0["kind"] != "pause-replication" }
-        if drawn.isEmpty, !self.faultIDs.isEmpty {
-            self.events.append(DiagramEvent(.heal, region: 0))
-            self.faultIDs = []
-        }
-        for fault in drawn where self.faultIDs.insert(fault["id"]?.displayText ?? "").inserted {
-            let words = (fault["title"]?.displayText ?? "").split(separator: " ").map(String.init)
-            let named = words.compactMap(self.regions.firstIndex)
-            guard let region = named.first else { continue }
-            let label = words.filter { !self.regions.contains($0) }.joined(separator: " ")
-            var event = DiagramEvent(.fault, region: region, label: label)
-            if fault["kind"] == "partition" { event.cutOff = Array(named.dropFirst()) }
+        if faults.count < self.faultCount { self.events.append(DiagramEvent(.heal, region: 0)) }
+        for fault in faults.dropFirst(self.faultCount)
+        where ["partition", "clock"].contains(fault["kind"]) {
+            guard let region = self.findRegion(fault["a"] ?? fault["target"]) else { continue }
+            var event = DiagramEvent(.fault, region: region)
+            if let offset = fault["offsetNs"]?.int {
+                event.label = "clock " + DisplayFormat.signedDuration(Int64(offset))
+            }
+            if let other = self.findRegion(fault["b"]) { event.cutOff = [other] }
             self.events.append(event)
         }
+        self.faultCount = faults.count
     }
 
     /// Takes the response of `POST /v1/item` for the item with the ID `name`.

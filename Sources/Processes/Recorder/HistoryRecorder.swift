@@ -180,6 +180,7 @@ public final class HistoryRecorder: TrafficRecorder {
             schemas: self.schemas
         )
         let form = operation.form
+        let caller = request.caller
         for operation in operations {
             if form == .statements { self.outdatedNames.add(statement: operation) }
             var event = OperationInvocation(
@@ -193,7 +194,7 @@ public final class HistoryRecorder: TrafficRecorder {
                 transaction: form == .transaction ? firstID : nil,
                 time: now
             )
-            event.caller = request.caller.map { self.names.internString($0) }
+            event.caller = caller.map { self.names.internString($0) }
             self.addCondition(of: operation, to: &event)
             if operation.kind.isWrite {
                 event.request = operation.details.makeWriteRequest(api: api, names: &self.names)

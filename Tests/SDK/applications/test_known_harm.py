@@ -45,7 +45,7 @@ def test_a_minority_on_one_path_has_its_own_rto(tmp_path):
 
 def test_unrelated_tables_with_one_name_do_not_pass(tmp_path):
     status, report = rehearse(tmp_path, shop("own-table", probe=PROBE, tables=None), *ERRORS)
-    assert status != 0 and "unrelated" in str(report)
+    assert status == 2 and "these never replicate" in report["reason"]
 
 
 @pytest.mark.parametrize(("command", "status"), [("false", 1), ("cat", 0)])

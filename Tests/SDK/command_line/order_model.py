@@ -1,6 +1,6 @@
 """Generates small programs, and finds their outcomes with a model of last writer wins.
 
-The model shares nothing with Atoll: it reads no PartiQL, and tries every delivery separately.
+The model shares no code with Atoll: it reads no PartiQL, and tries every delivery separately.
 """
 
 import collections

@@ -135,6 +135,13 @@ def test_a_search_names_a_statement_that_never_succeeds(tmp_path):
     assert "line 3" in warning
 
 
+def test_a_search_names_a_saved_value_that_does_not_exist(tmp_path):
+    read = {"in": US, "sql": READ, "save": {"old": "misspelled"}}
+    name = write(tmp_path, read, {"in": US, "sql": ADD.replace("n + 1", "$old")})
+    (warning,) = demo_json(tmp_path, name, "--all-orders")["warnings"]
+    assert "line 3 uses a saved value" in warning
+
+
 def test_keys_move_forwards_and_backwards(tmp_path):
     terminal = Terminal("two-winners", tmp_path)
     try:

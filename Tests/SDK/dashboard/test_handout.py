@@ -45,7 +45,7 @@ def test_a_reader_steps_back_and_chooses_an_order(open_handout, size):
 def test_a_guided_demo_draws_its_conflict(open_handout):
     page = open_handout("clock-skew")
     press(page, "PageDown", "PageDown")
-    page.shows("ring price=12 lost", "clock +5s")
+    page.shows("ring price=12 lost", "clock +5")
     page.check()
 
 

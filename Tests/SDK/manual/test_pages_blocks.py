@@ -12,6 +12,7 @@ import subprocess
 import textwrap
 
 import pytest
+from command_line.test_demo_files import demo_json
 from manual import test_pages
 from conftest import ROOT, end_with_parent, regions_text
 from aws_services.test_fis import pause_of
@@ -77,6 +78,7 @@ def blocks_of(path):
             "elsewhere": listed(ELSEWHERE, path.stem, text),
             "quoted": listed(QUOTED, path.stem, text),
             "drawing": not language and re.search("─▶|─ ?┐|└", text),
+            "demo": language == "yaml" and "- say:" in text,
             "experiment": language == "yaml" and "steps:" in text,
             "topology": language == "yaml",
             "history": language == "jsonl",
@@ -114,6 +116,14 @@ def test_each_entry_of_the_lists_means_one_block():
                 assert len(found) == 1, (page, start)
     for test, (page,) in ELSEWHERE.items():
         assert f"{page}.md" in (ROOT / "Tests" / test).read_text()
+
+
+@each("demo")
+def test_a_demo_has_the_outcomes_that_its_page_names(block, tmp_path):
+    (tmp_path / "it.yaml").write_text(block.text)
+    outcomes = demo_json(tmp_path, "it.yaml", "--all-orders")["outcomes"]
+    found = [(one["items"][0]["item"]["hits"]["N"], one["anomaly"]) for one in outcomes]
+    assert found == [("3", False), ("1", True), ("2", True)]
 
 
 @each("quoted")
@@ -245,7 +255,7 @@ def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
     (clone.directory / "it.yaml").write_text(block.text)
     printed = clone.run("atoll run it.yaml --simulate && echo it held")
     # That is said only of a file that was understood.
-    assert re.search(r"it held\n\Z|can be simulated, but|probe cannot be simulated|is not simulated", printed), printed
+    assert re.search(r"it held\n\Z|can be simulated, but|(probe|services) cannot be simulated|is not simulated", printed), printed
 
 
 def test_the_lines_of_histories_are_read(clone):

@@ -43,8 +43,7 @@ struct DataCauses {
         return FailureCause(
             kind: .hiddenErrors,
             subject: [route],
-            sentence: "calls to \(route) succeeded while writes to the table \(harm.table) failed, "
-                + "and no retry made up for them"
+            sentence: "calls to \(route) succeeded without their writes to the table \(harm.table)"
         )
     }
 
