@@ -681,10 +681,11 @@ let lab = folder(
                 "AWSProtocols", "AutoScalingService", "Checkers", "CloudWatchService",
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
                 "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics", "FISService",
-                "FaultModel", "FaultSyntax", "HTTP", "HTTPClient", "History", "JSON", "Journeys",
-                "LoadEngine", "OperatingSystem", "Primitives", "RequestFaults", "RunReports",
-                "ServiceRouting", "Services", "Simulation", "SimulationHost", "TableTemplates",
-                "TemporaryClusters", "Throttling", "Topology", "UserText", "VerdictViews", "YAML",
+                "FaultModel", "FaultSyntax", "Functions", "HTTP", "HTTPClient", "History", "JSON",
+                "Journeys", "LoadEngine", "OperatingSystem", "Primitives", "RequestFaults",
+                "RunReports", "ServiceRouting", "Services", "Simulation", "SimulationHost",
+                "TableTemplates", "TemporaryClusters", "Throttling", "Topology", "UserText",
+                "VerdictViews", "YAML",
             ],
             files: "Reports/Data"
         ),
@@ -729,6 +730,15 @@ let lab = folder(
                 "FaultModel", "FaultSyntax", "GlobalReplication", "JSON", "NodeCore", "PartiQL",
                 "Primitives", "Simulation", "TemporaryClusters", "Topology", "UserText", "YAML",
             ]
+        ),
+        module(
+            "Functions",
+            [
+                "ClusterFiles", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient",
+                "JSON", "OperatingSystem", "Primitives", "Services", "TableTemplates",
+                "TemporaryClusters", "Topology", "UserText", "YAML",
+            ],
+            files: "Runtimes"
         ),
         module(
             "Journeys",
@@ -875,8 +885,8 @@ let cli = folder(
                 "Agent", "ClusterCommands", "ClusterFiles", "CommandKit", "DataCommands",
                 "DaxControl", "DaxHost", "DaxWire", "DemoCatalog", "DemoCommands",
                 "DeployManifests", "DynamoAPI", "Emulators", "EventLoop", "Experiments",
-                "ExploreCommands", "Gateway", "GatewayAuth", "HTTPClient", "JSON", "LabCommands",
-                "Migration", "NodeHost", "OperatingSystem", "Primitives", "Recorder",
+                "ExploreCommands", "Functions", "Gateway", "GatewayAuth", "HTTPClient", "JSON",
+                "LabCommands", "Migration", "NodeHost", "OperatingSystem", "Primitives", "Recorder",
                 "RequestFaults", "SQLShell", "SecurityCommands", "Services", "SimCommands",
                 "Simulation", "SnapshotCommands", "Supervisor", "TableJobs", "TopUI", "Topology",
                 "UserText", "YAML",

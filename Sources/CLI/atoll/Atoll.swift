@@ -7,6 +7,7 @@ import DemoCommands
 import DeployManifests
 import Experiments
 import ExploreCommands
+import Functions
 import LabCommands
 import Migration
 import NodeHost
@@ -90,6 +91,9 @@ import TopUI
     private static func run(_ arguments: [String], _ console: Console) -> Int32 {
         if arguments.first == ProcessTreeGuard.command {
             return ProcessTreeGuard.run(Array(arguments.dropFirst()))
+        }
+        if arguments.first == FunctionHost.command {
+            return FunctionHost.run(Array(arguments.dropFirst()))
         }
         if arguments.first == ProgramSupervisor.command {
             return ProgramSupervisor.run(Array(arguments.dropFirst()))

@@ -812,6 +812,15 @@ END
 BEGIN("adapters/ruby/text.rb")
 #embed "../../Lab/Explore/Adapters/ruby/text.rb"
 END
+BEGIN("runtimes/atoll_runtime.py")
+#embed "../../Lab/Functions/Runtimes/atoll_runtime.py"
+END
+BEGIN("runtimes/preload.cjs")
+#embed "../../Lab/Functions/Runtimes/preload.cjs"
+END
+BEGIN("runtimes/runtime.cjs")
+#embed "../../Lab/Functions/Runtimes/runtime.cjs"
+END
 BEGIN("python-hooks/__init__.py")
 #embed "../../../scripts/python/pytest_atoll/sdk_hooks/__init__.py"
 END

@@ -45,10 +45,10 @@ import TemporaryClusters
         }
     }
 
-    /// Returns the port of a copy's own endpoint.
-    func openEndpoint(for copy: ServiceCopyOutcome) async throws(ClusterError) -> UInt16 {
+    /// Returns the port of an endpoint whose requests the history records as `name@region`.
+    func openEndpoint(for name: String, in region: String) async throws(ClusterError) -> UInt16 {
         var caller = GatewayAPI.Caller()
-        (caller.run, caller.service, caller.region) = (self.run, copy.service, copy.region)
+        (caller.run, caller.service, caller.region) = (self.run, name, region)
         let port = try await self.open(caller)
         caller.port = port
         self.callers.append(caller)

@@ -60,6 +60,24 @@ public import Topology
         return variables
     }
 
+    /// Returns the variables that point SDKs at the services which emulate AWS in a region.
+    public func providerVariables(in region: String) -> [String: String] {
+        var variables: [String: String] = [:]
+        for copy in self.copies where copy.outcome.region == region {
+            for name in copy.settings.provides {
+                variables[VariableText.endpointName(of: name)] = copy.url
+            }
+        }
+        return variables
+    }
+
+    /// Returns the port of an endpoint whose requests the history records as `name@region`.
+    public func openEndpoint(for name: String, in region: String) async throws(ClusterError)
+        -> UInt16
+    {
+        try await self.registration.openEndpoint(for: name, in: region)
+    }
+
     // MARK: Starting
 
     /// Gives each copy its port and its log, without starting it.
@@ -73,7 +91,10 @@ public import Topology
         var ports = ServicePorts(loop: self.loop, taken: Set(fixed))
         defer { self.reservations = ports.reservations }
         try ports.requireFree(router?.port, for: "the router")
-        for service in services {
+        // Other services may call an emulated AWS service while they start.
+        for service in services.filter({ !$0.provides.isEmpty })
+            + services.filter(\.provides.isEmpty)
+        {
             for (region, name) in zip(service.regions, service.copyNames) {
                 guard self.cluster.state.regions.contains(where: { $0.name == region }) else {
                     throw ClusterError(
@@ -105,9 +126,12 @@ public import Topology
     }
 
     /// Starts the copies one after another, so that the first region wins any election.
+    ///
+    /// `prepare` returns the command of a copy that has none in its settings.
     public func startCopies(
         in directory: String,
         environment: ClientEnvironment,
+        prepare: (ServiceCopyOutcome, ClientEnvironment) async throws(ClusterError) -> String?,
         isInterrupted: () -> Bool
     ) async throws(ClusterError) {
         try self.network.connect(self.copies)
@@ -127,16 +151,19 @@ public import Topology
                     hint: "A service's directory is relative to the experiment file."
                 )
             }
-            let endpoint = try await self.registration.openEndpoint(for: copy.outcome)
+            let endpoint = try await self.openEndpoint(for: settings.name, in: copy.outcome.region)
+            let variables = self.environment(of: copy, from: environment, endpoint: endpoint)
             let mustListen =
                 settings.name == self.routerSettings?.service || !settings.fixedPorts.isEmpty
                 || self.routerSettings?.pathServices.contains(settings.name) == true
                 || settings.healthPath != nil || settings.readyPath != nil
+                || settings.functions != nil || !settings.provides.isEmpty
             self.log("starting \(name)" + (mustListen ? "  \(copy.url)" : ""))
             copy.start(
                 ServiceCopy.Launch(
+                    command: try await prepare(copy.outcome, variables) ?? settings.command,
                     directory: folder ?? directory,
-                    environment: self.environment(of: copy, from: environment, endpoint: endpoint),
+                    environment: variables,
                     mustListen: mustListen
                 )
             )
@@ -158,6 +185,7 @@ public import Topology
                 "\($0.dropLast(gateway.count))://127.0.0.1:\(endpoint)"
             }
         }
+        variables.merge(self.providerVariables(in: region)) { $1 }
         for other in self.copies where other.outcome.region == region {
             variables[VariableText.urlName(other.outcome.service)] = other.url
         }
@@ -283,6 +311,7 @@ public import Topology
                 ($0.service, $0.region) = (copy.outcome.service, copy.outcome.region)
                 ($0.port, $0.restarts) = (copy.outcome.port, copy.outcome.restarts)
                 $0.state = copy.state.rawValue
+                $0.durable = copy.settings.provides.isEmpty ? nil : true
             }
         }
         return status

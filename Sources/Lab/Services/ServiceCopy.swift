@@ -12,6 +12,7 @@ import Topology
 /// Keeps one copy of a service in the state that the faults require, and records its history.
 @MainLoop final class ServiceCopy {
     struct Launch {
+        var command: String
         var directory: String
         var environment: ClientEnvironment
         /// Whether the copy is ready only once it listens on its port.
@@ -120,7 +121,7 @@ import Topology
         self.enter(.starting)
         do throws(ClusterError) {
             let process = try LoggedProcess(
-                self.settings.command,
+                launch.command,
                 in: launch.directory,
                 environment: launch.environment,
                 logPath: self.outcome.logPath,

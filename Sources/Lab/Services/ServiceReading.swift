@@ -17,8 +17,14 @@ extension YAMLConfigReader {
         }
         var ports: Set<UInt16> = []
         var variables: Set = [VariableText.urlName("service")]
+        var provided: Set<[String]> = []
         return entries.map { entry in
             let service = self.readService(entry, regions: regions)
+            if let name = service.provides.first(where: { name in
+                service.regions.count { !provided.insert([name, $0]).inserted } > 0
+            }) {
+                self.reportError(line: entry.line, "two services provide \(name); remove one")
+            }
             for port in service.fixedPorts.values where !ports.insert(port).inserted {
                 self.reportError(line: entry.line, "two copies use port \(port); give each its own")
             }
@@ -50,15 +56,20 @@ extension YAMLConfigReader {
             service.command = self.readString(entry.value, of: name, allowed: "a command") ?? ""
             return service
         }
-        let known = [
-            "command", "health", "ready", "env", "regions", "restart", "start-timeout", "directory",
-            "port", "extra-ports", "direct-calls",
-        ]
+        let known =
+            [
+                "command", "health", "ready", "env", "regions", "restart", "start-timeout",
+                "directory", "port", "extra-ports", "direct-calls", "template", "handler",
+                "provides",
+            ] + Self.functionKeys.map(\.key)
         guard let fields = self.readFields(entry.value, of: name, known: known) else {
             return service
         }
-        if fields["command"] == nil {
-            self.reportError(line: entry.line, "\(name) needs a command")
+        let kinds = ["command", "template", "handler"].filter { fields[$0] != nil }
+        if kinds.isEmpty {
+            self.reportError(line: entry.line, "\(name) needs a command, a template or a handler")
+        } else if kinds.count > 1 {
+            self.reportError(line: entry.line, "\(name): use \(kinds[0]) or \(kinds[1]), not both")
         }
         service.command =
             self.readString(fields["command"], of: "command", allowed: "a command") ?? ""
@@ -84,10 +95,25 @@ extension YAMLConfigReader {
             }
         }
         service.fixedPorts = self.readFixedPorts(fields["port"], regions: service.regions)
+        service.provides = fields["provides"].map { self.readProvidedServices($0) } ?? []
+        service.functions = self.readFunctionSettings(fields, regions: service.regions)
+        if service.functions != nil {
+            service.extraPorts.append(FunctionSettings.invocationPortVariable)
+            // A copy imports all its functions before it listens.
+            if fields["start-timeout"] == nil { service.startTimeout = .seconds(120) }
+        }
         if service.environment["PORT"] != nil {
             self.reportError(line: fields["env"]?.line, "env cannot set PORT; use the key port")
         }
         return service
+    }
+
+    private mutating func readProvidedServices(_ node: YAMLNode) -> [String] {
+        let allowed = "an AWS service other than DynamoDB, such as sqs or secrets-manager"
+        return self.readNames(node, of: "provides", allowed: allowed) {
+            VariableText.isName($0.filter { $0 != "-" }) && $0 == $0.lowercased()
+                && !$0.hasPrefix("dynamodb")
+        }
     }
 
     /// Reads a mapping from names of environment variables to their values.

@@ -3,7 +3,7 @@ import Primitives
 /// One entry of an experiment's `services`.
 public struct ServiceSettings: Equatable, Sendable {
     public var name: String
-    /// A line for a shell.
+    /// A line for a shell; empty for a service of ``functions``.
     public var command: String
     /// The regions that run a copy.
     public var regions: [String]
@@ -11,18 +11,21 @@ public struct ServiceSettings: Equatable, Sendable {
     public var healthPath: String?
     /// Replaces ``healthPath`` at the start, for a copy that comes up as an unhealthy standby.
     var readyPath: String?
-    var environment: [String: String] = [:]
+    public var environment: [String: String] = [:]
     /// Whether a copy that exits by itself starts again, instead of failing the run.
     var restartsOnExit = false
     var startTimeout: Nanoseconds = .seconds(30)
     /// The working directory, relative to the experiment's.
-    var directory: String?
+    public var directory: String?
     /// The ports of a program that ignores `PORT`, by region.
     public var fixedPorts: [String: UInt16] = [:]
     /// Whether copies in other regions may bypass the network by calling a fixed port.
     public var allowsDirectCalls = false
     /// The variables that each get another free port.
     var extraPorts: [String] = []
+    public var functions: FunctionSettings?
+    /// The AWS services that this one emulates, by their names in SDKs, such as `sqs`.
+    public var provides: [String] = []
 
     /// The names of the copies, such as `api@us-east-1`.
     public var copyNames: [String] { self.regions.map { "\(self.name)@\($0)" } }

@@ -24,6 +24,11 @@ public enum VariableText {
         }
     }
 
+    /// Returns `AWS_ENDPOINT_URL_SECRETS_MANAGER` for `secrets-manager`.
+    public static func endpointName(of service: String) -> String {
+        "AWS_ENDPOINT_URL_" + String(service.uppercased().map { $0 == "-" ? "_" : $0 })
+    }
+
     /// Returns `ATOLL_API_US_EAST_1_URL` for `api` and `us-east-1`.
     public static func urlName(_ words: String...) -> String {
         let name = (["atoll"] + words + ["url"]).joined(separator: "_").uppercased()

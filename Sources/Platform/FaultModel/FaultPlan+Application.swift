@@ -10,7 +10,8 @@ extension FaultPlan {
     {
         let shapes = self.outageShapes(of: copy.region, in: topology)
         let effects = self.application.copies.filter { $0.copy == copy.name }.map(\.effect)
-        if shapes.contains(.dead) || effects.contains(.killed) { return .killed }
+        if effects.contains(.killed) { return .killed }
+        if shapes.contains(.dead) { return copy.durable == true ? .frozen : .killed }
         return shapes.contains(.silent) || effects.contains(.stopped) ? .frozen : .running
     }
 

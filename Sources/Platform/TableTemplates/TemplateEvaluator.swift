@@ -10,10 +10,13 @@ struct TemplateEvaluator {
     struct EvaluationError: Error {
         var position: TextPosition
         var message: String
+        /// Whether the template is valid, and a deployment would supply the value.
+        var isKnownOnlyOnAWS: Bool
 
-        init(_ node: YAMLNode, _ message: String) {
+        init(_ node: YAMLNode, _ message: String, isKnownOnlyOnAWS: Bool = false) {
             self.position = node.position
             self.message = message
+            self.isKnownOnlyOnAWS = isKnownOnlyOnAWS
         }
     }
 
@@ -24,6 +27,8 @@ struct TemplateEvaluator {
         "AWS::AccountId": EmulatedAccount.id, "AWS::Partition": "aws",
         "AWS::URLSuffix": "amazonaws.com",
     ]
+    /// The values of the resources, attributes and exports that exist locally.
+    var localValues: [String: String] = [:]
     /// The names that were looked up, whether or not they had a value.
     var used: Set<String> = []
     /// The Serverless Framework's configuration, if that is the file.
@@ -199,7 +204,7 @@ struct TemplateEvaluator {
     private mutating func resolveResourceOrExport(_ name: String, at node: YAMLNode)
         throws(EvaluationError) -> String
     {
-        if let text = self.lookUpOverride(name) { return text }
+        if let text = self.lookUpOverride(name) ?? self.localValues[name] { return text }
         let id = name.hasSuffix(".Arn") ? String(name.dropLast(4)) : name
         guard let resource = self.resources[id],
             let type = TableFileReader.isTable(resource)
@@ -208,7 +213,8 @@ struct TemplateEvaluator {
         else {
             throw EvaluationError(
                 node,
-                "\(name) can be resolved only on AWS; \(self.missingValueHint(name))"
+                "\(name) can be resolved only on AWS; \(self.missingValueHint(name))",
+                isKnownOnlyOnAWS: true
             )
         }
         try self.consumeExpansionBudget(resource.entries.count, at: node)
@@ -240,7 +246,8 @@ struct TemplateEvaluator {
         if text == nil, let parameter {
             guard !type.hasPrefix("AWS::SSM::") else {
                 let cause = "parameter \(name) comes from SSM Parameter Store"
-                throw EvaluationError(node, "\(cause); \(self.missingValueHint(name))")
+                let message = "\(cause); \(self.missingValueHint(name))"
+                throw EvaluationError(node, message, isKnownOnlyOnAWS: true)
             }
             guard let value = parameter["Default"] else {
                 let choices = parameter["AllowedValues"]?.elements.prefix(20).compactMap(\.text)

@@ -1,4 +1,5 @@
 public import CommandKit
+import Functions
 public import Primitives
 import Topology
 
@@ -39,6 +40,7 @@ public struct ExperimentLoader {
         do { plan = try self.readPlan(named: name, for: scenario) } catch {
             throw UsageError(experiment: error)
         }
+        try self.readFunctions(of: &plan)
         // The reader has checked the names if the file has parameters or a router.
         if plan.parameters.isEmpty, plan.router == nil,
             self.parameters.keys.contains(where: { scenario?.accepts($0) != true })
@@ -110,4 +112,21 @@ public struct ExperimentLoader {
         return plan
     }
 
+    /// Reads the services' templates, which also define the tables if the experiment lists none.
+    private func readFunctions(of plan: inout ExperimentPlan) throws(UsageError) {
+        for service in plan.services {
+            let functions = try FunctionService(
+                service,
+                in: plan.directory,
+                parameters: plan.templateParameters,
+                overrides: self.templateParameters
+            )
+            if let functions { plan.functionServices.append(functions) }
+        }
+        guard plan.tables.count == self.tables.count else { return }
+        for file in plan.functionServices.compactMap(\.tableFile) where !plan.tables.contains(file)
+        {
+            plan.tables.append(file)
+        }
+    }
 }

@@ -1,6 +1,7 @@
 public import CommandKit
 import ControlAPI
 import FaultModel
+import Functions
 import Journeys
 import Primitives
 import ServiceRouting
@@ -12,6 +13,14 @@ extension ExperimentPlan {
     /// Resolves the targets of faults, including the copies of services.
     var faultTargets: FaultTargetResolver {
         FaultTargetResolver(self.topology, copies: self.services.flatMap(\.copyNames))
+    }
+
+    /// The services whose copies are expected to read or write items under their own names.
+    var servicesThatUseTables: [String] {
+        let workers = self.functionServices.filter { !$0.hasRoutes }.map(\.name)
+        return self.services.filter { $0.provides.isEmpty && !workers.contains($0.name) }.map(
+            \.name
+        )
     }
 
     /// Whether requests can follow the measured period, so that the history must be cut.

@@ -1,5 +1,6 @@
 public import ControlAPI
 public import ExperimentMetrics
+import Functions
 import Journeys
 public import Primitives
 import ServiceRouting
@@ -123,6 +124,8 @@ public struct ExperimentPlan: Sendable {
     public internal(set) var parameters: [String: String] = [:]
     /// The values for the parameters of CloudFormation templates.
     var templateParameters: [String: String] = [:]
+    /// The services that consist of Lambda functions, with the contents of their templates.
+    var functionServices: [FunctionService] = []
     /// Whether the run continues after its steps until Ctrl-C.
     public var isHeld = false
     /// Whether the run's cluster keeps its data after the run.

@@ -74,7 +74,7 @@ final class RunRecord: Sendable {
     private func addNotices(to report: inout RunReport) {
         let gaps =
             self.measures.recoveryNotes
-            + self.measures.notes(onServices: self.plan.services.map(\.name))
+            + self.measures.notes(onServices: self.plan.servicesThatUseTables)
         report.warnings =
             gaps.map { ReportNotice(.measurement, $0) }
             + (self.events.warnings + self.describeUnjudgedHarm(in: report)).map {

@@ -1,6 +1,7 @@
 import CommandKit
 import EventLoop
 import ExperimentMetrics
+import Functions
 import Primitives
 import ServiceRouting
 import Services
@@ -23,10 +24,16 @@ extension ExperimentRun {
             router: self.plan.router,
             logDirectory: self.directory.logs
         )
+        let deployment =
+            FunctionDeployment(self.plan.functionServices, of: application, in: self.cluster)
+        self.deployment = deployment
         try await application.startCopies(
             in: self.plan.directory,
-            environment: self.environment.commands
-        ) { self.isInterrupted }
+            environment: self.environment.commands,
+            prepare: deployment.prepare,
+            isInterrupted: { self.isInterrupted }
+        )
+        if !self.isInterrupted { try await deployment.subscribeToStreams() }
         if let line = self.plan.afterStart, !self.isInterrupted {
             self.progress.log("after-start: \(line)")
             try await self.runSetupCommand(line, key: "after-start")
@@ -151,7 +158,10 @@ extension ExperimentRun {
 
     func stopApplication() async {
         guard let application = self.application else { return }
+        await self.deployment?.stop(deletesTriggers: !self.cluster.isOwn || self.plan.keepsCluster)
         await application.stop()
+        self.events.notes += self.deployment?.assumptions ?? []
+        self.events.warnings += self.deployment?.warnings ?? []
         self.application = nil
         self.events.services = application.outcomes
         self.events.applicationProblem = application.problem ?? self.events.applicationProblem

@@ -3,6 +3,7 @@ import ControlAPI
 import DNSFailover
 import EventLoop
 import ExperimentMetrics
+import Functions
 import JSON
 import Journeys
 import OperatingSystem
@@ -34,6 +35,7 @@ import UserText
     var setups: [ManagedChildProcess] = []
     var load: LoadGenerator?
     var application: RunningApplication?
+    var deployment: FunctionDeployment?
     /// The tables' usage during the measured period, as JSON.
     private(set) var trafficUsage: [UInt8]?
     /// Whether `--hold` is waiting for Ctrl-C.

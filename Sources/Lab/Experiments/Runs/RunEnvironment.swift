@@ -42,7 +42,7 @@ import Topology
         // A cluster that checks signatures supplies its own key, which AWS rejects.
         let hasClusterKey = topology.security.signatures == .checked
         var granted = access.addingCredentials(to: own)
-        if plan.isIsolated {
+        if plan.isIsolated || !plan.functionServices.isEmpty {
             granted = (hasClusterKey ? granted : granted.withDummyKey)
                 .withoutCredentialProviders(in: directory.path)
         }
@@ -60,6 +60,7 @@ import Topology
         }
         let shared = granted.settingEndpoint(address, region: region)
             .merging(plan.parameters).merging(application?.variables ?? [:])
+            .merging(application?.providerVariables(in: region) ?? [:])
             .settingVariables([
                 // The program's `atoll` commands must find this cluster from any folder.
                 "ATOLL_DIR": cluster.isOwn ? directory.cluster : ClusterDirectory.root,
@@ -72,7 +73,7 @@ import Topology
             "AWS_ENDPOINT_URL_DYNAMODB": access.endpointURL(port: port)
         ])
         self.commands = shared.settingVariables([
-            "AWS_ENDPOINT_URL_KMS": own["AWS_ENDPOINT_URL_KMS"] ?? address
+            "AWS_ENDPOINT_URL_KMS": shared["AWS_ENDPOINT_URL_KMS"] ?? address
         ])
         self.isKeyMissing = access.isKeyMissing(in: own)
         self.realCredentialSource =

@@ -29,6 +29,8 @@ public struct ApplicationStatus: ControlAPIMessage, Equatable {
         public var state = ""
         /// The number of starts after the first.
         public var restarts = 0
+        /// True if the copy stands for an AWS service, which keeps its state through an outage.
+        @OmitIfNil public var durable: Bool?
         public init() {}
 
         /// The name in faults and histories: `api@us-east-1`.

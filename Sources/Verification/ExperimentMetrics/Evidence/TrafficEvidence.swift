@@ -39,7 +39,7 @@ public struct TrafficGroup: Sendable {
         }
         let bad = met.filter { !$0.isGood || $0.outcome == .absent }
         self.region = run.names.displayName(region: all[0].region)
-        self.caller = all[0].caller.map { run.names.displayName($0) }
+        self.caller = all[0].caller.map(run.copyName)
         (self.target, self.isRead) = (target, all[0].isRead)
         (self.count, self.failed) = (met.count, bad.count)
         self.earlier = all.count { $0.isGood && $0.start < period.from }

@@ -27,7 +27,7 @@ struct HiddenWriteFailures: Sendable {
             let succeeding = calls.times(until: end) { $0.tookEffect }
             for write in run.serviceAttempts
             where !write.isRead && write.start <= end
-                && write.caller.map({ copies.contains(run.names.displayName($0)) }) == true
+                && write.caller.map({ copies.contains(run.copyName(of: $0)) }) == true
             {
                 let span = HistoryInterval(write.start, min(write.end, end) + 1)
                 guard serving.overlaps(span) || failing.overlaps(span) else { continue }

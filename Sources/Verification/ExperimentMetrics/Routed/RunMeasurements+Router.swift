@@ -276,6 +276,11 @@ extension RunMeasurements {
     }
 
     func serviceName(of caller: InternedString) -> String {
-        String(self.names.displayName(caller).prefix { $0 != "@" })
+        String(self.names.displayName(caller).prefix { $0 != "@" && $0 != "/" })
+    }
+
+    /// Returns `api@us-east-1` for that copy, and for its function `api/Checkout@us-east-1`.
+    func copyName(of caller: InternedString) -> String {
+        self.serviceName(of: caller) + self.names.displayName(caller).drop { $0 != "@" }
     }
 }

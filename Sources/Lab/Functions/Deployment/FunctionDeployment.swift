@@ -1,0 +1,154 @@
+import ClusterFiles
+public import CommandKit
+import ControlAPI
+import EventLoop
+import HTTPClient
+public import Services
+public import TemporaryClusters
+public import Topology
+import UserText
+
+/// Deploys the services that consist of functions into one run, and reports what happened to them.
+@MainLoop public final class FunctionDeployment {
+    private struct Copy {
+        var service: FunctionService
+        var region: String
+        var stack: FunctionStack
+        var folder: String
+        var invocationPort: UInt16
+    }
+
+    private let services: [FunctionService]
+    private let application: RunningApplication
+    private let cluster: TestClusterHandle
+    private let subscriptions: StreamSubscriptions
+    private var copies: [Copy] = []
+
+    public init(
+        _ services: [FunctionService],
+        of application: RunningApplication,
+        in cluster: TestClusterHandle
+    ) {
+        self.services = services
+        self.application = application
+        self.cluster = cluster
+        self.subscriptions = StreamSubscriptions(cluster)
+    }
+
+    /// Prepares a copy's functions, and returns its command; nil if it has no functions.
+    public func prepare(_ copy: ServiceCopyOutcome, environment: ClientEnvironment)
+        async throws(ClusterError) -> String?
+    {
+        guard let service = self.services.first(where: { $0.name == copy.service }) else {
+            return nil
+        }
+        let creator = ResourceCreator(
+            region: copy.region,
+            providers: self.application.providerVariables(in: copy.region),
+            client: HTTPClient(self.cluster.loop)
+        )
+        let addresses = try await creator.create(service.stacks[copy.region]?.resources ?? [])
+        var stack: FunctionStack
+        do {
+            stack = try service.readStack(
+                in: copy.region,
+                environment: environment,
+                addresses: addresses
+            )
+        } catch {
+            throw ClusterError(error)
+        }
+        for resource in stack.resources where !creator.isProvided(resource) {
+            stack.omissions.append("\(resource.service.rawValue.uppercased()) \(resource.name)")
+        }
+        var endpoints: [String: UInt16] = [:]
+        for function in stack.functions {
+            // The meters treat the requests of a trigger as background work.
+            let servesCustomers = stack.routes.contains { $0.function == function.id }
+            let owner = servesCustomers ? copy.service : GatewayAPI.Caller.triggerAppID
+            endpoints[function.id] =
+                try await self.application.openEndpoint(
+                    for: "\(owner)/\(function.id)",
+                    in: copy.region
+                )
+        }
+        let folder =
+            Files.parentDirectory(of: Files.absolutePath(copy.logPath)) + "/\(copy.name).functions"
+        do throws(FileError) {
+            try CopyPackager(
+                service: service,
+                region: copy.region,
+                environment: environment,
+                folder: folder
+            )
+            .write(stack, port: copy.port, endpoints: endpoints)
+        } catch {
+            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
+        }
+        self.copies.append(
+            Copy(
+                service: service,
+                region: copy.region,
+                stack: stack,
+                folder: folder,
+                invocationPort: environment.invocationPort
+            )
+        )
+        let words = [AtollBinary.ownPath, FunctionHost.command, folder]
+        return "exec " + words.map(TextEscaper.quoteForShellScript).joined(separator: " ")
+    }
+
+    /// Creates the triggers of all copies' stream events.
+    public func subscribeToStreams() async throws(ClusterError) {
+        var missing: [StreamEventSource] = []
+        var found: Set<String> = []
+        for (index, copy) in self.copies.enumerated() {
+            for source in copy.stack.streams {
+                if try await self.subscriptions.subscribe(
+                    source,
+                    in: copy.region,
+                    copyPort: copy.invocationPort
+                ) {
+                    found.insert(source.table)
+                    continue
+                }
+                missing.append(source)
+                self.copies[index].stack.omissions.append(
+                    "\(source.function) in \(copy.region), which has no table \(source.table)"
+                )
+            }
+        }
+        guard let source = missing.first(where: { !found.contains($0.table) }) else { return }
+        throw ClusterError(
+            "\(source.function) reads the stream of \(TextEscaper.escapeForTerminal(source.table)), but there is no such table",
+            hint: "Add the table's file to the experiment's tables."
+        )
+    }
+
+    /// Ends the stream events; pass true if the cluster outlives the run.
+    public func stop(deletesTriggers: Bool) async {
+        await self.subscriptions.stop(deletesTriggers: deletesTriggers)
+    }
+
+    /// Sentences about the parts of the templates that did not run as on AWS.
+    public var assumptions: [String] {
+        self.services.flatMap { service in
+            FunctionNotices.describeAssumptions(
+                of: service,
+                stacks: self.copies.filter { $0.service.name == service.name }.map(\.stack)
+            )
+        }
+    }
+
+    /// Sentences about the incidents of the functions.
+    public var warnings: [String] {
+        self.services.flatMap { service in
+            let copies = self.copies.filter { $0.service.name == service.name }
+            return FunctionNotices.describeIncidents(
+                Set(copies.flatMap { IncidentLog(in: $0.folder).incidents }),
+                of: service,
+                functions: copies.flatMap(\.stack.functions)
+            )
+        }
+    }
+}

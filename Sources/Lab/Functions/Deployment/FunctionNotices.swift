@@ -1,0 +1,83 @@
+import CommandKit
+import Services
+import UserText
+
+/// The sentences about a service's functions that stand beside the verdict.
+///
+/// They have no counts, so that a set of runs states each of them once.
+enum FunctionNotices {
+    private static let warningsPerKindMax = 5
+
+    static func describeAssumptions(of service: FunctionService, stacks: [FunctionStack])
+        -> [String]
+    {
+        var seen: Set<String> = []
+        let omissions = stacks.flatMap(\.omissions).filter { seen.insert($0).inserted }
+        var notes =
+            omissions.isEmpty
+            ? []
+            : [
+                "Atoll does not run these parts of \(service.name): \(FunctionService.list(omissions))."
+            ]
+        let placeholders = stacks.flatMap(\.placeholders).filter {
+            seen.insert("$" + $0.key).inserted
+        }
+        for (name, reason) in placeholders.sorted(by: <) {
+            notes.append(
+                "The variable \(name) of \(service.name) has a placeholder, because "
+                    + TextEscaper.escapeForTerminal(reason, max: 300)
+            )
+        }
+        return notes
+    }
+
+    static func describeIncidents(
+        _ incidents: Set<FunctionIncident>,
+        of service: FunctionService,
+        functions: [FunctionDefinition]
+    ) -> [String] {
+        FunctionIncident.Kind.allCases.flatMap { kind in
+            let all = incidents.filter { $0.kind == kind }.map { incident in
+                self.describe(
+                    incident,
+                    of: service,
+                    function: functions.first { $0.id == incident.function }
+                )
+            }.sorted()
+            let rest = all.count - self.warningsPerKindMax
+            return all.prefix(self.warningsPerKindMax)
+                + (rest > 0 ? ["The logs of \(service.name) have \(rest) more of this kind."] : [])
+        }
+    }
+
+    private static func describe(
+        _ incident: FunctionIncident,
+        of service: FunctionService,
+        function: FunctionDefinition?
+    ) -> String {
+        let name = "The function " + TextEscaper.escapeForTerminal(incident.function)
+        let subject = TextEscaper.escapeForTerminal(incident.subject, max: 200)
+        switch incident.kind {
+        case .unprovided:
+            return "\(name) called \(subject), which nothing provides, so the call failed. "
+                + "To emulate an AWS service, add a service with the key provides."
+        case .omittedRoute:
+            return "\(subject) got HTTP 501, because Atoll does not run its integration."
+        case .timeout:
+            return
+                "\(name) exceeded its timeout of \(DisplayFormat.duration(function?.timeout ?? 0)). "
+                + "It can handle a failed request only if its SDK's timeouts and retries end sooner."
+        case .initializationFailure: return "\(name) failed to start: \(subject)"
+        case .crash: return "\(name) crashed; see the log of \(service.name)."
+        case .malformedResponse: return "\(name) returned a malformed response: \(subject)."
+        case .error: return "\(name) raised \(subject); see the log of \(service.name)."
+        case .throttled:
+            return
+                "\(name) was throttled at its reserved concurrency of \(function?.reservedConcurrency ?? 0)."
+        case .poolExhausted:
+            return
+                "\(name) used all its \(service.settings.concurrency) processes, so calls waited that "
+                + "Lambda would have started. Raise the key concurrency of \(service.name)."
+        }
+    }
+}

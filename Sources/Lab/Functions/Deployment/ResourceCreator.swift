@@ -1,0 +1,92 @@
+import CommandKit
+import EventLoop
+import HTTP
+import HTTPClient
+import JSON
+import Primitives
+import Services
+import Topology
+import UserText
+
+/// Creates a template's queues, topics and buckets in the emulators that provide them.
+@MainLoop struct ResourceCreator {
+    let region: String
+    /// The variables that name the emulators' endpoints.
+    let providers: [String: String]
+    let client: HTTPClient
+
+    func isProvided(_ resource: ProvidedResource) -> Bool { self.port(of: resource) != nil }
+
+    private func port(of resource: ProvidedResource) -> UInt16? {
+        self.providers[VariableText.endpointName(of: resource.service.rawValue)]
+            .flatMap { LocalhostURL($0)?.port }
+    }
+
+    /// Returns the URLs of the queues and the ARNs of the topics, by the resources' keys.
+    func create(_ resources: [ProvidedResource]) async throws(ClusterError) -> [String: String] {
+        var addresses: [String: String] = [:]
+        for resource in resources {
+            guard let port = self.port(of: resource) else { continue }
+            let request = self.makeRequest(for: resource, port: port)
+            let result = await self.client.sendSerialized(
+                [(request, port)],
+                timeoutMilliseconds: 30_000,
+                until: nil
+            )[0]
+            let response = try? result.get()
+            let text = String(decoding: response?.body ?? [], as: UTF8.self)
+            // S3 returns 409 for a bucket that another service's template has created.
+            guard let response, response.status == 200 || response.status == 409 else {
+                throw ClusterError(
+                    "the service that provides \(resource.service.rawValue) in \(self.region) did not "
+                        + "create \(TextEscaper.escapeForTerminal(resource.name))",
+                    hint: response.map {
+                        "HTTP \($0.status): " + TextEscaper.escapeForTerminal(text, max: 500)
+                    }
+                        ?? "It did not respond; see its log."
+                )
+            }
+            let topic = text.firstRange(of: "<TopicArn>").map {
+                text[$0.upperBound...].prefix { $0 != "<" }
+            }
+            addresses[resource.key] = response.json?["QueueUrl"]?.string ?? topic.map(String.init)
+        }
+        return addresses
+    }
+
+    private func makeRequest(for resource: ProvidedResource, port: UInt16) -> [UInt8] {
+        var request = HTTPRequestBuilder(method: "POST", target: "/", host: "127.0.0.1:\(port)")
+        // Emulators take the service and the region from a signature's scope, which they do not check.
+        request.setHeader(
+            "Authorization",
+            "AWS4-HMAC-SHA256 Credential=local/20200101/\(self.region)/\(resource.service.rawValue)"
+                + "/aws4_request, SignedHeaders=host, Signature=0"
+        )
+        let isFIFO = resource.name.hasSuffix(".fifo")
+        let name = PercentCoding.encoded(resource.name)
+        var body = ""
+        switch resource.service {
+        case .sqs:
+            request.setHeader("X-Amz-Target", "AmazonSQS.CreateQueue")
+            request.setHeader("Content-Type", "application/x-amz-json-1.0")
+            var json: JSONValue = ["QueueName": .string(resource.name)]
+            if isFIFO {
+                json["Attributes"] = ["FifoQueue": "true", "ContentBasedDeduplication": "true"]
+            }
+            return request.serialize(body: json.serialized())
+        case .sns:
+            request.setHeader("Content-Type", "application/x-www-form-urlencoded")
+            body = "Action=CreateTopic&Version=2010-03-31&Name=\(name)"
+            if isFIFO { body += "&Attributes.entry.1.key=FifoTopic&Attributes.entry.1.value=true" }
+        case .s3:
+            request.method = "PUT"
+            request.target = "/" + name
+            request.setHeader("Content-Type", "application/xml")
+            guard self.region != "us-east-1" else { break }
+            body =
+                "<CreateBucketConfiguration><LocationConstraint>\(self.region)</LocationConstraint>"
+                + "</CreateBucketConfiguration>"
+        }
+        return request.serialize(body: Array(body.utf8))
+    }
+}

@@ -1,0 +1,150 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import HTTP
+import HTTPClient
+import JSON
+import OperatingSystem
+import Primitives
+import TemporaryClusters
+import UserText
+
+/// The triggers through which a cluster's streams invoke a run's functions.
+///
+/// A trigger calls a port of the run, which forwards each batch until the copy takes it. As on
+/// AWS, a batch therefore uses up no retries while its function cannot be invoked.
+@MainLoop final class StreamSubscriptions {
+    /// The end of the path of each trigger's address, which marks the trigger as a run's.
+    private static let addressSuffix = "/invocations/atoll-run"
+    private static let retryDelay: Nanoseconds = .milliseconds(100)
+
+    private let cluster: TestClusterHandle
+    private var servers: [RequestServer] = []
+    private var mappings: [(id: String, port: UInt16)] = []
+    private var loop: EventLoop { self.cluster.loop }
+
+    init(_ cluster: TestClusterHandle) { self.cluster = cluster }
+
+    /// Creates a trigger; returns false if the region has no such table.
+    func subscribe(_ source: StreamEventSource, in region: String, copyPort: UInt16)
+        async throws(ClusterError) -> Bool
+    {
+        let port = self.gatewayPort(of: region)
+        if self.servers.isEmpty, !self.cluster.isOwn { await self.deleteAbandonedTriggers() }
+        let subject = "the stream event of \(source.function) in \(region)"
+        let request = DynamoDBRequest(
+            "DescribeTable",
+            ["TableName": .string(source.table)],
+            port: port
+        )
+        let table = try? await DynamoDBClient(HTTPClient(self.loop)).send(request).get().json
+        if table?.errorName == "ResourceNotFoundException" { return false }
+        guard let arn = table?["Table"]?["LatestStreamArn"] else {
+            throw ClusterError(
+                "cannot create \(subject): \(source.table) has no stream",
+                hint: "Give the table a StreamSpecification."
+            )
+        }
+        let server: RequestServer
+        do throws(LoopError) {
+            server = try RequestServer(on: self.loop) { [weak self] in
+                self?.forward($0, $1, to: copyPort)
+            }
+        } catch {
+            throw ClusterError(error)
+        }
+        self.servers.append(server)
+        var body = source.settings
+        body["EventSourceArn"] = arn
+        body["FunctionName"] = .string(
+            "http://localhost:\(server.port)\(FunctionHost.invocationPrefix)\(source.function)\(Self.addressSuffix)"
+        )
+        let response = await self.callMappingsAPI("POST", body: body, port: port)
+        guard let id = response?["UUID"]?.string else {
+            let reason = response?.errorMessage ?? "the region did not respond"
+            throw ClusterError(
+                "cannot create \(subject): \(TextEscaper.escapeForTerminal(reason, max: 500))",
+                hint: "Check the event's settings in the template."
+            )
+        }
+        self.mappings.append((id, port))
+        return true
+    }
+
+    /// Closes the ports, and deletes the triggers if the cluster outlives the run.
+    func stop(deletesTriggers: Bool) async {
+        for (id, port) in self.mappings where deletesTriggers {
+            _ = await self.callMappingsAPI("DELETE", id: id, port: port)
+        }
+        for server in self.servers { server.close() }
+        self.mappings = []
+        self.servers = []
+    }
+
+    private func gatewayPort(of region: String) -> UInt16 {
+        self.cluster.state.regions.first { $0.name == region }?.port
+            ?? self.cluster.state.gatewayPort
+    }
+
+    /// Deletes the triggers that a killed run has left in a running cluster.
+    private func deleteAbandonedTriggers() async {
+        for region in self.cluster.state.regions {
+            let list = await self.callMappingsAPI("GET", port: region.port)
+            for mapping in list?.arrayMember("EventSourceMappings") ?? [] {
+                guard let address = mapping["FunctionArn"]?.string,
+                    address.hasSuffix(Self.addressSuffix),
+                    let url = LocalhostURL(address), !hasListener(port: url.port),
+                    let id = mapping["UUID"]?.string
+                else { continue }
+                _ = await self.callMappingsAPI("DELETE", id: id, port: region.port)
+            }
+        }
+    }
+
+    private func callMappingsAPI(
+        _ method: String,
+        id: String? = nil,
+        body: JSONValue? = nil,
+        port: UInt16
+    )
+        async -> JSONValue?
+    {
+        var request = HTTPRequestBuilder(
+            method: method,
+            target: "/2015-03-31/event-source-mappings" + (id.map { "/" + $0 } ?? ""),
+            host: "127.0.0.1:\(port)"
+        )
+        request.setHeader("Content-Type", "application/json")
+        request.setHeader("Authorization", "none")
+        request.setHeader(HTTPRequestBuilder.toolHeader, "1")
+        let results = await HTTPClient(self.loop).sendSerialized(
+            [(request.serialize(body: body?.serialized() ?? []), port)],
+            timeoutMilliseconds: 10_000,
+            until: nil
+        )
+        return try? results[0].get().json
+    }
+
+    private func forward(_ request: IncomingRequest, _ pending: PendingResponse, to port: UInt16) {
+        guard pending.isAwaited else { return }
+        let bytes = HTTPRequestBuilder(
+            method: request.method,
+            target: request.path,
+            host: "localhost"
+        )
+        .serialize(body: request.body)
+        self.loop.sendHTTPRequest(bytes, port: port, timeout: .seconds(900)) { [weak self] result in
+            guard let response = try? result.get(), response.status != 429 else {
+                self?.loop.startTimer(afterNanoseconds: Self.retryDelay) {
+                    self?.forward(request, pending, to: port)
+                }
+                return
+            }
+            var forwarded = OutgoingResponse(status: response.status, body: Array(response.body))
+            if String(decoding: response.headers, as: UTF8.self).contains("X-Amz-Function-Error:") {
+                forwarded.headers = [("X-Amz-Function-Error", "Unhandled")]
+            }
+            pending.respond(forwarded)
+        }
+    }
+}

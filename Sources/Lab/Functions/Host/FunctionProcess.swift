@@ -1,0 +1,214 @@
+import CommandKit
+import EventLoop
+import JSON
+import Primitives
+import Services
+import Topology
+
+/// One invocation of a function.
+struct Invocation {
+    enum Result {
+        case returned([UInt8])
+        /// The function raised an error, crashed or timed out; the bytes are Lambda's error object.
+        case failed([UInt8])
+        case throttled
+    }
+
+    var id = ResourceID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).text
+    var event: [UInt8] = []
+    /// The request that caused the invocation.
+    let caller: PendingResponse
+    let complete: (Result) -> Void
+
+    func fail(type: String, message: String) {
+        let error: JSONValue = ["errorType": .string(type), "errorMessage": .string(message)]
+        self.complete(.failed(error.serialized()))
+    }
+}
+
+/// One execution environment: a process, and the port on which it calls Lambda's Runtime API.
+///
+/// The same port is the process's endpoint for all AWS services that nothing provides, and its
+/// proxy for all hosts outside this machine. It rejects those requests.
+final class FunctionProcess {
+    enum State {
+        case initializing
+        /// The process awaits its next invocation.
+        case idle(PendingResponse)
+        case busy(Invocation)
+        /// The process has reported a result, and has not yet requested the next invocation.
+        case finishing
+        case ended
+    }
+
+    /// Lambda's limit on the event and on the result of an invocation.
+    static let payloadBytesMax = 6_291_556
+    private static let prefix = "/2018-06-01/runtime/"
+
+    private(set) var state = State.initializing
+    private unowned let pool: FunctionPool
+    private var server: RequestServer?
+    private var child: ChildProcess?
+    private var timer: LoopTimer?
+    private var function: FunctionDefinition { self.pool.function }
+
+    /// Starts the process; `initializationTimeout` is nil if the caller has its own.
+    init(in pool: FunctionPool, initializationTimeout: Nanoseconds?) {
+        self.pool = pool
+        do throws(LoopError) {
+            let server = try RequestServer(on: pool.loop) { [weak self] in self?.handle($0, $1) }
+            self.server = server
+            let command = ChildProcess.Command(
+                self.function.command[0],
+                Array(self.function.command.dropFirst()),
+                environment: self.makeEnvironment(port: server.port).lines,
+                directory: self.function.folder
+            )
+            self.child = try pool.loop.spawn(command) { [weak self] status, signal in
+                let exit = ChildProcess.exitDescription(status: status, signal: signal)
+                self?.end(.crash, type: "Runtime.ExitError", message: "its process ended (\(exit))")
+            }
+        } catch {
+            // The pool has not stored this process yet.
+            self.timer = pool.loop.startTimer(afterNanoseconds: 0) {
+                self.end(.crash, type: "Runtime.InvalidEntrypoint", message: error.description)
+            }
+            return
+        }
+        if let initializationTimeout { self.startTimer(initializationTimeout) }
+    }
+
+    private func makeEnvironment(port: UInt16) -> ClientEnvironment {
+        let address = "http://127.0.0.1:\(port)"
+        var defaults = ["AWS_ENDPOINT_URL": address]
+        for name in ["http_proxy", "https_proxy"] {
+            defaults[name] = address
+            defaults[name.uppercased()] = address
+        }
+        var environment = ClientEnvironment.current
+        for name in self.pool.manifest.removedVariables {
+            environment = environment.removingVariable(name)
+        }
+        return environment.merging(defaults.filter { environment[$0.key] == nil })
+            .merging(self.function.variables)
+            .merging(["AWS_LAMBDA_RUNTIME_API": "127.0.0.1:\(port)"])
+    }
+
+    /// Gives an invocation to this process, which must be idle.
+    func begin(_ invocation: Invocation) {
+        guard case .idle(let next) = self.state else {
+            preconditionFailure("a process is not idle")
+        }
+        self.state = .busy(invocation)
+        self.startTimer(self.function.timeout)
+        let now = LocalTimeFormat.now
+        let arn =
+            "arn:aws:lambda:\(self.pool.manifest.region):\(EmulatedAccount.id):function:"
+            + self.function.name
+        // An unsampled trace keeps the X-Ray SDK from sending segments.
+        let trace =
+            "Root=1-\(String(now / 1_000_000_000, radix: 16))-"
+            + "\(invocation.id.filter { $0 != "-" }.prefix(24));Parent=0000000000000001;Sampled=0"
+        let headers = [
+            ("Content-Type", "application/json"), ("Lambda-Runtime-Aws-Request-Id", invocation.id),
+            ("Lambda-Runtime-Deadline-Ms", "\((now + self.function.timeout) / 1_000_000)"),
+            ("Lambda-Runtime-Invoked-Function-Arn", arn), ("Lambda-Runtime-Trace-Id", trace),
+        ]
+        next.respond(OutgoingResponse(status: 200, headers: headers, body: invocation.event))
+    }
+
+    private func startTimer(_ timeout: Nanoseconds) {
+        self.timer?.cancel()
+        self.timer = self.pool.loop.startTimer(afterNanoseconds: timeout) { [weak self] in
+            let message = "timed out after \(DisplayFormat.duration(timeout))"
+            self?.end(.timeout, type: "Sandbox.Timedout", message: message)
+        }
+    }
+
+    /// Kills the process without reporting anything.
+    func kill() {
+        self.state = .ended
+        self.timer?.cancel()
+        self.child?.killWithDescendants()
+        self.server?.close()
+    }
+
+    private func end(_ kind: FunctionIncident.Kind, type: String, message: String) {
+        let former = self.state
+        if case .ended = former { return }
+        self.kill()
+        switch former {
+        case .initializing: self.pool.handleInitializationFailure("\(type): \(message)")
+        case .busy(let invocation):
+            self.pool.incidents.record(kind, of: self.function.id, message: message)
+            invocation.fail(type: type, message: message)
+        case .idle, .finishing, .ended: FunctionHost.log("\(self.function.id): \(message)")
+        }
+        self.pool.dispatch()
+    }
+
+    // MARK: The Runtime API
+
+    private func handle(_ request: IncomingRequest, _ pending: PendingResponse) {
+        guard request.path.hasPrefix(Self.prefix) else {
+            let call = UnprovidedCall(request)
+            let message = "called \(call.target), which nothing provides"
+            self.pool.incidents.record(
+                .unprovided,
+                of: self.function.id,
+                subject: call.target,
+                message: message
+            )
+            return pending.respond(call.response)
+        }
+        let accepted = OutgoingResponse(202, json: ["status": "OK"])
+        let path = request.path.dropFirst(Self.prefix.count)
+        switch self.state {
+        case .initializing where path == "invocation/next",
+            .finishing where path == "invocation/next":
+            self.timer?.cancel()
+            self.state = .idle(pending)
+            self.pool.dispatch()
+        case .initializing where path == "init/error":
+            pending.respond(accepted)
+            let error = Self.readError(request)
+            self.end(.initializationFailure, type: error.type, message: error.message)
+        case .busy(let invocation) where path == "invocation/\(invocation.id)/response":
+            self.state = .finishing
+            guard request.body.count <= Self.payloadBytesMax else {
+                let (type, message) = ("Function.ResponseSizeTooLarge", "its result exceeds 6 MB")
+                self.pool.incidents.record(
+                    .error,
+                    of: self.function.id,
+                    subject: type,
+                    message: message
+                )
+                pending.respond(OutgoingResponse(413, json: ["errorType": "RequestEntityTooLarge"]))
+                return invocation.fail(type: type, message: message)
+            }
+            pending.respond(accepted)
+            invocation.complete(.returned(request.body))
+        case .busy(let invocation) where path == "invocation/\(invocation.id)/error":
+            self.state = .finishing
+            pending.respond(accepted)
+            let error = Self.readError(request)
+            let message = "\(error.type): \(error.message)"
+            self.pool.incidents.record(
+                .error,
+                of: self.function.id,
+                subject: error.type,
+                message: message
+            )
+            invocation.fail(type: error.type, message: error.message)
+        default:
+            pending.respond(OutgoingResponse(403, json: ["errorType": "InvalidStateTransition"]))
+        }
+    }
+
+    private static func readError(_ request: IncomingRequest) -> (type: String, message: String) {
+        let json = try? JSONValue(parsing: request.body)
+        let type =
+            json?["errorType"]?.string ?? request.header("lambda-runtime-function-error-type")
+        return (type ?? "Unhandled", String((json?["errorMessage"]?.string ?? "").prefix(1_000)))
+    }
+}

@@ -1,0 +1,108 @@
+"""Runs a Python handler with Lambda's Runtime API, through AWS's client if it is installed."""
+
+from __future__ import annotations
+
+import decimal
+import http.client
+import importlib
+import importlib.util
+import json
+import logging
+import os
+import runpy
+import sys
+import time
+import traceback
+from collections.abc import Callable
+from typing import Any
+
+PREFIX = "/2018-06-01/runtime/"
+
+
+class Context:
+    """The second argument of a handler."""
+
+    identity = None
+    client_context = None
+    tenant_id = None
+
+    def __init__(self, response: http.client.HTTPResponse) -> None:
+        self.aws_request_id = response.headers["Lambda-Runtime-Aws-Request-Id"]
+        self.invoked_function_arn = response.headers["Lambda-Runtime-Invoked-Function-Arn"]
+        self.function_name = os.environ["AWS_LAMBDA_FUNCTION_NAME"]
+        self.function_version = os.environ["AWS_LAMBDA_FUNCTION_VERSION"]
+        self.memory_limit_in_mb = os.environ["AWS_LAMBDA_FUNCTION_MEMORY_SIZE"]
+        self.log_group_name = os.environ["AWS_LAMBDA_LOG_GROUP_NAME"]
+        self.log_stream_name = os.environ["AWS_LAMBDA_LOG_STREAM_NAME"]
+        self._deadline = int(response.headers["Lambda-Runtime-Deadline-Ms"])
+
+    def get_remaining_time_in_millis(self) -> int:
+        return max(0, self._deadline - int(time.time() * 1000))
+
+    def log(self, message: object) -> None:
+        sys.stdout.write(str(message))
+
+
+def encode_decimal(value: object) -> float:
+    """Lambda's runtime accepts the decimals that boto3 returns."""
+    if isinstance(value, decimal.Decimal):
+        return int(value) if value == value.to_integral_value() else float(value)
+    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+
+
+def describe(error: BaseException, kind: str | None = None) -> bytes:
+    traceback.print_exc()
+    return json.dumps(
+        {"errorType": kind or type(error).__name__, "errorMessage": str(error)}
+    ).encode()
+
+
+def post(connection: http.client.HTTPConnection, path: str, body: bytes) -> None:
+    connection.request("POST", PREFIX + path, body)
+    connection.getresponse().read()
+
+
+def load_handler(connection: http.client.HTTPConnection) -> Callable[[Any, Context], Any]:
+    module, _, name = os.environ["_HANDLER"].rpartition(".")
+    try:
+        loaded = importlib.import_module(module.replace("/", "."))
+    except Exception as error:
+        kind = "Runtime.ImportModuleError" if isinstance(error, ImportError) else None
+        post(connection, "init/error", describe(error, kind))
+        sys.exit(1)
+    try:
+        handler: Callable[[Any, Context], Any] = getattr(loaded, name)
+    except AttributeError as error:
+        post(connection, "init/error", describe(error, "Runtime.HandlerNotFound"))
+        sys.exit(1)
+    return handler
+
+
+def serve() -> None:
+    connection = http.client.HTTPConnection(os.environ["AWS_LAMBDA_RUNTIME_API"])
+    logging.basicConfig()
+    handler = load_handler(connection)
+    while True:
+        connection.request("GET", PREFIX + "invocation/next")
+        response = connection.getresponse()
+        event, context = json.loads(response.read()), Context(response)
+        os.environ["_X_AMZN_TRACE_ID"] = response.headers["Lambda-Runtime-Trace-Id"]
+        path = f"invocation/{context.aws_request_id}/"
+        try:
+            result = json.dumps(handler(event, context), default=encode_decimal).encode()
+        except Exception as error:
+            post(connection, path + "error", describe(error))
+        else:
+            post(connection, path + "response", result)
+
+
+def main() -> None:
+    sys.path[0] = os.environ["LAMBDA_TASK_ROOT"]
+    if importlib.util.find_spec("awslambdaric") is None:
+        serve()
+    sys.argv[1:] = [os.environ["_HANDLER"]]
+    runpy.run_module("awslambdaric", run_name="__main__")
+
+
+if __name__ == "__main__":
+    main()

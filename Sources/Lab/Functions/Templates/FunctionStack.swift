@@ -1,0 +1,89 @@
+import JSON
+import Primitives
+import Services
+
+/// The parts of a template that run in one region, and a list of those that do not.
+struct FunctionStack: Sendable {
+    /// The functions that a route or a stream invokes.
+    var functions: [FunctionDefinition] = []
+    var routes: [HTTPRoute] = []
+    var streams: [StreamEventSource] = []
+    var resources: [ProvidedResource] = []
+    var tableCount = 0
+    /// The logical IDs of all functions, including those that do not run.
+    var declaredFunctions: [String] = []
+    /// The parts that Atoll does not run, as noun phrases.
+    var omissions: [String] = []
+    /// The variables that got a placeholder, each with the reason and the fix.
+    var placeholders: [String: String] = [:]
+}
+
+/// A Lambda function.
+struct FunctionDefinition: Codable, Sendable {
+    enum Runtime: String, Codable {
+        case python, node
+        /// A program that implements Lambda's Runtime API itself.
+        case executable
+    }
+
+    /// The logical ID, which names the function in logs and reports.
+    var id: String
+    /// The name that the function would have on AWS.
+    var name: String
+    var runtime: Runtime
+    var handler: String
+    /// The folder of the code; a copy replaces it with its own if the code is inline.
+    var folder: String
+    var inlineCode: String?
+    var layers: [String] = []
+    var variables: [String: String] = [:]
+    var timeout: Nanoseconds = .seconds(3)
+    var memoryMegabytes = 128
+    /// The concurrency above which Lambda throttles the function.
+    var reservedConcurrency: Int?
+    /// The program and its arguments; empty until a copy is prepared.
+    var command: [String] = []
+}
+
+/// A method and a path of an API, with the function that serves them.
+struct HTTPRoute: Codable, Sendable {
+    /// The front end, which decides the statuses of errors.
+    enum API: String, Codable { case rest, http, functionURL }
+
+    static let anyMethod = "ANY"
+    /// The path of the route that serves all otherwise unmatched requests.
+    static let defaultPath = "$default"
+
+    var api: API
+    var method: String
+    /// A pattern such as `/cart/{id}` or `/{proxy+}`.
+    var path: String
+    /// The function's logical ID; nil if Atoll does not run the route's integration.
+    var function: String?
+    var payload = FunctionSettings.Payload.version1
+    var stage = "$default"
+    var binaryMediaTypes: [String] = []
+    /// The integration's timeout, if it differs from the API's default.
+    var timeout: Nanoseconds?
+
+    var key: String { self.path == Self.defaultPath ? self.path : "\(self.method) \(self.path)" }
+}
+
+/// A function's subscription to a table's stream.
+struct StreamEventSource: Sendable {
+    var function: String
+    var table: String
+    /// The other members of the `CreateEventSourceMapping` request.
+    var settings: JSONValue
+}
+
+/// A queue, a topic or a bucket that an emulator can serve.
+struct ProvidedResource: Sendable {
+    enum Service: String { case sqs, sns, s3 }
+
+    var service: Service
+    var name: String
+
+    /// The key of the resource's address among those that emulators returned.
+    var key: String { "\(self.service.rawValue):\(self.name)" }
+}

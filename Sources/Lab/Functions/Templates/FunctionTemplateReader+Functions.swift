@@ -1,0 +1,134 @@
+import CommandKit
+import Primitives
+import Services
+import TableTemplates
+import UserText
+import YAML
+
+/// Reads a function's code, layers, variables and limits.
+extension FunctionTemplateReader {
+    func readFunction(_ resource: Resource, name: String) throws(ValueError) -> FunctionDefinition {
+        let isSAM = resource.type == Self.functionTypes[0]
+        func global(_ key: String) -> YAMLNode? { isSAM ? self.global(key, of: "Function") : nil }
+        func property(_ key: String) -> YAMLNode? { resource[key] ?? global(key) }
+        let skip = "To run without it, give \(self.service.name) the key skip: [\(resource.id)]"
+        guard let runtimeName = try self.text(of: property("Runtime")),
+            try self.text(of: property("PackageType")) != "Image"
+        else {
+            let message = "\(resource.id) has no Runtime, and Atoll runs no container images"
+            throw self.makeError(at: resource.entry.value, message, hint: skip)
+        }
+        var function = FunctionDefinition(
+            id: resource.id,
+            name: name,
+            runtime: runtimeName.hasPrefix("python")
+                ? .python : runtimeName.hasPrefix("nodejs") ? .node : .executable,
+            handler: try self.text(of: property("Handler")) ?? "",
+            folder: ""
+        )
+        let code = try self.evaluate(resource["Code"])
+        function.inlineCode = try self.text(of: resource["InlineCode"] ?? code?["ZipFile"])
+        if function.inlineCode == nil {
+            let location = property("CodeUri") ?? resource["Code"]
+            function.folder = try self.readFolder(location, of: resource, hint: skip)
+        }
+        for list in [global("Layers"), resource["Layers"]] {
+            for node in try self.evaluate(list)?.elements ?? [] {
+                function.layers += try self.readLayer(node, hint: skip)
+            }
+        }
+        function.variables = try self.readVariables(
+            in: [global("Environment"), resource["Environment"]]
+        )
+        let seconds = try self.integer(of: property("Timeout"), named: "Timeout", in: 1...900)
+        function.timeout = seconds.map { .seconds(UInt64($0)) } ?? function.timeout
+        function.memoryMegabytes =
+            try self.integer(of: property("MemorySize"), named: "MemorySize", in: 128...32_768)
+            ?? function.memoryMegabytes
+        let reserved = "ReservedConcurrentExecutions"
+        function.reservedConcurrency =
+            try self.integer(of: property(reserved), named: reserved, in: 0...1_000_000)
+        if let problem = function.findMissingCode() {
+            throw self.makeError(
+                at: property("Handler") ?? resource.entry.value,
+                "\(resource.id) (\(runtimeName)) \(problem)",
+                hint:
+                    "Atoll builds nothing. After \"sam build\", use .aws-sam/build/template.yaml. "
+                    + skip
+            )
+        }
+        return function
+    }
+
+    /// Finds the folder of a function or a layer; the CDK names it in the resource's metadata.
+    private func readFolder(_ node: YAMLNode?, of resource: Resource, hint: String)
+        throws(ValueError) -> String
+    {
+        let location = try self.evaluate(node)
+        var path = resource.entry.value["Metadata"]?["aws:asset:path"]?.text ?? location?.text
+        if path == nil, let key = try self.localText(of: location?["S3Key"]), key.hasSuffix(".zip"),
+            Files.isDirectory(self.localPath("asset." + key.dropLast(4)))
+        {
+            path = "asset." + key.dropLast(4)
+        }
+        let position = node ?? resource.entry.value
+        guard let path = location == nil ? path ?? "." : path, !path.hasPrefix("s3://") else {
+            throw self.makeError(
+                at: position,
+                "the code of \(resource.id) is in S3; use the template from before its packaging",
+                hint: hint
+            )
+        }
+        let folder = self.localPath(path)
+        guard Files.isDirectory(folder) else {
+            let problem = Files.exists(folder) ? "is no folder; unpack it" : "does not exist"
+            let message = "the code of \(resource.id), \(folder), \(problem)"
+            throw self.makeError(at: position, message, hint: hint)
+        }
+        return folder
+    }
+
+    private func readLayer(_ node: YAMLNode, hint: String) throws(ValueError) -> [String] {
+        let arn: String?
+        do { arn = try self.text(of: node) } catch {
+            guard error.isKnownOnlyOnAWS else { throw error }
+            self.omit("the layer on line \(node.line)")
+            return []
+        }
+        guard let arn else { return [] }
+        guard let layer = self.layers[arn] else {
+            let name = arn.split(separator: ":").dropFirst(6).first.map(String.init) ?? arn
+            self.omit("the layer \(name)")
+            return []
+        }
+        let owner = self.current
+        defer { self.current = owner }
+        self.current = layer.index
+        return [try self.readFolder(layer["ContentUri"] ?? layer["Content"], of: layer, hint: hint)]
+    }
+
+    /// Merges the `Environment` properties; the service's `env` replaces their variables.
+    private func readVariables(in environments: [YAMLNode?]) throws(ValueError) -> [String: String]
+    {
+        var entries: [String: YAMLNode] = [:]
+        for environment in environments {
+            for entry in try self.evaluate(self.evaluate(environment)?["Variables"])?.entries ?? []
+            {
+                entries[entry.key] = entry.value
+            }
+        }
+        var variables: [String: String] = [:]
+        for (name, node) in entries.sorted(by: { $0.key < $1.key })
+        where self.service.environment[name] == nil {
+            do { variables[name] = try self.text(of: node) } catch {
+                guard error.isKnownOnlyOnAWS else { throw error }
+                variables[name] = "unknown-" + name
+                self.stack.placeholders[name] = error.error.message
+            }
+            guard VariableText.isName(name), variables[name]?.utf8.contains(0) != true else {
+                throw self.makeError(at: node, "\(name) cannot be an environment variable")
+            }
+        }
+        return variables
+    }
+}

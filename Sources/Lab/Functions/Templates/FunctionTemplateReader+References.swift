@@ -1,0 +1,116 @@
+import Primitives
+import Services
+import TableTemplates
+import YAML
+
+/// Gives resources the values that `Ref`, `Fn::GetAtt` and `Fn::ImportValue` would have on AWS.
+///
+/// A name that cannot be evaluated falls back to the logical ID, as if the template had none.
+extension FunctionTemplateReader {
+    func defineReferences(addresses: [String: String]) {
+        for resource in self.resources {
+            self.current = resource.index
+            self.defineReferences(to: resource, addresses: addresses)
+        }
+        // An alias can refer to a version, and a stack to the exports of another.
+        for _ in 0..<3 {
+            self.defineAliases()
+            self.defineExports()
+        }
+    }
+
+    func define(_ name: String, as value: String) {
+        self.templates[self.current].define(name, as: value)
+    }
+
+    private func makeARN(_ service: String, _ resource: String) -> String {
+        "arn:aws:\(service):\(self.region):\(EmulatedAccount.id):\(resource)"
+    }
+
+    private func defineReferences(to resource: Resource, addresses: [String: String]) {
+        let id = resource.id
+        func name(_ property: String) -> String { (try? self.text(of: resource[property])) ?? id }
+        switch resource.type {
+        case _ where StackTemplate.isTable(resource.entry.value):
+            self.stack.tableCount += 1
+            guard let table = try? self.templates[self.current].reference(to: resource.entry) else {
+                return
+            }
+            self.define(id + ".StreamArn", as: self.makeARN("dynamodb", "table/\(table)/stream/1"))
+        case _ where Self.functionTypes.contains(resource.type):
+            var name = name("FunctionName")
+            // CloudFormation generates different names for equal logical IDs in two stacks.
+            if self.functions[name] != nil { name += "-\(resource.index)" }
+            self.functions[name] = resource
+            self.define(id, as: name)
+            for attribute in [".Arn", ".Alias", ".Version"] {
+                self.define(id + attribute, as: self.makeARN("lambda", "function:\(name)"))
+            }
+        case _ where Self.layerTypes.contains(resource.type):
+            let arn = self.makeARN("lambda", "layer:\(id):\(resource.index + 1)")
+            self.layers[arn] = resource
+            self.define(id, as: arn)
+            self.define(id + ".LayerVersionArn", as: arn)
+        case "AWS::SQS::Queue":
+            let isFIFO = (try? self.text(of: resource["FifoQueue"]))?.lowercased() == "true"
+            let queue = name("QueueName") + (isFIFO && resource["QueueName"] == nil ? ".fifo" : "")
+            let url =
+                addresses[self.addResource(.sqs, named: queue, resource)]
+                ?? "https://sqs.\(self.region).amazonaws.com/\(EmulatedAccount.id)/\(queue)"
+            self.define(id, as: url)
+            self.define(id + ".QueueUrl", as: url)
+            self.define(id + ".QueueName", as: queue)
+            self.define(id + ".Arn", as: self.makeARN("sqs", queue))
+        case "AWS::SNS::Topic":
+            let topic = name("TopicName")
+            let arn =
+                addresses[self.addResource(.sns, named: topic, resource)]
+                ?? self.makeARN("sns", topic)
+            self.define(id, as: arn)
+            self.define(id + ".TopicArn", as: arn)
+            self.define(id + ".TopicName", as: topic)
+        case "AWS::S3::Bucket":
+            let bucket = name("BucketName").lowercased()
+            _ = self.addResource(.s3, named: bucket, resource)
+            self.define(id, as: bucket)
+            self.define(id + ".Arn", as: "arn:aws:s3:::\(bucket)")
+        default: break
+        }
+    }
+
+    /// Returns the resource's key among the addresses.
+    private func addResource(
+        _ service: ProvidedResource.Service,
+        named name: String,
+        _ resource: Resource
+    ) -> String {
+        let provided = ProvidedResource(service: service, name: name)
+        self.stack.resources.append(provided)
+        self.handledTypes.insert(resource.type)
+        return provided.key
+    }
+
+    private func defineAliases() {
+        try? self.forEachResource(ofTypes: ["AWS::Lambda::Alias", "AWS::Lambda::Version"]) {
+            guard let target = try? self.text(of: $0["FunctionName"]) else { return }
+            let arn =
+                target.hasPrefix("arn:") ? target : self.makeARN("lambda", "function:\(target)")
+            self.define($0.id, as: arn)
+            self.define($0.id + ".AliasArn", as: arn)
+        }
+    }
+
+    private func defineExports() {
+        for index in self.templates.indices {
+            self.current = index
+            for output in self.templates[index].root["Outputs"]?.entries ?? [] {
+                guard let name = try? self.text(of: output.value["Export"]?["Name"]),
+                    let value = try? self.text(of: output.value["Value"])
+                else { continue }
+                for other in self.templates.indices where other != index {
+                    self.templates[other].define(name, as: value)
+                }
+            }
+        }
+    }
+}

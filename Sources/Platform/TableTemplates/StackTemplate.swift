@@ -1,0 +1,85 @@
+public import UserText
+public import YAML
+
+/// A CloudFormation or SAM template as deployed in one region, for readers of other resources.
+public struct StackTemplate {
+    /// A value that is invalid, or that only AWS knows.
+    public struct ValueError: Error {
+        public var error: InputError
+        /// Whether the template is valid, and a deployment would supply the value.
+        public var isKnownOnlyOnAWS = false
+    }
+
+    public let path: String
+    public let root: YAMLNode
+    /// The resources whose conditions hold in the region.
+    public private(set) var resources: [YAMLEntry] = []
+    private var evaluator: TemplateEvaluator
+
+    /// Opens a template, or the stacks of a `cdk.out` folder that can be in the region.
+    public static func open(_ path: String, region: String, parameters: [String: String])
+        throws(InputError) -> [StackTemplate]
+    {
+        var settings = TableDefinitionFile.Settings(regions: [region])
+        settings.parameters = parameters.filter { $0.key != "AWS::Region" }
+        let stacks = try CloudFormationStack.findStacks(at: path)
+        var templates: [StackTemplate] = []
+        for var stack in stacks where stack.path == path || stack.region ?? region == region {
+            stack.region = region
+            templates.append(try StackTemplate(stack, settings: settings))
+        }
+        return templates
+    }
+
+    private init(_ stack: CloudFormationStack, settings: TableDefinitionFile.Settings)
+        throws(InputError)
+    {
+        var reader = TableFileReader(stack: stack, settings: settings)
+        self.path = stack.path
+        self.root = try Self.parseDocument(at: stack.path)
+        let declared = reader.registerTemplate(self.root, stack)
+        self.resources = declared.filter { reader.isConditionMet($0) }
+        self.evaluator = reader.functions
+        if let error = reader.errors.first { throw error }
+    }
+
+    /// Parses a JSON or YAML file that may contain intrinsic functions.
+    public static func parseDocument(at path: String) throws(InputError) -> YAMLNode {
+        try TemplateDocument.parse(TextFile(path, limit: TemplateDocument.limit))
+    }
+
+    public static func isTable(_ resource: YAMLNode) -> Bool { TableFileReader.isTable(resource) }
+
+    /// Gives a value to a resource, to an attribute such as `Queue.Arn`, or to an export.
+    public mutating func define(_ name: String, as value: String) {
+        self.evaluator.localValues[name] = value
+    }
+
+    /// Evaluates a node, but not its members or elements; null and `AWS::NoValue` yield nil.
+    public mutating func evaluate(_ node: YAMLNode?) throws(ValueError) -> YAMLNode? {
+        guard let node else { return nil }
+        do { return try self.evaluator.evaluateNode(node) } catch {
+            throw ValueError(
+                error: InputError(self.path, at: error.position, error.message, hint: ""),
+                isKnownOnlyOnAWS: error.isKnownOnlyOnAWS
+            )
+        }
+    }
+
+    public mutating func text(of node: YAMLNode?) throws(ValueError) -> String? {
+        guard let value = try self.evaluate(node) else { return nil }
+        guard let text = value.text else { throw self.makeError(at: value, "expected a string") }
+        return text
+    }
+
+    /// Returns the value of `Ref` for a resource.
+    public mutating func reference(to resource: YAMLEntry) throws(ValueError) -> String {
+        let key = resource.keyNode
+        return try self.text(of: key.makeMapping(members: ["Ref": key])) ?? resource.key
+    }
+
+    public func makeError(at node: YAMLNode, _ message: String, hint: String = "") -> ValueError {
+        let text = TextEscaper.escapeForTerminal(message, max: 1_000)
+        return ValueError(error: InputError(self.path, at: node.position, text, hint: hint))
+    }
+}
