@@ -188,6 +188,8 @@ extension InjectedBug {
             "A region's next leader applies entries of the shared log again."
         case .resubmittedTooSoon:
             "Proposals pending at a former shared-log leader are resubmitted immediately."
+        case .leaderCountedTwice:
+            "The shared-log leader commits what it has stored, as only a follower may."
         case .stampFromLeadersClock:
             "The shared-log leader takes timestamps from its own clock only."
         case .catalogDissolvesAlone:
@@ -360,6 +362,7 @@ extension InjectedBug {
         case .voteLeavesUnrecorded: "regions apply the same entries; leader crashes within regions"
         case .sharedEntryAppliedTwice:
             "regions apply the same entries; leader crashes within regions"
+        case .leaderCountedTwice: "regions apply the same entries; regions are lost"
         case .resubmittedTooSoon: "no write is applied twice; regions are lost"
         case .stampFromLeadersClock:
             "no acknowledged write is lost; skewed clocks, regions are lost"

@@ -154,6 +154,7 @@ public enum InjectedBug: UInt8, CaseIterable, Sendable {
     case resubmittedTooSoon
     case stampFromLeadersClock
     case catalogDissolvesAlone
+    case leaderCountedTwice
 
     /// As `--bug` takes it: `tie-by-arrival`.
     public var name: String {

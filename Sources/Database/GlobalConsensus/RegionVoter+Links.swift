@@ -143,7 +143,7 @@ extension RegionVoter {
         if let leader = self.leader, leader != self.localRegion, !self.isAlive(leader, now: now) {
             self.stepRaft(now, &effects) { $0.handleLeaderLost(now: $1, into: &$2) }
         }
-        if self.raft.term == .zero, self.votingRegions.voters[0] == self.localRegion,
+        if self.raft.term == .zero, self.preferredLeaders[0] == self.localRegion,
             self.links.contains(where: { !$0.isLost })
         {
             self.stepRaft(now, &effects) { $0.campaign(now: $1, into: &$2) }
@@ -157,6 +157,11 @@ extension RegionVoter {
         if self.nextHeartbeatAt <= now { self.sendHeartbeats(now: now, into: &effects) }
     }
 
+    /// The voters, in order of preference as leader.
+    private var preferredLeaders: [RegionID] {
+        self.distances.sortedByCentrality(self.votingRegions.voters)
+    }
+
     private mutating func tickLeader(now: Instant, into effects: inout [RegionVoterSideEffect]) {
         guard self.links.contains(where: { !$0.isLost }) else {
             return self.stepRaft(now, &effects) { raft, _, output in raft.stepDown(into: &output) }
@@ -168,13 +173,12 @@ extension RegionVoter {
             self.replicatedThrough,
             peers.reduce(self.raft.commitIndex) { min($0, $1.match) }
         )
-        let successor = self.votingRegions.voters.prefix { $0 != self.localRegion }.first {
-            region in
+        let successor = self.preferredLeaders.prefix { $0 != self.localRegion }.first { region in
             peers.contains { $0.peer == region.voter && $0.isCaughtUp }
                 && self.links.contains { $0.region == region && $0.isStable(now: now) }
         }
         guard let successor, let index = self.linkIndex(of: successor) else { return }
-        self.links[index].restartStabilityTimer()
+        self.links[index].recordLeadershipTransfer()
         self.stepRaft(now, &effects) { raft, _, output in
             _ = try? raft.transferLeadership(to: successor.voter, into: &output)
         }

@@ -22,6 +22,8 @@ public struct RegionVoter {
     let node: NodeID
     let epoch: UInt64
     public var votingRegions: VotingRegions
+    /// The latencies that decide which region leads.
+    public var distances = RegionDistances()
     /// Whether the region has persisted the log's end.
     public var hasEnded = false
     var raft: Replica
@@ -65,6 +67,7 @@ public struct RegionVoter {
         (restored.commit, restored.applied) = (record.applied, record.applied)
         self.raft = Replica(id: localRegion.voter, restored: restored, seed: seed, log)
         self.raft.appendsInFlightMax = QuorumLimits.appendsInFlightMax
+        if bug == .leaderCountedTwice { self.raft.bug = bug }
     }
 
     // MARK: State
@@ -133,7 +136,8 @@ public struct RegionVoter {
         guard self.raft.isLeader, term == self.raft.term, !self.raft.isTransferringLeadership,
             self.submissionFilter.recordSequenceIfNewer(submission)
         else { return }
-        guard !self.submissionFilter.hasWriteConflict(submission, commit: self.raft.commitIndex)
+        let commit = self.raft.commitIndex
+        guard !self.submissionFilter.hasWriteConflict(submission, commit: commit, now: time.now)
         else {
             return self.rejectSubmission(
                 submission,
@@ -155,7 +159,10 @@ public struct RegionVoter {
             )
         }
         self.latestTimestamp = max(self.latestTimestamp, entry.lastTime)
-        self.submissionFilter.recordUncommittedWrites(of: entry, at: index)
+        // Another region can acknowledge its write as soon as the entry has reached it.
+        let trip = self.distances.latency(from: self.localRegion, to: entry.origin)
+        let end = entry.origin == self.localRegion ? .distantFuture : time.now + trip
+        self.submissionFilter.recordUncommittedWrites(of: entry, at: index, until: end)
     }
 
     private mutating func rejectSubmission(
@@ -181,6 +188,11 @@ public struct RegionVoter {
     }
 
     // MARK: The end of a turn
+
+    /// Reports that the log is durable through an entry, which lets a follower commit it.
+    public mutating func markStored(through position: LogPosition) {
+        self.raft.commitWithLeader(through: position)
+    }
 
     /// Sends the queued submissions and flushes Raft at the end of a turn.
     public mutating func flushSubmissionsAndRaft(

@@ -6,6 +6,8 @@ struct SubmissionConflictFilter {
     private struct UncommittedWrite {
         var region: RegionID
         var index: LogIndex
+        /// The earliest time at which the write's region can acknowledge it on its own.
+        var until: Instant
     }
 
     /// The number of the last submission received from each region.
@@ -24,16 +26,22 @@ struct SubmissionConflictFilter {
         return true
     }
 
-    /// Returns whether another region has an uncommitted write to one of the submission's items.
-    func hasWriteConflict(_ submission: SharedLogSubmission, commit: LogIndex) -> Bool {
+    /// Returns whether another region has an unacknowledged write to one of the submission's items.
+    func hasWriteConflict(_ submission: SharedLogSubmission, commit: LogIndex, now: Instant) -> Bool
+    {
         submission.content.keys.contains { key in
-            self.claims[key].map { $0.region != submission.origin && $0.index > commit } == true
+            guard let claim = self.claims[key] else { return false }
+            return claim.region != submission.origin && claim.index > commit && now < claim.until
         }
     }
 
-    mutating func recordUncommittedWrites(of submission: SharedLogSubmission, at index: LogIndex) {
+    mutating func recordUncommittedWrites(
+        of submission: SharedLogSubmission,
+        at index: LogIndex,
+        until end: Instant
+    ) {
         for key in submission.content.keys {
-            self.claims[key] = UncommittedWrite(region: submission.origin, index: index)
+            self.claims[key] = UncommittedWrite(region: submission.origin, index: index, until: end)
             self.claimed.append((key, index))
         }
     }

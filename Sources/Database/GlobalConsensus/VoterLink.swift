@@ -15,6 +15,8 @@ struct VoterLink {
     private var lastContact: Instant?
     private var lastDirectContact: Instant?
     private var promptSince: Instant?
+    /// The transfers of leadership to the region since its voter started or was last lost.
+    private var transferCount: UInt64 = 0
     /// The region's reported commit index; `progressedAt` is when it last advanced or was current.
     var commit = LogIndex.zero
     var progressedAt = Instant.zero
@@ -22,7 +24,10 @@ struct VoterLink {
     init(_ region: RegionID) { self.region = region }
 
     mutating func recordMessage(_ message: QuorumMessage, now: Instant) {
-        if message.epoch > self.epoch || self.isLost { self.promptSince = nil }
+        if message.epoch > self.epoch || self.isLost {
+            self.promptSince = nil
+            self.transferCount = 0
+        }
         self.epoch = message.epoch
         self.node = message.node
         self.lastContact = now
@@ -54,11 +59,15 @@ struct VoterLink {
     /// Returns whether the link has been fast and direct long enough for the region to lead.
     func isStable(now: Instant) -> Bool {
         guard let since = self.promptSince, self.canSendDirectly(now: now) else { return false }
-        return now.since(since) >= QuorumLimits.returnDelay
+        // A region that runs an earlier release prefers another leader, and hands leadership back.
+        return now.since(since) >= QuorumLimits.returnDelay << min(self.transferCount, 3)
     }
 
-    /// Restarts the period for which the link must be stable before another leadership transfer.
-    mutating func restartStabilityTimer() { self.promptSince = nil }
+    /// Restarts and doubles the period for which the link must be stable before another transfer.
+    mutating func recordLeadershipTransfer() {
+        self.promptSince = nil
+        self.transferCount += 1
+    }
 
     private static func isRecent(within span: Nanoseconds, time: Instant?, now: Instant) -> Bool {
         time.map { now.since($0) <= span } == true

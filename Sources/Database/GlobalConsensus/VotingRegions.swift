@@ -3,7 +3,7 @@ import Raft
 
 /// The three regions that vote on an MRSC table's log, which never change.
 public struct VotingRegions: Equatable, Sendable {
-    /// The voters, in order of preference as leader.
+    /// The voters; of equally central ones, the first is preferred as leader.
     public let voters: [RegionID]
     /// The voters that still have the table; nothing is sent to or retained for the others.
     public var present: [RegionID]

@@ -162,6 +162,8 @@ public struct Node {
         self.context.settings.controlPlaneDelay = updated.controlPlaneDelay
         self.context.settings.replicationDelay = updated.replicationDelay
         self.context.settings.expiryPeriod = updated.expiryPeriod
+        self.context.settings.expiresInAnyRegion = updated.expiresInAnyRegion
+        self.context.settings.distances = updated.distances
         self.context.settings.shardLimits = updated.shardLimits
         self.context.settings.splitLimits = updated.splitLimits
         self.context.settings.capacity = updated.capacity
@@ -173,6 +175,8 @@ public struct Node {
         self.context.turn.settings.readsFromFollowers = updated.readsFromFollowers
         self.context.turn.settings.replicationDelay = updated.replicationDelay
         self.context.turn.settings.expiryPeriod = updated.expiryPeriod
+        self.context.turn.settings.expiresInAnyRegion = updated.expiresInAnyRegion
+        self.context.turn.settings.distances = updated.distances
         self.context.turn.settings.timestampLagMax = updated.timeScale.timestampLagMax
         // The byte limit is omitted because each replica's share is recomputed periodically.
         self.context.turn.settings.shardLimits.ageMax = updated.shardLimits.ageMax
@@ -204,6 +208,8 @@ extension RaftGroupSettings {
         self.shippedBytesMax = settings.shippedBytesMax
         self.replicationDelay = settings.replicationDelay
         self.expiryPeriod = settings.expiryPeriod
+        self.expiresInAnyRegion = settings.expiresInAnyRegion
+        self.distances = settings.distances
         self.shardLimits = settings.shardLimits
         self.recordsSweeps = settings.recordsSweeps
         self.bug = settings.bug

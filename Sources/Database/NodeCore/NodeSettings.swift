@@ -53,6 +53,10 @@ public struct NodeSettings: Sendable {
     public var timeScale = TimeScale.real
     /// How often each partition looks for expired items.
     public var expiryPeriod: Nanoseconds = .seconds(60)
+    /// Whether any replica may expire an item, instead of the one that wrote it last.
+    public var expiresInAnyRegion = false
+    /// The latencies between regions, which decide the leader of an MRSC table.
+    public var distances = RegionDistances()
     /// The limits for rolling over and trimming stream shards.
     public var shardLimits = Partition.ShardLimits()
     /// The thresholds for automatic splits and merges, or nil to disable them.

@@ -1,6 +1,6 @@
 public import DataModel
 public import GlobalReplication
-import Primitives
+public import Primitives
 
 /// Decides which items have expired at a given second under a table's TTL setting.
 public struct ExpiryRule: Sendable {
@@ -10,10 +10,14 @@ public struct ExpiryRule: Sendable {
     public let attribute: [UInt8]
     private let latest: DecimalNumber
     private let earliest: DecimalNumber
-    /// The cutoff for items last written by another region, which gets to delete them first.
+    /// The cutoff for the items that another region gets to delete first.
     private let latestOfOthers: DecimalNumber
     /// An item whose timestamp is later than this is kept, even if it has expired.
     public var writtenUntil = UInt64.max
+    /// The regions among which items are divided, in an order that all of them share.
+    ///
+    /// If this is empty, the region that wrote an item last deletes it.
+    public var deletingRegions: [RegionID] = []
 
     /// Creates the rule for the Unix time `now`; items last written elsewhere expire `grace`
     /// seconds later.
@@ -28,7 +32,13 @@ public struct ExpiryRule: Sendable {
         guard let value = record.item?[self.attribute], value.type == .number,
             case .number(let second) = value.unpacked()
         else { return false }
-        let latest = record.timestamp.region == region ? self.latest : self.latestOfOthers
+        var deleting = record.timestamp.region
+        if !self.deletingRegions.isEmpty {
+            var random = SplitMix64(seed: record.timestamp.time)
+            deleting =
+                self.deletingRegions[Int(random.next(below: UInt64(self.deletingRegions.count)))]
+        }
+        let latest = deleting == region ? self.latest : self.latestOfOthers
         return second <= latest && second >= self.earliest
             && record.timestamp.time <= self.writtenUntil
     }

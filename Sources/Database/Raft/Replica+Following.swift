@@ -104,6 +104,22 @@ extension Replica {
         effects.append(.send(leader, .appendResponse(response)))
     }
 
+    /// Commits an entry that this follower has made durable, without waiting for the leader.
+    ///
+    /// A leader sends only durable entries. An entry of the current term came from that term's
+    /// leader, so two members now hold it, and both accepted it in its own term. In a group of
+    /// three that is the condition of Raft §5.4.2. An entry of an earlier term does not meet it,
+    /// because another leader could still replace that entry (Figure 8).
+    ///
+    /// The group's members must never change.
+    public mutating func commitWithLeader(through stored: LogPosition) {
+        guard stored.term == self.term, stored.index > self.commitIndex, self.isVoter,
+            self.configuration.majority == 2, let leader = self.leader,
+            leader != self.id || self.bug == .leaderCountedTwice
+        else { return }
+        self.advanceCommit(to: stored.index)
+    }
+
     /// Checks that the leader still leads by acknowledging the commit index.
     ///
     /// Committed entries match any leader's log, and a former leader responds with `resigned`.

@@ -44,6 +44,10 @@ extension PartitionReplica {
         }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
         var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
+        if turn.settings.expiresInAnyRegion {
+            let regions = Set(self.subscribers.regions.map(\.region) + [turn.settings.region])
+            expiry.deletingRegions = regions.sorted()
+        }
         if keepsRecentWrites {
             let now = turn.clocks.writeTime.nanoseconds
             expiry.writtenUntil = max(
@@ -116,7 +120,7 @@ extension PartitionReplica {
                     timestamp: deletion.timestamp,
                     writeID: deletion.item?.writeID,
                     cutoffSecond: turn.wall.epochSecond,
-                    grace: grace
+                    grace: turn.settings.expiresInAnyRegion ? 0 : grace
                 )
             )
             return true

@@ -24,6 +24,9 @@ public struct RaftGroupSettings: Sendable {
     public var replicationDelay = ReplicationDelay.none
     /// How often each partition looks for expired items.
     public var expiryPeriod: Nanoseconds = .seconds(60)
+    /// Whether any replica may expire an item, instead of the one that wrote it last.
+    public var expiresInAnyRegion = false
+    public var distances = RegionDistances()
     /// The limits for rolling over and trimming stream shards.
     public var shardLimits = Partition.ShardLimits()
     /// The bytes of log that a partition retains while the backup store is unavailable.

@@ -29,22 +29,31 @@ public enum RegionLatencies {
         EmbeddedFiles.bytes(of: "aws-rtt.csv")
     )
 
-    /// Lines of `from,to,p50,p90` in milliseconds, sorted by both names, after a heading.
+    /// Lines of `from,to,p50,p90` in milliseconds with one decimal, sorted by both names.
+    ///
+    /// Every process of a cluster reads them at its start, so this makes one pass over the bytes.
     private static func parseCSV(_ bytes: [UInt8]) -> RoundTripMatrix {
         var table = RoundTripMatrix(regions: [], medians: [])
-        for line in bytes.split(separator: UInt8(ascii: "\n")).dropFirst() {
-            let fields = line.split(separator: UInt8(ascii: ","))
-            precondition(fields.count == 4, "aws-rtt.csv: four columns")
-            let source = String(decoding: fields[0], as: UTF8.self)
-            let text = String(decoding: fields[2], as: UTF8.self) + "ms"
-            guard let median = try? UnitValueParser.parseDuration(text) else {
-                preconditionFailure("aws-rtt.csv: a duration in milliseconds")
-            }
-            if table.regions.last != source {
+        var index = (bytes.firstIndex(of: UInt8(ascii: "\n")) ?? 0) + 1
+        var (lineStart, column, tenths) = (index, 0, Nanoseconds(0))
+        while index < bytes.count {
+            let byte = bytes[index]
+            index += 1
+            if byte == UInt8(ascii: "\n") {
+                precondition(column == 3, "aws-rtt.csv: four columns")
+                table.medians[table.medians.count - 1].append(tenths * .microseconds(100))
+                (lineStart, column, tenths) = (index, 0, 0)
+            } else if byte == UInt8(ascii: ",") {
+                column += 1
+                precondition(column != 3 || bytes[index - 3] == UInt8(ascii: "."), "one decimal")
+                guard column == 1 else { continue }
+                let source = String(decoding: bytes[lineStart..<index - 1], as: UTF8.self)
+                guard table.regions.last != source else { continue }
                 table.regions.append(source)
                 table.medians.append([])
+            } else if column == 2, byte != UInt8(ascii: ".") {
+                tenths = 10 * tenths + Nanoseconds(byte - UInt8(ascii: "0"))
             }
-            table.medians[table.medians.count - 1].append(median)
         }
         precondition(table.medians.allSatisfy { $0.count == table.regions.count })
         precondition(table.regions == table.regions.sorted())

@@ -10,7 +10,7 @@ extension Topology {
         "stream-limit", "kinesis", "split-size", "split-read-units", "split-write-units",
         "split-after", "merge-after", "capacity", "backup-limit", "s3", "export-period", "dax",
         "global-endpoint", "time", "security", "hosts", "immediate", "any-region",
-        "sqs", "sns", "reserved-concurrency",
+        "sqs", "sns", "reserved-concurrency", "ttl-region",
     ]
 
     /// Every key at every level, each once; the manual names them all.
@@ -277,6 +277,12 @@ extension TopologyReader {
         tables.time = self.readTimeScale(fields["time"]) ?? .real
         if let bytes { tables.collectionBytesMax = bytes }
         if let reads { tables.eventualReads = reads }
+        let expiring = self.readEnum(
+            fields["ttl-region"],
+            of: "ttl-region",
+            as: ExpiringRegion.self
+        )
+        if let expiring { tables.expiringRegion = expiring }
         self.readStreamSettings(fields, into: &tables)
         let archived = self.readSize(fields, key: "backup-limit", in: TopologyLimits.streamBytes)
         if let archived { tables.backupLimit = archived }

@@ -18,6 +18,13 @@ public enum ConflictTimestampKind: String, CaseIterable, Sendable {
     case wall
 }
 
+/// The region that deletes an expired item of a global table.
+public enum ExpiringRegion: String, CaseIterable, Sendable {
+    case lastWriter = "last-writer"
+    /// Any replica, which is all that DynamoDB documents.
+    case any
+}
+
 /// The replica that serves an eventually consistent read.
 public enum EventualReadPolicy: String, CaseIterable, Sendable {
     /// Any replica, however far behind it is, which is all that DynamoDB guarantees.
@@ -221,6 +228,7 @@ public struct ClusterTableSettings: Equatable, Sendable {
     /// The size limit of an item collection in tables with local indexes.
     public internal(set) var collectionBytesMax: UInt64 = 10 << 30
     public internal(set) var eventualReads: EventualReadPolicy = .any
+    public internal(set) var expiringRegion = ExpiringRegion.lastWriter
     /// The storage limit for all streams of a node, in bytes.
     public internal(set) var streamBytesMax: UInt64 = 256 << 20
     /// The port of the local Kinesis to which tables stream changes.

@@ -1,5 +1,5 @@
 public import Primitives
-import YAML
+public import YAML
 
 extension ReplicationDelay {
     /// A delay that, with the network latency between most regions, approximates DynamoDB's lag.
@@ -8,27 +8,40 @@ extension ReplicationDelay {
     /// no distribution.
     public static let aws = ReplicationDelay(delay: .milliseconds(400), jitter: .milliseconds(300))
 
-    private static let presets = ["aws": aws, "none": none]
+    /// The mean of ``aws``, with a tail that reaches the 2.5 s of AWS's older guide.
+    ///
+    /// One change in a hundred waits over a second. Only three small samples support this.
+    public static let awsTail =
+        ReplicationDelay(
+            delay: .milliseconds(300),
+            jitter: .milliseconds(200),
+            tail: .milliseconds(100)
+        )
 
-    /// Reads the command line's form: `aws`, `none`, `400ms`, or `400ms+300ms` with a jitter.
+    public static let presets = ["aws": aws, "aws-tail": awsTail, "none": none]
+
+    /// Reads the command line's form: a preset, or `DELAY[+JITTER[+TAIL]]`.
     public init(text: String) throws(QuantityError) {
         if let known = Self.presets[text] {
             self = known
             return
         }
         let parts = text.split(separator: "+", omittingEmptySubsequences: false).map(String.init)
-        guard parts.count <= 2 else { throw .malformed }
+        guard parts.count <= 3 else { throw .malformed }
         self.init(delay: try UnitValueParser.parseDuration(parts[0]))
-        if parts.count == 2 { self.jitter = try UnitValueParser.parseDuration(parts[1]) }
-        guard max(self.delay, self.jitter) <= TopologyLimits.latencyMax else { throw .tooLarge }
+        if parts.count > 1 { self.jitter = try UnitValueParser.parseDuration(parts[1]) }
+        if parts.count > 2 { self.tail = try UnitValueParser.parseDuration(parts[2]) }
+        guard max(self.delay, self.jitter, self.tail) <= TopologyLimits.latencyMax else {
+            throw .tooLarge
+        }
     }
 
     /// The form that ``init(text:)`` parses.
     public var text: String {
         if self.isNone { return "none" }
-        let delay = UnitValueParser.format(nanoseconds: self.delay)
-        return self.jitter == 0
-            ? delay : "\(delay)+\(UnitValueParser.format(nanoseconds: self.jitter))"
+        let count = self.tail > 0 ? 3 : self.jitter > 0 ? 2 : 1
+        return [self.delay, self.jitter, self.tail].prefix(count)
+            .map { UnitValueParser.format(nanoseconds: $0) }.joined(separator: "+")
     }
 }
 
@@ -41,28 +54,30 @@ extension Topology {
     }
 }
 
+extension YAMLConfigReader {
+    /// Reads `{delay: 400ms, jitter: 300ms, tail: 100ms}`.
+    public mutating func readReplicationMapping(_ node: YAMLNode) -> ReplicationDelay {
+        let fields = self.readFields(node, of: "replication", known: TopologyReader.replicationKeys)
+        return ReplicationDelay(
+            delay: self.readDuration(fields?["delay"], of: "delay of replication") ?? 0,
+            jitter: self.readDuration(fields?["jitter"], of: "jitter of replication") ?? 0,
+            tail: self.readDuration(fields?["tail"], of: "tail of replication") ?? 0
+        )
+    }
+}
+
 extension TopologyReader {
-    static let replicationKeys = ["delay", "jitter"]
+    static let replicationKeys = ["delay", "jitter", "tail"]
 
     mutating func readReplicationDelay(_ node: YAMLNode?) -> ReplicationDelay {
         guard let node else { return .none }
-        if case .scalar(let text) = node.content {
-            if text == "aws" { return .aws }
-            if text == "none" { return .none }
-            self.reportError(
-                line: node.line,
-                "replication is \(Self.describeNode(node)); expected aws, none, or a mapping "
-                    + "such as {delay: 400ms, jitter: 300ms}"
-            )
-            return .none
-        }
-        guard let fields = self.readFields(node, of: "replication", known: Self.replicationKeys)
-        else {
-            return .none
-        }
-        var delay = ReplicationDelay.none
-        delay.delay = self.readDuration(fields["delay"], of: "delay of replication") ?? 0
-        delay.jitter = self.readDuration(fields["jitter"], of: "jitter of replication") ?? 0
-        return delay
+        guard let text = node.text else { return self.readReplicationMapping(node) }
+        if let preset = ReplicationDelay.presets[text] { return preset }
+        self.reportError(
+            line: node.line,
+            "replication is \(Self.describeNode(node)); expected aws, aws-tail, none, or a "
+                + "mapping such as {delay: 400ms, jitter: 300ms}"
+        )
+        return .none
     }
 }

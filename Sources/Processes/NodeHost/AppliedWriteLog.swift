@@ -64,6 +64,7 @@ final class AppliedWriteLog {
         // Nothing refers back to names once a line is written.
         var names = HistoryStringTable(regions: self.header.regions)
         let nodeName = names.internNode(self.node)
+        let reporter = node.reporter
         for record in records {
             self.completeTTLDeletion(
                 TTLDeletion(key: record.key, timestamp: record.timestamp),
@@ -75,10 +76,7 @@ final class AppliedWriteLog {
                 partition: record.initialPartition.number,
                 sequence: record.index,
                 key: names.internKey(
-                    Self.formatKey(
-                        record.key,
-                        schema: node.reporter.keySchema(of: record.partition)
-                    ),
+                    Self.formatKey(record.key, schema: reporter.keySchema(of: record.partition)),
                     table: record.table
                 ),
                 write: record.write.map { .write(names.internWrite($0)) } ?? .unknown,
@@ -123,7 +121,7 @@ final class AppliedWriteLog {
     ///
     /// No client requested them, and the checker needs to know why an item is gone.
     func appendTTLDeletions(_ records: [TTLDeletionRecord], now: UInt64, node: borrowing Node) {
-        guard self.file.failure == nil, !records.isEmpty else { return }
+        guard self.file.failure == nil else { return }
         for record in records {
             guard let table = node.reporter.tableName(of: record.partition) else { continue }
             var names = HistoryStringTable(regions: self.header.regions)

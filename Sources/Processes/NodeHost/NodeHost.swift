@@ -399,11 +399,11 @@ public final class NodeHost {
 
     private func commitAndPerformEffects() {
         if let applyLog = self.applyLog {
-            applyLog.appendTTLDeletions(
-                self.core.node.takeTTLDeletions(),
-                now: self.loop.now,
-                node: self.core.node
-            )
+            // Passing the node copies it, which an idle turn must not pay for.
+            let deletions = self.core.node.takeTTLDeletions()
+            if !deletions.isEmpty {
+                applyLog.appendTTLDeletions(deletions, now: self.loop.now, node: self.core.node)
+            }
             let deliveries = self.core.node.takeTriggerDeliveries()
             if !deliveries.isEmpty {
                 applyLog.appendTriggerDeliveries(

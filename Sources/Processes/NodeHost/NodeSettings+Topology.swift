@@ -29,6 +29,12 @@ extension NodeSettings {
         let scaled = topology.withTimeScale(options.time).tables
         self.timeScale = scaled.time
         self.expiryPeriod = scaled.expiryPeriod
+        self.expiresInAnyRegion = topology.tables.expiringRegion == .any
+        self.distances = RegionDistances(
+            topology.regions.map { source in
+                topology.regions.map { topology.linkSettings(from: source.id, to: $0.id).latency }
+            }
+        )
         self.collectionBytesMax = topology.tables.collectionBytesMax
         self.shardLimits.ageMax = scaled.shardAge
         self.shardLimits.keptFor = scaled.streamRetention

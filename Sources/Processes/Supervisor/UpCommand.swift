@@ -259,7 +259,8 @@ public struct UpCommand {
         } catch {
             throw ClusterError(
                 "--replication \(text) is not a valid delay",
-                hint: "Use aws, none, a delay (400ms) or a delay with jitter (400ms+300ms), at "
+                hint:
+                    "Use aws, aws-tail, none, a delay (400ms) or one with jitter (400ms+300ms), at "
                     + "most 60s."
             )
         }

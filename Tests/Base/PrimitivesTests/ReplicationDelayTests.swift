@@ -23,6 +23,22 @@ import Testing
         #expect(median > .milliseconds(500) && median < .milliseconds(620), "\(median)")
     }
 
+    @Test(
+        "each half-life of the tail halves the share of longer waits",
+        arguments: 1...5 as ClosedRange<UInt64>
+    )
+    func tail(halfLives: UInt64) {
+        let delay = ReplicationDelay(delay: .milliseconds(300), tail: .milliseconds(100))
+        let committed = Instant(nanoseconds: .seconds(5))
+        let waits = (0..<64_000 as Range<UInt64>).map {
+            delay.earliestSendTime(committedAt: committed, link: $0).since(committed)
+        }
+        let count = waits.count { $0 > delay.delay + halfLives * delay.tail }
+        let expected = 64_000 >> Int(halfLives)
+        #expect(abs(count - expected) < expected / 10)
+        #expect(waits.allSatisfy { (delay.delay...delay.longest).contains($0) })
+    }
+
     @Test("delays are deterministic for a link and differ between links")
     func purity() {
         #expect(self.waits(way: 7) == self.waits(way: 7))

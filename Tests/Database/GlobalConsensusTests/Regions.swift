@@ -29,7 +29,11 @@ final class Regions {
     private(set) var answered: [UInt64] = []
     private(set) var rejections: [UInt64: SubmissionRejection] = [:]
 
-    init() {
+    /// The latencies that the voters are configured with; messages take 20 ms regardless.
+    private let distances: RegionDistances
+
+    init(distances: RegionDistances = RegionDistances()) {
+        self.distances = distances
         self.voters = (0..<3).map(self.voter)
         self.run { self.voters.allSatisfy { $0.leader != nil } }
         self.run(for: .seconds(1))
@@ -37,7 +41,7 @@ final class Regions {
 
     private func voter(_ place: Int) -> RegionVoter {
         self.epoch += 1
-        return RegionVoter(
+        var voter = RegionVoter(
             Self.all[place],
             on: NodeID(UInt16(place)),
             epoch: self.epoch,
@@ -47,6 +51,8 @@ final class Regions {
             seed: self.epoch,
             now: self.now
         )
+        voter.distances = self.distances
+        return voter
     }
 
     func restart(_ place: Int) { self.voters[place] = self.voter(place) }
@@ -106,6 +112,7 @@ final class Regions {
             disk.log = disk.log.prefix(Int(entries[0].index.value) - 1) + entries
             disk.record.last = disk.log[disk.log.count - 1].position
             disk.record.latest = self.voters[place].latestTimestamp
+            self.voters[place].markStored(through: disk.record.last)
         case .rejected(let ticket, let rejection): self.rejections[ticket] = rejection
         case .send(let message, let region, _):
             guard !self.isCut(place, Int(region.rank)) else { return }

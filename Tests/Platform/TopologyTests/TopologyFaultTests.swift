@@ -76,7 +76,7 @@ struct TopologyFaultTests {
         + "item-collection-limit, eventual-reads, shard-age, stream-retention, stream-limit, "
         + "kinesis, split-size, split-read-units, split-write-units, split-after, merge-after, "
         + "capacity, backup-limit, s3, export-period, dax, global-endpoint, time, security, hosts"
-        + ", immediate, any-region, sqs, sns, reserved-concurrency"
+        + ", immediate, any-region, sqs, sns, reserved-concurrency, ttl-region"
     private static let durationText =
         "a duration such as 70ms or 1.5s (units ns, us, ms, s, m, h, d)"
     private static let regionsText = "a list of regions, each a name or a mapping with 'name'"
@@ -316,7 +316,7 @@ struct TopologyFaultTests {
         ),
         FaultCase(
             head + "replication: slow",
-            "2: replication is 'slow'; expected aws, none, or a mapping such as "
+            "2: replication is 'slow'; expected aws, aws-tail, none, or a mapping such as "
                 + "{delay: 400ms, jitter: 300ms}"
         ),
         FaultCase(

@@ -247,7 +247,7 @@ struct TopologyPlanTests {
             ("sqs: http://localhost:5000", true), ("sns: http://localhost:5000", true),
             ("reserved-concurrency: {mailer: 2}", true),
             ("replication: aws", true), ("control-plane-delay: 1s", true), ("ttl-sweep: 1s", true),
-            ("eventual-reads: leader", true), ("shard-age: 1s", true),
+            ("eventual-reads: leader", true), ("ttl-region: any", true), ("shard-age: 1s", true),
             ("stream-retention: 1s", true), ("split-size: 4096", true), ("split-after: 1s", true),
             ("split-read-units: 1", true), ("split-write-units: 1", true),
             ("merge-after: 1s", true),

@@ -44,7 +44,7 @@ def zoo(bug, *options):
 
 
 def test_the_list_of_bugs_is_complete():
-    assert len(BUGS) >= 119 and set(CHECKS) < set(BUGS)
+    assert len(BUGS) >= 120 and set(CHECKS) < set(BUGS)
 
 
 @pytest.mark.parametrize(("seeds", "tried"), [([], 1 + 600), (["--seeds", "1..2"], 2)])

@@ -130,6 +130,7 @@ extension PartitionReplica {
         if session.nextTickAt <= turn.now {
             session.nextTickAt = turn.now + FailoverTiming.tick
             session.voter.votingRegions = quorum.votingRegions
+            session.voter.distances = turn.settings.distances
             session.voter.hasEnded = self.partition.sharedLog.stage == .ended
             if quorum.isEnding, !session.hasLogEnded,
                 session.voter.isIdle || session.resubmitEndAt <= turn.now
@@ -139,6 +140,7 @@ extension PartitionReplica {
             }
             session.voter.tick(now: turn.now, into: &effects)
         }
+        session.confirmAppends(applied: self.raft.appliedIndex)
         session.voter.flushSubmissionsAndRaft(turn.voterTime, session.log, into: &effects)
         session.handleEffects(effects, &turn)
         session.holdMessagesUntilDurable(turn.settings.bug)

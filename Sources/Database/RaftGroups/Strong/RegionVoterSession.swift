@@ -25,6 +25,8 @@ final class RegionVoterSession {
     /// The number of commands that are visible in the store.
     private var stableCount: UInt64 = 0
     private var heldMessages: [HeldMessage] = []
+    /// The last shared entry of each command that is not known to be durable, oldest first.
+    private var unconfirmedAppends: [(command: UInt64, last: LogPosition)] = []
     /// The time of the last executed write, and the last local entry that a write produced.
     var lastWrite: (time: UInt64, index: LogIndex)
     /// Whether the log's end was applied, so that later entries have no effect.
@@ -95,6 +97,7 @@ final class RegionVoterSession {
             )
             let command = self.commandCount
             self.log.appendUnstableEntries(part, byCommand: command)
+            self.unconfirmedAppends.append((command, part[part.endIndex - 1].position))
         }
     }
 
@@ -103,6 +106,21 @@ final class RegionVoterSession {
         precondition(index > self.unstable.last ?? .zero, "voter commands are logged in order")
         self.unproposed.removeFirst()
         self.unstable.append(index)
+    }
+
+    /// The number of commands that the partition has applied, and that are therefore durable.
+    private func durableCount(applied: LogIndex) -> UInt64 {
+        self.stableCount + UInt64(self.unstable.prefix { $0 <= applied }.count)
+    }
+
+    /// Reports the shared entries that have become durable to the voter.
+    func confirmAppends(applied: LogIndex) {
+        guard !self.unconfirmedAppends.isEmpty else { return }
+        let durable = self.durableCount(applied: applied)
+        let count = self.unconfirmedAppends.prefix { $0.command <= durable }.count
+        guard count > 0 else { return }
+        self.voter.markStored(through: self.unconfirmedAppends[count - 1].last)
+        self.unconfirmedAppends.removeFirst(count)
     }
 
     /// Advances to the partition's applied index and to the index visible in the store.
@@ -115,13 +133,13 @@ final class RegionVoterSession {
             self.heldMessages.last?.commands != UInt64.max,
             "messages are fenced before release"
         )
-        let count = self.unstable.prefix { $0 <= applied }.count
-        let ready = self.heldMessages.prefix { $0.commands <= self.stableCount + UInt64(count) }
+        let durable = self.durableCount(applied: applied)
+        let ready = self.heldMessages.prefix { $0.commands <= durable }
         self.heldMessages.removeFirst(ready.count)
         let settled = self.unstable.prefix { $0.value <= visible }.count
-        precondition(settled <= count, "the store shows only applied commands")
         self.unstable.removeFirst(settled)
         self.stableCount += UInt64(settled)
+        precondition(self.stableCount <= durable, "the store shows only applied commands")
         self.log.markStable(throughCommand: self.stableCount)
         return ready.map { ($0.message, $0.region, $0.node) }
     }

@@ -14,22 +14,23 @@ struct ReplicationLagModel: Sendable {
     /// Takes the text of a cluster's status.
     init(reported text: String?) { self.delay = text.flatMap { try? ReplicationDelay(text: $0) } }
 
-    static let forms = "aws, none, 400ms or 400ms+300ms, at most 60s"
+    static let forms = "aws, aws-tail, none, 400ms or 400ms+300ms, at most 60s"
 
     /// As `--replication` takes it.
-    var name: String { self.delay.map { $0 == .aws ? "aws" : $0.text } ?? "unknown" }
-
-    private var isFasterThanAWS: Bool? {
-        let twiceMean = { (delay: ReplicationDelay) in delay.delay + delay.longest }
-        return self.delay.map { twiceMean($0) < twiceMean(.aws) }
+    var name: String {
+        guard let delay = self.delay else { return "unknown" }
+        return ReplicationDelay.presets.first { $0.value == delay }?.key ?? delay.text
     }
+
+    private var isFasterThanAWS: Bool? { self.delay.map { $0.mean < ReplicationDelay.aws.mean } }
 
     private var text: String {
         guard let delay = self.delay else { return "unknown" }
         guard !delay.isNone else { return "none (only the network's latency)" }
-        let bounds = delay.jitter == 0 ? [delay.delay] : [delay.delay, delay.longest]
+        let bounds = delay.longest == delay.delay ? [delay.delay] : [delay.delay, delay.longest]
         let range = bounds.map { UnitValueParser.format(nanoseconds: $0) }.joined(separator: " to ")
-        return "\(self.name) (the network's latency plus \(range))"
+        let evidence = delay == .awsTail ? "; its tail rests on three small samples" : ""
+        return "\(self.name) (the network's latency plus \(range)\(evidence))"
     }
 
     /// The delay does not apply to MRSC tables, so `isStrong` omits the warning.
@@ -58,13 +59,7 @@ extension ExperimentReader {
     /// Reads the key `replication`, in the form of the command line or of a topology.
     mutating func readReplicationDelay(_ node: YAMLNode?) -> ReplicationDelay? {
         guard let node else { return nil }
-        if case .mapping = node.content {
-            let fields = self.readFields(node, of: "replication", known: ["delay", "jitter"])
-            return ReplicationDelay(
-                delay: self.readDuration(fields?["delay"], of: "delay of replication") ?? 0,
-                jitter: self.readDuration(fields?["jitter"], of: "jitter of replication") ?? 0
-            )
-        }
+        if case .mapping = node.content { return self.readReplicationMapping(node) }
         if let delay = try? ReplicationDelay(text: node.text ?? "") { return delay }
         self.reportError(
             line: node.line,

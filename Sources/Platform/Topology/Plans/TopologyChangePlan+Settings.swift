@@ -126,6 +126,7 @@ extension Topology {
             ConfigFileSetting(key: "capacity", text: tables.capacity?.text ?? "off"),
             ConfigFileSetting(key: "time", text: tables.time.text),
             ConfigFileSetting(key: "ttl-sweep", text: time(tables.expiryPeriod)),
+            ConfigFileSetting(key: "ttl-region", text: tables.expiringRegion.rawValue),
             ConfigFileSetting(key: "eventual-reads", text: tables.eventualReads.rawValue),
             ConfigFileSetting(key: "shard-age", text: time(tables.shardAge)),
             ConfigFileSetting(key: "stream-retention", text: time(tables.streamRetention)),

@@ -129,6 +129,7 @@ extension InjectedBug {
         case .sharedEntryAppliedTwice: 1
         case .stampFromLeadersClock: 4
         case .catalogDissolvesAlone: 12
+        case .leaderCountedTwice: 1
         }
     }
 }

@@ -157,7 +157,7 @@ extension ScenarioGenerator.Overrides {
         case .cacheMissesGap: .cached
         case .strongReadStaysLocal, .readJoinsSentFence:
             Self.forMRSCTableBugs(faults: []).withoutFaults
-        case .voteLeavesUnrecorded, .resubmittedTooSoon:
+        case .voteLeavesUnrecorded, .resubmittedTooSoon, .leaderCountedTwice:
             .forMRSCTableBugs(faults: [.slow, .regionCut])
         case .sharedEntryAppliedTwice: .forMRSCTableBugs(faults: [.crash])
         case .stampFromLeadersClock: .forMRSCTableBugs(faults: [.regionClock], requests: .wide)

@@ -25,6 +25,8 @@ extension Scenario {
         if table.stream?.kinesisRejectsOneOf != nil { settings.hasKinesis = true }
         guard let timeToLive = table.timeToLive else { return }
         settings.expiryPeriod = timeToLive.period
+        // A quarter of the seeds cover this setting.
+        settings.expiresInAnyRegion = self.seed % 4 == 3
         settings.recordsSweeps = options.keepsHistory
     }
 

@@ -191,6 +191,7 @@ extension ClusterPlan {
             "syncTime": .integer(self.syncTime), "uptime": .integer(self.uptime),
             "replicationDelay": .integer(self.replicationDelay.delay),
             "replicationJitter": .integer(self.replicationDelay.jitter),
+            "replicationTail": .integer(self.replicationDelay.tail),
             "time": .integer(self.time.factor), "immediate": .bool(self.isImmediate),
         ]
     }
@@ -226,6 +227,7 @@ extension ClusterPlan {
         self.uptime = json["uptime"]?.uint64 ?? 0
         self.replicationDelay.delay = json["replicationDelay"]?.uint64 ?? 0
         self.replicationDelay.jitter = json["replicationJitter"]?.uint64 ?? 0
+        self.replicationDelay.tail = json["replicationTail"]?.uint64 ?? 0
         self.isImmediate = json["immediate"] == .bool(true)
         self.time = json["time"]?.uint64.flatMap(TimeScale.init(factor:)) ?? .real
         guard self.links.count == regions.count,

@@ -17,6 +17,7 @@ extension SimulatedCluster {
             seed: self.nodeRandom.next()
         )
         settings.replicationDelay = self.plan.replicationDelay
+        settings.distances = RegionDistances(self.plan.links.map { $0.map(\.latency) })
         settings.isImmediate = self.plan.isImmediate
         settings.timeScale = self.plan.time
         settings.expiryPeriod = min(
