@@ -38,6 +38,9 @@ struct AlarmsCommand {
             alarms.isEmpty
             ? "No alarms. Create one as on AWS: aws cloudwatch put-metric-alarm\n"
             : table.rendered(style)
+        for warning in list.missingDataWarnings {
+            text += style.yellow(TextEscaper.escapeForTerminal(warning, max: 500)) + "\n"
+        }
         for (action, address) in list.routes.sorted(by: <) {
             text +=
                 "notifications for \(TextEscaper.escapeForTerminal(action, max: .max)) "

@@ -107,6 +107,8 @@ import Primitives
                     !Self.isAutoScalingAction($0) && self.notificationAddress(forAction: $0) == nil
                 }
                 json["Unrouted"] = .array(Set(unrouted).sorted().map { .string($0) })
+                json["NeverHasData"] =
+                    PublishedMetrics.explainMissingData(of: definition).map(JSONValue.string)
                 return json
             }
         }

@@ -82,6 +82,14 @@ public import Primitives
                 at: now
             )
             self.publishAlarmChanges(self[call.region].drainAlarmChanges(), in: call.region)
+            if conversation.operation == "PutMetricAlarm", let name = input["AlarmName"]?.string,
+                let alarm = self[call.region].alarm(named: name),
+                let reason = PublishedMetrics.explainMissingData(of: alarm.definition)
+            {
+                self.context.logEvent(
+                    "alarm \(name) in \(call.region) can never get data: \(reason)"
+                )
+            }
             return conversation.makeReply(output, requestID: id)
         } catch {
             return conversation.makeErrorReply(error, requestID: id)
