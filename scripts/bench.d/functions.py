@@ -75,7 +75,9 @@ def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
                 rounds = measure(folder, settings)
             finally:
                 process.send_signal(signal.SIGINT)
-    added = {name: statistics.median(row[name] - row["plain"] for row in rounds) for name in SERVICES}
+    added = {
+        name: statistics.median(row[name] - row["plain"] for row in rounds) for name in SERVICES
+    }
     rows = [
         [name, f"{statistics.median(row[name] for row in rounds):.2f} ms", f"{added[name]:.2f} ms"]
         for name in SERVICES

@@ -30,7 +30,7 @@ extension JSONValue {
         if type == [[UInt64]].self, let rows = self.integerRows, let value = rows as? Value {
             return value
         }
-        if let scalar = type as? any JSONScalar.Type {
+        if isJSONScalar(type), let scalar = type as? any JSONScalar.Type {
             guard let value = scalar.init(json: self) as? Value else {
                 throw JSONDecodingError("must be \(scalar.shape.expectation)")
             }

@@ -9,7 +9,7 @@ extension JSONValue {
             self = .array(rows.map { .array($0.map(\.json)) })
             return
         }
-        if let scalar = value as? any JSONScalar {
+        if isJSONScalar(Value.self), let scalar = value as? any JSONScalar {
             self = scalar.json
             return
         }
@@ -19,7 +19,7 @@ extension JSONValue {
         } catch {
             preconditionFailure("\(type(of: value)) cannot be encoded: \(error)")
         }
-        guard value is any DictionaryTypeMarker, let members = encoder.value.members else {
+        guard let members = encoder.members, value is any DictionaryTypeMarker else {
             self = encoder.value
             return
         }

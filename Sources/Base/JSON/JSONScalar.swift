@@ -5,6 +5,20 @@ protocol JSONScalar {
     var json: JSONValue { get }
 }
 
+/// The scalar types, by identity.
+///
+/// A failed cast to a protocol scans every conformance in the binary, once for each type. A process
+/// codes hundreds of types in its first seconds.
+private let scalarTypes: Set<ObjectIdentifier> = {
+    let types: [Any.Type] = [
+        Int.self, Int8.self, Int16.self, Int32.self, Int64.self, UInt.self, UInt8.self, UInt16.self,
+        UInt32.self, UInt64.self, Double.self, String.self, Bool.self, JSONValue.self,
+    ]
+    return Set(types.map { ObjectIdentifier($0) })
+}()
+
+func isJSONScalar(_ type: Any.Type) -> Bool { scalarTypes.contains(ObjectIdentifier(type)) }
+
 extension JSONScalar where Self: FixedWidthInteger {
     static var shape: JSONTypeSchema { .integer(min: Int64(Self.min), max: UInt64(Self.max)) }
     var json: JSONValue { .integer(self) }

@@ -46,8 +46,11 @@ import UserText
     private(set) var isDowntimeExceeded = false
 
     private static let interval: Nanoseconds = .seconds(1)
-    /// Limits measuring to a twentieth of the time, to leave the CPU to the cluster.
-    private static let share: Nanoseconds = 20
+
+    /// The inverse of the share of time that measuring may take.
+    ///
+    /// Scenarios run side by side, and rarely have a viewer.
+    private var share: Nanoseconds { self.plan.scenario == nil ? 20 : 200 }
 
     init(
         _ plan: ExperimentPlan,
@@ -79,7 +82,7 @@ import UserText
                 let isUrgent =
                     self.plan.healsAtLimit && !self.isDowntimeExceeded
                     && latest.unserved?.isEmpty == false
-                if latest.faultAt != nil, isUrgent || self.loop.now > measuredAt + Self.share * cost
+                if latest.faultAt != nil, isUrgent || self.loop.now > measuredAt + self.share * cost
                 {
                     let begun = self.loop.now
                     await self.updateExpectations(latest.events)

@@ -4,7 +4,28 @@
 /// segments occur in its position. No word has a meaning.
 enum RouteClassifier {
     typealias Route = (name: String, calls: [RoutedCall])
-    private typealias Entry = (call: RoutedCall, rest: ArraySlice<Substring>)
+
+    /// The index of a call, and the part of its path that has been classified.
+    private struct Entry {
+        let call: Int
+        private var offset = 0
+
+        init(call: Int) { self.call = call }
+
+        /// Returns the next segment before the query, and moves past it.
+        mutating func takeSegment(of path: String) -> Substring? {
+            let bytes = path.utf8
+            let (slash, query) = (UInt8(ascii: "/"), UInt8(ascii: "?"))
+            var start = bytes.index(bytes.startIndex, offsetBy: self.offset)
+            while start < bytes.endIndex, bytes[start] == slash { bytes.formIndex(after: &start) }
+            var end = start
+            while end < bytes.endIndex, bytes[end] != slash, bytes[end] != query {
+                bytes.formIndex(after: &end)
+            }
+            self.offset = bytes.distance(from: bytes.startIndex, to: end)
+            return start == end ? nil : Substring(bytes[start..<end])
+        }
+    }
 
     /// More different segments in one position than this are identifiers.
     private static let siblingsMax = 12
@@ -18,8 +39,9 @@ enum RouteClassifier {
         let steps = journeySteps.enumerated().map { step, name in
             (name: name, calls: calls.filter { $0.journeyStep?.step == step })
         }
-        var routes = calls.filter { $0.journeyStep == nil }.grouped { $0.method }.flatMap { calls in
-            self.split(calls.map { ($0, self.segments(of: $0.path)[...]) }, below: [])
+        let others = calls.indices.filter { calls[$0].journeyStep == nil }.map(Entry.init)
+        var routes = others.grouped { calls[$0.call].method }.flatMap {
+            self.split($0, of: calls, below: [])
         }
         if routes.count > self.routesMax {
             routes.sort { $0.calls.count > $1.calls.count }
@@ -31,33 +53,50 @@ enum RouteClassifier {
         return steps.filter { !$0.calls.isEmpty } + routes.sorted { $0.name < $1.name }
     }
 
-    private static func split(_ entries: [Entry], below path: [Substring]) -> [Route] {
-        let ending = entries.filter { $0.rest.isEmpty }.map { $0.call }
-        var routes: [Route] = ending.prefix(1).map {
-            ("\($0.method) /\(path.joined(separator: "/"))", ending)
+    private static func split(_ entries: [Entry], of calls: [RoutedCall], below path: [Substring])
+        -> [Route]
+    {
+        let words = self.findWords(in: entries, of: calls)
+        var (ending, labels, groups) = ([Int](), [Substring](), [[Entry]]())
+        for var entry in entries {
+            guard let segment = entry.takeSegment(of: calls[entry.call].path) else {
+                ending.append(entry.call)
+                continue
+            }
+            let label = !self.isIdentifier(segment) && words.contains(segment) ? segment : "*"
+            if let group = labels.firstIndex(of: label) {
+                groups[group].append(entry)
+            } else {
+                labels.append(label)
+                groups.append([entry])
+            }
         }
-        let counts = Dictionary(
-            entries.compactMap { $0.rest.first }.map { ($0, 1) },
-            uniquingKeysWith: +
-        )
-        var words = Set(counts.keys).filter { !self.isIdentifier($0) }
+        let own: [Route] = ending.prefix(1).map {
+            // A single route shares the storage of all calls.
+            let members = ending.count == calls.count ? calls : ending.map { calls[$0] }
+            return ("\(calls[$0].method) /\(path.joined(separator: "/"))", members)
+        }
+        return own + zip(labels, groups).flatMap { self.split($1, of: calls, below: path + [$0]) }
+    }
+
+    /// Returns the entries' next segments that are words, and not identifiers.
+    private static func findWords(in entries: [Entry], of calls: [RoutedCall]) -> Set<Substring> {
+        var (counts, words) = ([Substring: Int](), Set<Substring>())
+        for var entry in entries {
+            guard let segment = entry.takeSegment(of: calls[entry.call].path) else { continue }
+            if !self.isIdentifier(segment) {
+                words.insert(segment)
+                guard words.count <= self.siblingsMax else { return [] }
+            } else if counts.count > self.siblingsMax {
+                // More identifiers would not change the result.
+                continue
+            }
+            counts[segment, default: 0] += 1
+        }
         // A rare word among many values is one more identifier, such as a hash with few digits.
-        if counts.count > self.siblingsMax || counts.values.count(where: { $0 <= 2 }) > 3 {
-            words = words.filter { counts[$0, default: 0] > 2 }
-        }
-        if counts.keys.count(where: { !self.isIdentifier($0) }) > self.siblingsMax {
-            words = []
-        }
-        let label = { (entry: Entry) in
-            entry.rest.first.flatMap { words.contains($0) ? $0 : nil } ?? "*"
-        }
-        for group in entries.filter({ !$0.rest.isEmpty }).grouped(by: label) {
-            routes += self.split(
-                group.map { ($0.call, $0.rest.dropFirst()) },
-                below: path + [label(group[0])]
-            )
-        }
-        return routes
+        let hasManyValues =
+            counts.count > self.siblingsMax || counts.values.count(where: { $0 <= 2 }) > 3
+        return hasManyValues ? words.filter { counts[$0, default: 0] > 2 } : words
     }
 
     private static func isIdentifier(_ segment: Substring) -> Bool {

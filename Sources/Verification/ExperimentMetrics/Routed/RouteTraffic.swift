@@ -46,12 +46,12 @@ struct RouteTraffic: Sendable {
         self.name = route.name
         self.timeLimit = limit
         self.lastActivity = route.calls.map { $0.span.until }.max() ?? 0
-        self.calls = route.calls.filter {
+        self.calls = route.calls.selecting {
             let isOver = $0.outcome != .open || $0.span.length >= limit
             return isJourney ? $0.isAccepted.map { !$0 || isOver } ?? false : isOver
         }
         guard !self.calls.isEmpty else { return nil }
-        let calm = route.calls.filter { $0.outcome == .responded && !window.overlaps($0.span) }
+        let calm = route.calls.lazy.filter { $0.outcome == .responded && !window.overlaps($0.span) }
         let usual = Set(calm.compactMap { $0.status })
         let before = Set(calm.filter { $0.span.from < start }.compactMap { $0.status })
         // A form that always redirects has no better response than that.

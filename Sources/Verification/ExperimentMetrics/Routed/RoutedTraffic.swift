@@ -25,7 +25,7 @@ struct RoutedTraffic: Sendable {
 
     init(_ calls: [RoutedCall], in run: RunMeasurements) {
         let hasProbe = run.observation.probe != nil
-        let routes = self.classify(calls.filter { !($0.isProbe && hasProbe) }, in: run)
+        let routes = self.classify(calls.selecting { !($0.isProbe && hasProbe) }, in: run)
         self.probeRoutes = self.classify(calls.filter { $0.isProbe && hasProbe }, in: run).map {
             $0.judged(by: run.observation.probe ?? [])
         }
@@ -145,18 +145,25 @@ extension RoutedCallLog {
     ///
     /// A call that the end cut off within its first second has no result, and is omitted.
     func calls(during span: HistoryInterval) -> [RoutedCall] {
-        self.calls.compactMap { call -> RoutedCall? in
-            var call = call
+        // Sorting positions instead of calls needs no second copy of them.
+        let starts = self.calls.map { $0.span.from }
+        var result: [RoutedCall] = []
+        result.reserveCapacity(starts.count)
+        for index in starts.indices.sorted(by: { starts[$0] < starts[$1] }) {
+            var call = self.calls[index]
             guard call.span.from <= span.until,
                 call.outcome == .open || call.span.until >= span.from
-            else { return nil }
+            else { continue }
             if call.span.until > span.until { (call.outcome, call.status) = (.open, nil) }
             if call.outcome == .open { call.span.until = span.until }
             let isCutOff =
                 call.outcome == .open
                 || call.outcome == .abandoned && call.span.length < Downtime.periodMin
-            return isCutOff && span.until - call.span.from < ClientAttempt.timeout ? nil : call
-        }.sorted { $0.span.from < $1.span.from }
+            if !isCutOff || span.until - call.span.from >= ClientAttempt.timeout {
+                result.append(call)
+            }
+        }
+        return result
     }
 }
 
@@ -172,5 +179,17 @@ extension [ClientAttempt] {
                 HistoryInterval($0.start, Swift.min($0.end, end) + lingering)
             }
         )
+    }
+}
+
+extension [RoutedCall] {
+    /// Filters a large array without growing the result, and shares the storage if all calls stay.
+    func selecting(_ isIncluded: (RoutedCall) -> Bool) -> [RoutedCall] {
+        let count = self.count(where: isIncluded)
+        guard count < self.count else { return self }
+        var result: [RoutedCall] = []
+        result.reserveCapacity(count)
+        for call in self where isIncluded(call) { result.append(call) }
+        return result
     }
 }

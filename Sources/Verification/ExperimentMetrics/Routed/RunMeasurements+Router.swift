@@ -20,10 +20,9 @@ extension RunMeasurements {
     }
 
     /// The router's calls during the measurement, each with whether it was served in time.
-    public var judgedCalls: [(call: RoutedCall, isServed: Bool)] {
-        guard let routed = self.routed else { return [] }
-        return routed.allRoutes.flatMap { route in
-            zip(route.calls, route.attempts).map { ($0, $1.isGood) }
+    public var judgedCalls: some Sequence<(call: RoutedCall, isServed: Bool)> {
+        (self.routed?.allRoutes ?? []).lazy.flatMap { route in
+            zip(route.calls, route.attempts).lazy.map { (call: $0, isServed: $1.isGood) }
         }
     }
 
