@@ -25,6 +25,7 @@ import UserText
     private var progressFile: ProgressFile?
     private var savedAt: UInt64
     private var pacer: DiscoveryPacer
+    private var firstFailures = FirstFailures()
     private var busyJobs: Set<ObjectIdentifier> = []
     private var confirmingJobs: Set<ObjectIdentifier> = []
     private var overdueJobs: Set<ObjectIdentifier> = []
@@ -165,10 +166,10 @@ import UserText
         let (start, hasTests) = (self.loop.now, self.plan.hasUnseenTests)
         if !hasTests, self.busyJobs.count == 1 { self.plan.finishDiscovery() }
         let required =
-            self.plan.isNextTestPostponed
+            self.plan.isNextTestPostponed || self.plan.isNextTestKnown
             ? self.plan.schedule.nextRequiredTrial(
                 after: job.latestTrialTest,
-                through: .laterAtSite
+                through: self.plan.isNextTestKnown ? .unlikely : .laterAtSite
             )
             : self.pacer.nextTrial(
                 from: &self.plan.schedule,
@@ -176,7 +177,8 @@ import UserText
                 unseenCount: hasTests ? max(1, self.plan.unseenTestCount / self.jobs.count) : 0,
                 elapsed: start - self.start
             )
-        if required == nil, let test = self.plan.dequeueTest() {
+        if required == nil, hasTests {
+            guard let test = self.plan.dequeueTest() else { return true }
             let unit = try await self.runFirstBaseline(of: test, on: job)
             self.pacer.recordFirstRun(
                 nanoseconds: self.loop.now - start,
@@ -335,6 +337,10 @@ import UserText
         } else {
             self.recordFirstBaselineRun(run, of: test)
         }
+        self.firstFailures.record(run)
+        if !self.pacer.isResumed, self.ladder.isAdapterCleared {
+            self.failure = self.failure ?? self.firstFailures.makeError(self.options)
+        }
         return test
     }
 
@@ -361,6 +367,7 @@ import UserText
     private func recordFirstBaselineRun(_ first: RecordedTestRun, of test: String?) {
         self.progressFile?.recordSourceHashes(of: first)
         self.plan.recordFirstRun(first, of: test)
+        if first.problem == nil { self.firstFailures.record(first) }
         if let failure = first.scheduledFailure {
             let text = "It fails when its threads take turns: \(failure.problem)"
             self.reportFinding(ExplorationFinding(.flaky, of: test, text), log: failure.log)

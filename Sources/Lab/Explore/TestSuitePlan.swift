@@ -27,6 +27,7 @@ struct TestSuitePlan {
     var unlistedStepCount = 0
     private var queue: ArraySlice<String> = []
     private var unseenTests: Set<String> = []
+    private var recordedTests: Set<String> = []
     private(set) var postponedTests: Set<String> = []
     /// The runs without a request of the program; their tests are the program if no test has one.
     private var deferred: [(test: String?, run: RecordedTestRun)] = []
@@ -80,7 +81,23 @@ struct TestSuitePlan {
         self.unseenTests = Set(self.queue)
     }
 
-    mutating func dequeueTest() -> String? { self.queue.popFirst() }
+    /// Returns the next test, and skips those whose last open goals other tests have covered.
+    mutating func dequeueTest() -> String? {
+        while let test = self.queue.popFirst() {
+            guard let goals = self.resumedProgress.openGoals[test],
+                !self.resumedProgress.repeatedTests.contains(test),
+                goals.allSatisfy(self.schedule.isGoalCovered)
+            else { return test }
+            self.unseenTests.remove(test)
+            self.resumedProgress.finishedTests.append(test)
+        }
+        return nil
+    }
+
+    /// Whether an earlier run has recorded the next test, so that it offers nothing new.
+    var isNextTestKnown: Bool {
+        self.queue.first.map { self.resumedProgress.openGoals[$0] != nil } ?? false
+    }
 
     var isNextTestPostponed: Bool { self.queue.first.map(self.postponedTests.contains) ?? false }
 
@@ -134,6 +151,7 @@ struct TestSuitePlan {
 
     mutating func recordFirstRun(_ first: RecordedTestRun, of test: String?) {
         if let test { self.unseenTests.remove(test) }
+        if let test { self.recordedTests.insert(test) }
         self.unmatchedDeclarations.removeAll { $0.matches(first) }
         if first.outcome == .hung {
             self.hungCount += 1
@@ -164,6 +182,7 @@ struct TestSuitePlan {
             self.queue += self.resumedProgress.finishedTests
             self.unseenTests.formUnion(self.resumedProgress.finishedTests)
             self.resumedProgress.finishedTests = []
+            self.resumedProgress.repeatedTests = Array(self.resumedProgress.openGoals.keys)
         }
         if first.requests.contains(where: { $0.isFromCodeUnderTest(level: self.level) }) {
             self.hasProgram = true
@@ -255,21 +274,38 @@ struct TestSuitePlan {
 
     var progress: SavedExplorationProgress {
         let withoutProgram = self.hasProgram ? self.deferred.compactMap(\.test) : []
+        let planned = self.schedule.openGoalsByTest
+        let mayFinish = { (test: String) in
+            !self.truncatedTests.contains(test) && !self.rivals.tests.contains(test)
+                && !self.uncheckedTests.contains(test) && !self.lateTests.contains(test)
+        }
         let finished =
-            self.resumedProgress.finishedTests + self.idleTests + withoutProgram
-            + self.schedule.finishedTests
+            (self.resumedProgress.finishedTests + self.idleTests + withoutProgram
+            + planned.filter(\.value.isEmpty).keys).filter(mayFinish)
+        var open = self.unrepeatedGoals
+        var repeated = self.resumedProgress.repeatedTests.filter(self.unseenTests.contains)
+        for test in self.recordedTests.subtracting(finished) {
+            open[test] = planned[test] ?? []
+            // A goal that is both covered and open has a gap, which no other test can close.
+            let needsRun = planned[test]?.contains(where: self.schedule.isGoalCovered) ?? true
+            if needsRun || !mayFinish(test) { repeated.append(test) }
+        }
         return SavedExplorationProgress(
             covered: self.schedule.coveredGoals,
-            finishedTests: finished.filter {
-                !self.truncatedTests.contains($0) && !self.rivals.tests.contains($0)
-                    && !self.uncheckedTests.contains($0) && !self.lateTests.contains($0)
-            },
+            finishedTests: finished,
+            openGoals: open,
+            repeatedTests: repeated,
             wholeFiles: self.units.wholeFiles.sorted(),
             hasTransactions: self.schedule.allowsConflicts,
             unmatchedDeclarations: self.unmatchedDeclarations.map(\.text),
             level: self.hasProgram ? self.level ?? 0 : nil,
             readiness: self.readiness
         )
+    }
+
+    /// The goals that earlier runs left open, of the tests that this run has not recorded.
+    private var unrepeatedGoals: [String: [FaultCoverageGoal]] {
+        self.resumedProgress.openGoals.filter { self.unseenTests.contains($0.key) }
     }
 
     mutating func resume(from progress: SavedExplorationProgress) {
@@ -284,7 +320,10 @@ struct TestSuitePlan {
         for unit in progress.finishedTests {
             self.unseenTests.subtract([unit] + (self.units.testsByFile[unit] ?? []))
         }
-        self.queue = self.queue.filter(self.unseenTests.contains)[...]
+        // New tests come first, and the tests that offer no open goal come last.
+        let rank = { (test: String) in progress.openGoals[test].map { $0.isEmpty ? 2 : 1 } ?? 0 }
+        let left = self.queue.filter(self.unseenTests.contains)
+        self.queue = (0...2).flatMap { group in left.filter { rank($0) == group } }[...]
     }
 
     // MARK: Results
@@ -296,6 +335,7 @@ struct TestSuitePlan {
                 self.readiness.gaps.filter { self.options.effects.contains($0.key.effect) }
             )
         }
+        schedule.addUnplannedGoals(self.unrepeatedGoals.values.flatMap { $0 })
         var coverage = FaultCoverage(schedule, reasonToStop: reasonToStop)
         let unplanned = self.unseenTests.count + (self.hasProgram ? 0 : self.deferred.count)
         coverage.testsLeft = unplanned + self.truncatedTests.count + self.brokenFileCount

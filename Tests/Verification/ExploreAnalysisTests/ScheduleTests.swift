@@ -37,7 +37,7 @@ import Testing
         check(schedule.nextRequiredTrial(after: nil, costMax: 98)?.goal, is: nil)
         check(self.drain(&schedule), is: ["1 lost-response", "1 throttle", "0 lost-response"])
         check(FaultCoverage(schedule, reasonToStop: "").isComplete, is: true)
-        check(schedule.finishedTests, is: ["1", "0"])
+        check(schedule.openGoalsByTest.filter(\.value.isEmpty).keys.sorted(), is: ["0", "1"])
     }
 
     @Test("every site gets a likely effect before any gets an unlikely one") func rounds() {

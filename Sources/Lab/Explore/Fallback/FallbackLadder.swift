@@ -87,6 +87,12 @@ import UserText
 
     var fallback: AdapterFallback? { self.state.fallback }
 
+    /// Whether each test that has failed so far also fails as a part of the whole command.
+    var isAdapterCleared: Bool {
+        !self.isCommandExplored
+            && self.suspects.allSatisfy { self.commandRun?.confirmsFailure(of: $0) == true }
+    }
+
     var progress: State {
         var state = self.state
         state.sites = self.jobs.reduce(state.sites) { $0.union($1.runnerSites) }

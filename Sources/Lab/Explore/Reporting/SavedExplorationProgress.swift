@@ -10,6 +10,10 @@ import Primitives
 struct SavedExplorationProgress: Codable, Sendable {
     var covered: [FaultCoverageGoal] = []
     var finishedTests: [String] = []
+    /// The recorded tests that are finished once these goals are covered.
+    var openGoals: [String: [FaultCoverageGoal]] = [:]
+    /// The recorded tests that a complete exploration must run again, such as those that race.
+    var repeatedTests: [String] = []
     /// The files whose tests depend on each other.
     var wholeFiles: [String] = []
     var hasTransactions = false

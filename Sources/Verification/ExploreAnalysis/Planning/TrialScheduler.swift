@@ -255,7 +255,7 @@ public struct TrialScheduler: Sendable {
 
     // MARK: Coverage
 
-    private func isGoalCovered(_ goal: FaultCoverageGoal) -> Bool {
+    public func isGoalCovered(_ goal: FaultCoverageGoal) -> Bool {
         self.states[goal]?.result == .covered
     }
 
@@ -283,10 +283,22 @@ public struct TrialScheduler: Sendable {
         return result
     }
 
-    /// The tests that a later run need not repeat, because all their goals are met.
-    public var finishedTests: [String] {
+    /// The goals of each test that are not met; a later run need not repeat a test without any.
+    public var openGoalsByTest: [String: [FaultCoverageGoal]] {
         let open = self.openGoals
-        return self.tests.filter { $0.goals.allSatisfy { open[$0] == nil } }.compactMap(\.name)
+        var result: [String: [FaultCoverageGoal]] = [:]
+        for test in self.tests {
+            guard let name = test.name else { continue }
+            result[name] = test.goals.filter { open[$0] != nil }
+        }
+        return result
+    }
+
+    /// Adds goals that an earlier run has found, in tests that this run has not repeated.
+    public mutating func addUnplannedGoals(_ goals: [FaultCoverageGoal]) {
+        for goal in goals where self.states[goal] == nil {
+            self.states[goal] = GoalState(candidateCount: 1)
+        }
     }
 
     /// The trials that remain for goals which are already met.
