@@ -84,7 +84,7 @@ public enum DataTransferCommands {
         table import: create a table from JSON lines, CSV, an SQLite database or an SQL dump
         ~ import
         FILE: a file (plain, gzip, zstd or zip), an export folder, or - for standard input
-        --name NAME: name of the new table (default: the file name)
+        --name NAME: name of the new table (default: that in a batch file, or the file name)
         ~ --as
         --into TABLE: write the items to this existing table instead
         --key COLUMN[,COLUMN]: partition key and sort key (default: the primary key, or a guess)
@@ -131,7 +131,8 @@ public enum DataTransferCommands {
         throws(ClusterError) -> Int32
     {
         guard command.spec.verb != "import" else {
-            return try ImportCommand(command, reporter).run()
+            var importer = try ImportCommand(command, reporter)
+            return try importer.run()
         }
         let context = try DataCommandContext(command, reporter)
         switch command.spec.name {

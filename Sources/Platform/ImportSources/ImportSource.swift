@@ -64,9 +64,15 @@ public protocol ImportSource: AnyObject {
     var relations: [ImportSourceTable] { get }
     /// Warnings about content that is skipped or guessed.
     var warnings: [String] { get }
+    /// The table to which the file's requests write, if it consists of such requests.
+    var destination: String? { get }
 
     /// Passes each row to `take`, from the first, until it returns false.
     func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError)
+}
+
+extension ImportSource {
+    public var destination: String? { nil }
 }
 
 /// The kinds of file that are read, by the names that `--format` takes.

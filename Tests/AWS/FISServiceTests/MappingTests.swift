@@ -120,6 +120,11 @@ import Testing
             .isolate(zone: "us-east-1c")
         ),
         subnets("availability-zone", [:], nil),
+        subnets(
+            "availability-zone",
+            ["resourceArns": ["arn:aws:ec2:us-east-1:111122223333:subnet/subnet-0a1b2c3d"]],
+            .isolate(zone: "us-east-1a")
+        ),
         subnets("all", ["parameters": ["availabilityZoneIdentifier": "us-east-1f"]], nil),
         subnets("s3", [:], nil),
         regions("ap-northeast-1", .cut("us-east-1", from: "ap-northeast-1")),

@@ -50,8 +50,9 @@ public struct ExperimentTemplate: Sendable {
         json["targets"] = try members.readObject("targets").json
         self.json = json
         try self.readStopConditions(members)
+        var subnets: [String] = []
         for entry in try members.readMapEntries("targets") {
-            self.targets.append(try FISTarget(entry))
+            self.targets.append(try FISTarget(entry, subnets: &subnets))
         }
         for entry in try members.readMapEntries("actions") {
             self.actions.append(try FISAction(entry, among: self.targets))

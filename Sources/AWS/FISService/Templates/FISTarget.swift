@@ -29,9 +29,13 @@ struct FISTarget: Sendable {
     /// The zones to which the target is restricted, or all if empty.
     private(set) var zones: [String] = []
 
+    /// The position of each of the target's subnets among those of its template.
+    private var subnetPositions: [Int] = []
+
     var targetsTables: Bool { self.type == FISResourceType.globalTable.rawValue }
 
-    init(_ entry: JSONValue.Member) throws(ServiceFailure) {
+    /// Reads a target, and adds its subnets' ARNs to `subnets`, which holds the template's so far.
+    init(_ entry: JSONValue.Member, subnets: inout [String]) throws(ServiceFailure) {
         let members = try FISInput(entry.value, "Target \(entry.name)")
         self.name = entry.name
         self.type = try members.requireString("resourceType", max: 128)
@@ -49,6 +53,9 @@ struct FISTarget: Sendable {
                 throw .validationException("Invalid ARN: \(arn)")
             }
             self.arns.append(name)
+            guard self.type == FISResourceType.subnet.rawValue else { continue }
+            self.subnetPositions.append(subnets.firstIndex(of: arn) ?? subnets.count)
+            if !subnets.contains(arn) { subnets.append(arn) }
         }
         guard arns.isEmpty || self.tags.isEmpty else {
             throw .validationException(
@@ -107,8 +114,12 @@ struct FISTarget: Sendable {
         case .transitGateway, .role: return .found([inventory.region])
         case .subnet:
             let zones = inventory.zones.enumerated().filter { index, zone in
-                self.zones.isEmpty
-                    || self.zones.contains { Self.matchesZone($0, zone: zone, at: index) }
+                guard self.zones.isEmpty else {
+                    return self.zones.contains { Self.matchesZone($0, zone: zone, at: index) }
+                }
+                // A subnet is in one zone, which its ARN does not name.
+                return self.subnetPositions.isEmpty
+                    || self.subnetPositions.contains { $0 % inventory.zones.count == index }
             }
             guard !zones.isEmpty else {
                 return .empty(

@@ -17,7 +17,7 @@ struct ImportCommand {
     private let reporter: CommandReporter
     /// The cluster connection; nil if the command needs no cluster.
     private let context: DataCommandContext?
-    private let existing: DataCommandContext.Table?
+    private var existing: DataCommandContext.Table?
     private let stopwatch = Stopwatch()
 
     init(_ command: ParsedCommand, _ reporter: CommandReporter) throws(ClusterError) {
@@ -42,7 +42,7 @@ struct ImportCommand {
         }
     }
 
-    func run() throws(ClusterError) -> Int32 {
+    mutating func run() throws(ClusterError) -> Int32 {
         var input = try ImportInput(
             self.command.positionals[0],
             encoding: try self.command.parseEncoding()
@@ -99,11 +99,17 @@ struct ImportCommand {
     }
 
     /// Reads the file's columns, and maps them to attributes.
-    private func openSourceAndMapping(_ input: ImportInput) throws(ClusterError) -> (
+    private mutating func openSourceAndMapping(_ input: ImportInput) throws(ClusterError) -> (
         any ImportSource, ImportMapping
     ) {
         var options = try CSVOptions(self.command)
         let source = try self.openSource(input, options: options)
+        // These options each ask for a table of their own.
+        if let name = source.destination,
+            !["--into", "--name", "--key", "--mapping"].contains(where: self.command.hasOption)
+        {
+            self.existing = try? self.context?.findTable(name)
+        }
         do { return (source, try self.loadOrProposeMapping(for: source)) } catch {
             // A mapping or a key may name the columns of a CSV file exactly as its header does.
             options.keepsNames = true
@@ -179,7 +185,7 @@ struct ImportCommand {
                 )
             }
             return try ImportMappingProposer(source).proposeMapping(
-                table: try self.targetTableName(),
+                table: try self.targetTableName(for: source),
                 key: key
             )
         }
@@ -199,8 +205,9 @@ struct ImportCommand {
         return mapping
     }
 
-    private func targetTableName() throws(ClusterError) -> String {
+    private func targetTableName(for source: any ImportSource) throws(ClusterError) -> String {
         if let name = self.command.optionValue("--name") { return name }
+        if let name = source.destination { return ImportMappingProposer.sanitizeTableName(name) }
         guard self.command.positionals[0] != "-" else {
             throw ClusterError(
                 "importing from a pipe requires a table name",

@@ -47,6 +47,8 @@ struct JSONLayout {
     /// The tables of a NoSQL Workbench model, with only the first item of each.
     var models: [JSONValue] = []
     var warnings: [String] = []
+    /// Whether the file is the input of `batch-write-item` or `transact-write-items`.
+    var holdsWriteRequests = false
 
     /// The layout of an export's data files.
     init() {}
@@ -72,6 +74,12 @@ struct JSONLayout {
             try Self.rejectNonItemExportFile(first, name: input.name)
             if !isArray { try self.findItemList(in: first, isAlone: isAlone, name: input.name) }
         }
+        self.holdsWriteRequests =
+            self.shape == .requestItems || self.shape == .records && first["Put"] != nil
+            || self.shape == .envelopes
+                && ["RequestItems", "UnprocessedItems", "TransactItems"].contains {
+                    first[$0] != nil
+                }
         self.isLines = self.shape == .records && !isArray && Self.isJSONLines(input)
     }
 

@@ -23,6 +23,8 @@ final class JSONSource: ImportSource {
     /// The first attribute of a plain item that looks like DynamoDB JSON.
     private var typedAttribute: String?
 
+    var destination: String? { self.layout.holdsWriteRequests ? self.table : nil }
+
     /// The warnings, which accumulate as the file is read.
     var warnings: [String] {
         var warnings = self.input.warnings + self.layout.warnings + self.notes
