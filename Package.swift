@@ -873,7 +873,8 @@ let cli = folder(
             "LabCommands",
             [
                 "ClusterFiles", "CommandKit", "ControlAPI", "ControlServer", "DNSFailover",
-                "Dashboard", "Emulators", "EventLoop", "ExperimentMetrics", "Experiments", "HTTP",
+                "Dashboard", "Emulators", "EventLoop", "ExperimentMetrics", "Experiments",
+                "Functions", "HTTP",
                 "JSON", "OperatingSystem", "Pricing", "Primitives", "Replays", "RunReports",
                 "RunSetAnalysis", "RunSets", "SimCommands", "Simulation", "SimulationHost",
                 "TableTemplates", "TemporaryClusters", "Topology", "UserText", "VerdictViews",

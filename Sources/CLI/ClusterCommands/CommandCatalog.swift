@@ -65,7 +65,7 @@ public enum CommandCatalog {
         (--history FILE): deprecated; use --record FOLDER
         --listen ADDRESS: listen on this address, such as 0.0.0.0 (default: loopback only)
         --api-listen ADDRESS: also serve the dashboard and HTTP API here; callers need a token
-        --replication DELAY: extra replication lag: aws, none, 400ms, or 400ms+300ms with jitter
+        --replication DELAY: extra replication lag: aws, aws-tail, none, 400ms, or 400ms+300ms
         --global-endpoint VALUE: one URL and DNS name for all regions: a policy or a {mapping}
         --time FACTOR: speed up timeouts of hours and days, such as x1000
         --traces ADDRESS: send OpenTelemetry traces to a local collector (OTLP over HTTP)
@@ -177,8 +177,10 @@ public enum CommandCatalog {
         lag: show replication lag and backlog per table, source and destination
         --window DURATION: measure over the last 10s or 60s (default 60s)
         --indexes: show the lag of global secondary indexes instead
+        --watch: show it again every second until Ctrl-C
         \(clusterAndJSON)
         $ atoll lag # p50, p90, p99, max and backlog
+        $ atoll lag --watch # follow a backlog as it grows and drains
         $ atoll lag --indexes # how far global indexes are behind
 
         conflicts: list writes that lost a conflict to another region, and their causes

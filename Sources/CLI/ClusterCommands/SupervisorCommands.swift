@@ -129,31 +129,6 @@ public struct SupervisorCommands {
         get throws(ClusterError) { try ControlClient(for: self.command) }
     }
 
-    private func showLag() throws(ClusterError) -> Int32 {
-        var seconds: Int?
-        if let text = self.command.optionValue("--window") {
-            let span = try OptionValueParser.parseDuration(option: "--window", text: text)
-            guard span == 10_000_000_000 || span == 60_000_000_000 else {
-                throw ClusterError("--window \(text) is not supported", hint: "Use 10s or 60s.")
-            }
-            seconds = Int(span / 1_000_000_000)
-        }
-        guard self.command.hasOption("--indexes") else {
-            return try self.callSupervisorAndPrint(SupervisorAPI.lag) {
-                LagView(report: $0, style: $1, seconds: seconds).text
-            }
-        }
-        return try self.callSupervisorAndPrint(SupervisorAPI.indexLag) { indexes, style in
-            var view = LagView(
-                report: .init { $0.lag = indexes.lag },
-                style: style,
-                seconds: seconds
-            )
-            (view.isOfIndexes, view.silent) = (true, indexes.silent)
-            return view.text
-        }
-    }
-
     private func showConflicts() throws(ClusterError) -> Int32 {
         if let id = self.command.positional(at: 0) {
             let reply = try self.callSupervisor(SupervisorAPI.conflict, .init { $0.id = id })

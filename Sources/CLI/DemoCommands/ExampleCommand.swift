@@ -3,14 +3,16 @@ import Primitives
 import Topology
 import UserText
 
-/// Implements `atoll example`, which copies an application out of the binary.
+/// Implements `atoll example`, which copies an application or a built-in file out of the binary.
 public enum ExampleCommand {
     public static let all = CommandSpec.parse(
         """
-        example: copy an example application and its experiment into a new folder
+        example: copy an example application, or a built-in topology, experiment or scenario
         [EXAMPLE]: the name of an example (default: list them)
-        --output FOLDER: a new or empty folder (default: the example's name)
+        --output PATH: a new or empty folder, or a new file (default: the example's name)
         $ atoll example shop # an API, a stream worker and an audit, in Python
+        $ atoll example three-regions # a topology to edit
+        $ atoll example scenarios/region-dead # the scenario, and not the experiment
         """
     )
 
@@ -28,19 +30,21 @@ public enum ExampleCommand {
         ),
     ]
 
-    public static var names: [String] { self.examples.map(\.name) }
+    public static var names: [String] {
+        self.examples.map(\.name) + Set(BuiltInSample.Kind.allCases.flatMap(\.names)).sorted()
+    }
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         guard let name = command.positional(at: 0) else {
             for example in self.examples { console.print("\(example.name): \(example.summary)\n") }
+            for kind in BuiltInSample.Kind.allCases {
+                console.print("\(kind.rawValue): \(kind.names.joined(separator: ", "))\n")
+            }
             console.print("Copy one with: atoll example \(self.names[0])\n")
             return ExitCode.success
         }
         guard let example = self.examples.first(where: { $0.name == name }) else {
-            throw UsageError(
-                "there is no example \(name)",
-                hint: "Available: " + self.names.joined(separator: ", ")
-            )
+            return try self.copySample(named: name, command: command, console: console)
         }
         let folder = command.optionValue("--output") ?? name
         guard !folder.isEmpty else {
@@ -56,6 +60,35 @@ public enum ExampleCommand {
 
             """
         )
+        return ExitCode.success
+    }
+
+    private static func copySample(named name: String, command: ParsedCommand, console: Console)
+        throws -> Int32
+    {
+        let samples = BuiltInSample.matching(name)
+        guard let sample = samples.first else {
+            let near = SpellingSuggestion.nearest(to: name, among: self.names)
+            throw UsageError(
+                "there is no example \(name)",
+                hint: near.map { "Did you mean \($0)?" } ?? "List them: atoll example"
+            )
+        }
+        var path = command.optionValue("--output") ?? "\(sample.name).yaml"
+        guard !path.isEmpty else {
+            throw UsageError("--output needs a file", hint: "For example: --output mine.yaml")
+        }
+        if Files.isDirectory(path) || path.hasSuffix("/") {
+            path += (path.hasSuffix("/") ? "" : "/") + "\(sample.name).yaml"
+        }
+        console.print("Copied \(try sample.copy(to: path).joined(separator: ", ")).\n")
+        for other in samples.dropFirst() {
+            console.print(
+                "For the other file of that name: atoll example "
+                    + "\(other.kind.rawValue)/\(other.name)\n"
+            )
+        }
+        console.print("Next: \(sample.command(for: path))\n")
         return ExitCode.success
     }
 

@@ -13,11 +13,12 @@ public enum ExperimentCommands {
         [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
         (with only a program or a probe: the busiest region goes silent)
         -- PROGRAM …: the program to test; replaces the file's program
+        --check: validate the experiment and its tables, and start nothing
         --cluster NAME: use a cluster started with --record (default: start a new one)
         --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
         --scenarios LIST: one run each: standard, extended, random, names, files or folders
         --vary NAME=A,B: one run for each value of a parameter or setting; may be repeated
-        --replication DELAY: added replication lag: aws, none, 400ms or 400ms+300ms
+        --replication DELAY: added replication lag: aws, aws-tail, none, 400ms or 400ms+300ms
         --probe URL: measure RTO, availability and latency by calling this URL or command
         --probe-method METHOD: HTTP method (default: GET, or POST with a body)
         --probe-body TEXT: request body; {n} becomes the number of the call

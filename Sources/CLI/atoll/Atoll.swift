@@ -49,6 +49,7 @@ import TopUI
             (TopCommand.all, TopCommand.run),
             (SQLCommand.all, SQLCommand.run),
             (ExperimentCommands.all, { try ExperimentCommands.run($0, $1, version: self.version) }),
+            (InitCommand.all, InitCommand.run),
             (ExploreCommand.all, ExploreCommand.run),
             (CostCommand.all, CostCommand.run),
             (CampaignCommand.all, CampaignCommand.run),

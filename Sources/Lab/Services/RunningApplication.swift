@@ -144,15 +144,9 @@ public import Topology
         )
         for copy in self.copies where !isInterrupted() {
             let (name, settings) = (copy.outcome.name, copy.settings)
-            let folder = settings.directory.map { $0.hasPrefix("/") ? $0 : directory + "/" + $0 }
-            if let folder, !Files.isDirectory(folder) {
-                throw ClusterError(
-                    "cannot start \(name): \(folder) is not a folder",
-                    hint: "A service's directory is relative to the experiment file."
-                )
-            }
+            let folder = try settings.resolveDirectory(in: directory)
             let endpoint = try await self.openEndpoint(for: settings.name, in: copy.outcome.region)
-            let variables = self.environment(of: copy, from: environment, endpoint: endpoint)
+            let variables = try self.environment(of: copy, from: environment, endpoint: endpoint)
             let mustListen =
                 settings.name == self.routerSettings?.service || !settings.fixedPorts.isEmpty
                 || self.routerSettings?.pathServices.contains(settings.name) == true
@@ -162,7 +156,7 @@ public import Topology
             copy.start(
                 ServiceCopy.Launch(
                     command: try await prepare(copy.outcome, variables) ?? settings.command,
-                    directory: folder ?? directory,
+                    directory: folder,
                     environment: variables,
                     mustListen: mustListen
                 )
@@ -172,7 +166,7 @@ public import Topology
     }
 
     private func environment(of copy: ServiceCopy, from base: ClientEnvironment, endpoint: UInt16)
-        -> ClientEnvironment
+        throws(ClusterError) -> ClientEnvironment
     {
         let region = copy.outcome.region
         var variables = [
@@ -198,7 +192,14 @@ public import Topology
         for name in copy.settings.extraPorts { variables[name] = own[name] }
         // The addresses that commands use would bypass the faults.
         let result = self.variables.keys.reduce(base) { $0.removingVariable($1) }.merging(variables)
-        return result.merging(own.mapValues { VariableText.expand($0) { result[$0] } })
+        let (values, unset) = try VariableText.expandAll(own) { result[$0] }
+        for name in unset where region == copy.settings.regions.first {
+            self.log(
+                "! the env of \(copy.settings.name) keeps the text ${\(name)}: "
+                    + "no such variable is set"
+            )
+        }
+        return result.merging(values)
     }
 
     private func awaitFirstStart(of copy: ServiceCopy, isInterrupted: () -> Bool)
@@ -211,7 +212,16 @@ public import Topology
                     && (!$0.settings.restartsOnExit || $0.process?.couldNotRun != false
                         || $0 === copy && $0.outcome.exitCount >= Self.startAttemptsMax)
             }
-            return failed != nil || copy.state == .running || isInterrupted()
+            return failed != nil || copy.state == .running || copy.ignoresPort || isInterrupted()
+        }
+        if copy.ignoresPort {
+            throw ClusterError(
+                "\(copy.outcome.name) did not start: \(copy.unreadyReason)",
+                hint:
+                    "Make it listen on $PORT, for example with --port $PORT in its command. For a "
+                    + "port that it cannot change, use the service's key port. To wait longer, set "
+                    + "its start-timeout."
+            )
         }
         if let failed {
             let advice =

@@ -26,6 +26,8 @@ import Topology
     private(set) var process: LoggedProcess?
     /// The result of the latest failed check.
     private(set) var unreadyReason = "no check has finished"
+    /// Whether the copy is idle, and serves HTTP on another port instead of its own.
+    private(set) var ignoresPort = false
     /// Nil before the copy's turn to start, and after its stop.
     private var launch: Launch?
     private var desired = ApplicationDesiredState.Copy()
@@ -153,14 +155,52 @@ import Topology
     private func watchStart(of process: LoggedProcess) async {
         await self.loop.wait(atMost: self.settings.startTimeout) { process.isSettled }
         let startedAt = self.loop.now
+        var stray = StrayListener()
         while process.status == nil, self.launch != nil {
             if let reason = await self.checkReadiness(since: startedAt) {
-                if process.status == nil { self.unreadyReason = reason }
+                let cause = await self.diagnosePort(of: process, using: &stray)
+                if process.status == nil { self.unreadyReason = cause ?? reason }
             } else if self.state == .starting, process.status == nil {
                 self.wasReady = true
                 return self.enter(.running)
             }
             await self.loop.sleep(milliseconds: 100)
+        }
+    }
+
+    /// Explains that the copy listens on the wrong port; nil if there is no sign of that.
+    private func diagnosePort(of process: LoggedProcess, using stray: inout StrayListener) async
+        -> String?
+    {
+        guard self.launch?.mustListen == true, self.settings.functions == nil,
+            self.outcome.restarts == 0, !hasListener(port: self.outcome.port)
+        else { return nil }
+        let known = self.settings.extraPorts.compactMap {
+            self.settings.environment[$0].flatMap { UInt16($0) }
+        }
+        let earlier = stray.ports
+        stray.poll(processesBelow: process.group, ignoring: known, now: self.loop.now)
+        guard !stray.ports.isEmpty, !hasListener(port: self.outcome.port) else { return nil }
+        let ports = stray.ports.prefix(5).map { "\($0)" }.joined(separator: ", ")
+        let cause = "listens on port \(ports), but not on its PORT, \(self.outcome.port)"
+        if earlier.isEmpty { self.log("\(self.outcome.name) \(cause)") }
+        for port in stray.ports.prefix(5) where stray.isSettled && !self.settings.hasOwnStartTimeout
+        {
+            if case .success = await self.requestStatus(of: "/", port: port) {
+                self.ignoresPort = true
+                self.unreadyReason = "it " + cause
+            }
+        }
+        return "it " + cause
+    }
+
+    private func requestStatus(of path: String, port: UInt16) async -> Result<Int, HTTPFailure> {
+        var request = HTTPRequestBuilder(method: "GET", target: path, host: "localhost:\(port)")
+        request.setHeader("Connection", "close")
+        return await withCheckedContinuation { continuation in
+            self.loop.callService(request.serialize(), port: port, timeout: .seconds(5)) {
+                continuation.resume(returning: $0.map(\.status))
+            }
         }
     }
 
@@ -177,14 +217,7 @@ import Topology
         let port = self.outcome.port
         let closed = "nothing listens on 127.0.0.1:\(port), its PORT"
         guard let path else { return hasListener(port: port) ? nil : closed }
-        var request = HTTPRequestBuilder(method: "GET", target: path, host: "localhost:\(port)")
-        request.setHeader("Connection", "close")
-        let result = await withCheckedContinuation { continuation in
-            self.loop.callService(request.serialize(), port: port, timeout: .seconds(5)) {
-                continuation.resume(returning: $0.map(\.status))
-            }
-        }
-        switch result {
+        switch await self.requestStatus(of: path, port: port) {
         case .success(..<400): return nil
         case .success(let status): return "GET \(path) returned HTTP \(status)"
         case .failure(let failure):

@@ -1,4 +1,6 @@
+public import CommandKit
 import Primitives
+import Topology
 
 /// One entry of an experiment's `services`.
 public struct ServiceSettings: Equatable, Sendable {
@@ -15,6 +17,8 @@ public struct ServiceSettings: Equatable, Sendable {
     /// Whether a copy that exits by itself starts again, instead of failing the run.
     var restartsOnExit = false
     var startTimeout: Nanoseconds = .seconds(30)
+    /// Whether the experiment sets ``startTimeout``, so that a start is never abandoned earlier.
+    var hasOwnStartTimeout = false
     /// The working directory, relative to the experiment's.
     public var directory: String?
     /// The ports of a program that ignores `PORT`, by region.
@@ -29,4 +33,25 @@ public struct ServiceSettings: Equatable, Sendable {
 
     /// The names of the copies, such as `api@us-east-1`.
     public var copyNames: [String] { self.regions.map { "\(self.name)@\($0)" } }
+}
+
+extension ServiceSettings {
+    /// Describes a service with the default settings that runs a template's functions.
+    public init(name: String, template: String, region: String) {
+        self.init(name: name, command: "", regions: [region])
+        self.functions = FunctionSettings(source: .template(template))
+    }
+
+    /// Returns the working directory, given the experiment's; throws if it is no folder.
+    public func resolveDirectory(in base: String) throws(ClusterError) -> String {
+        guard let directory = self.directory else { return base }
+        let folder = directory.hasPrefix("/") ? directory : base + "/" + directory
+        guard Files.isDirectory(folder) else {
+            throw ClusterError(
+                "cannot start \(self.copyNames.first ?? self.name): \(folder) is not a folder",
+                hint: "A service's directory is relative to the experiment file."
+            )
+        }
+        return folder
+    }
 }

@@ -32,6 +32,17 @@ public enum PortTable {
         }
     }
 
+    /// Returns the TCP ports on which any of the processes listens, in order.
+    public static func listeningPorts(of processes: [SystemProcess]) -> [UInt16] {
+        let targets = Set(
+            processes.flatMap { process in
+                process.descriptors.compactMap { linkTarget(process.link(to: $0)) }
+            }
+        )
+        let rows = self.rows(of: "tcp", while: \.isListening)
+        return Set(rows.filter { targets.contains("socket:[\($0.inode)]") }.map(\.port)).sorted()
+    }
+
     /// Returns the TCP connections to `ports` that processes or their descendants hold right now.
     public static func connections(to ports: Set<UInt16>, below roots: [Int32]) -> [(
         root: Int32, port: UInt16

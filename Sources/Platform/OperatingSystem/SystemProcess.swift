@@ -50,6 +50,16 @@ public struct SystemProcess: Sendable {
 
     public var status: ProcessStatus? { ProcessStatus(parsing: self.read("stat")) }
 
+    /// This process, and all processes below it.
+    public var withDescendants: [Self] {
+        var (found, pending) = ([Self](), [self])
+        while let process = pending.popLast() {
+            found.append(process)
+            pending += process.children.map { Self($0) }
+        }
+        return found
+    }
+
     /// An opaque value that changes when the process uses a processor.
     public var processorUse: [UInt8] {
         self.read("schedstat") + (self.status.map { Array(String($0.cpuTicks).utf8) } ?? [])

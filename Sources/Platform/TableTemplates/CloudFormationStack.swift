@@ -7,6 +7,8 @@ import YAML
 struct CloudFormationStack {
     var path: String
     var name: String
+    /// The text of a definition that is in no file.
+    var content: [UInt8]?
     var isNameAssumed = false
     var region: String?
     /// Whether a table without replicas is only in the stack's region, rather than in all.

@@ -34,7 +34,7 @@ public struct TableCreationPlan: Equatable, Sendable {
     }
 
     /// The names of the primary key's attributes.
-    var keyNames: [String] {
+    public var keyNames: [String] {
         self.request.arrayMember("KeySchema").compactMap { $0["AttributeName"]?.string }
     }
 

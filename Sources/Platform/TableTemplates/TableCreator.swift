@@ -40,18 +40,9 @@ import UserText
     ///
     /// - Returns: One line for each table and for each note about a file.
     public func createTables(
-        from paths: [String],
-        parameters: [String: String],
-        skipsUnreadable: Bool,
-        replicaPolicy: ReplicaPolicy,
+        in file: TableDefinitionFile,
         transform: (TableCreationPlan) throws(ClusterError) -> TableCreationPlan
     ) async throws(ClusterError) -> [String] {
-        guard !paths.isEmpty else { return [] }
-        var settings = TableDefinitionFile.Settings(regions: self.cluster.regions.map(\.name))
-        settings.skipsUnreadable = skipsUnreadable
-        settings.replicaPolicy = replicaPolicy
-        (settings.parameters, settings.isForExperiment) = (parameters, true)
-        let file = try TableDefinitionFile.read(paths, settings)
         // A table's second definition goes into a later batch, which checks it against the first.
         var batch: [TableCreationPlan] = []
         for table in file.tables {

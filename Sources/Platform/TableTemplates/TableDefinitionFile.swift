@@ -37,6 +37,8 @@ public struct TableDefinitionFile: Sendable {
         ///
         /// Several of them may then define one table, and its FIS templates share their parameters.
         public var isForExperiment = false
+        /// The tables that are defined beside those of the files.
+        public var sketches: [TableSketch] = []
         /// The resolved paths of all files that are read together.
         var paths: Set<String> = []
 
@@ -68,7 +70,7 @@ public struct TableDefinitionFile: Sendable {
         }
         var (result, empty) = (TableDefinitionFile(), [InputError]())
         var owners: [String: String] = [:]
-        for stack in stacks {
+        for stack in stacks + settings.sketches.map(\.stack) {
             var reader = TableFileReader(stack: stack, settings: settings)
             try self.readStack(stack, into: &reader)
             reader.noteUnknownParameters(of: stack)
@@ -134,7 +136,7 @@ public struct TableDefinitionFile: Sendable {
         throws(ClusterError)
     {
         let path = stack.path
-        guard !path.hasSuffix(".tf") else {
+        guard stack.content != nil || !path.hasSuffix(".tf") else {
             throw ClusterError(
                 "\(TextEscaper.escapeForTerminal(path)) is Terraform source, "
                     + "which Atoll does not evaluate",
@@ -146,7 +148,10 @@ public struct TableDefinitionFile: Sendable {
         let file: TextFile
         do {
             let encoding = reader.settings.encoding
-            file = try TextFile(path, limit: TemplateDocument.limit, encoding: encoding)
+            file =
+                if let content = stack.content { try TextFile(name: path, utf8: content) } else {
+                    try TextFile(path, limit: TemplateDocument.limit, encoding: encoding)
+                }
         } catch {
             let create =
                 "Create one: aws dynamodb describe-table --table-name NAME > "

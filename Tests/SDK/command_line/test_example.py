@@ -35,7 +35,8 @@ def test_an_example_is_listed_and_copied_whole(tmp_path, source):
         (["shop", "--output", "shop/worker.py"], "not an empty folder"),
         (["shop", "--output", "shop/worker.py/below"], "Choose another folder"),
         (["shop", "--output", ""], "--output needs"),
-        (["../shop"], "Available: shop"),
+        (["../shop"], "there is no example"),
+        (["two-small", "--output", "shop/worker.py"], "shop/worker.py exists"),
     ],
 )
 def test_a_rejected_copy_changes_nothing(tmp_path, arguments, message):
@@ -44,3 +45,29 @@ def test_a_rejected_copy_changes_nothing(tmp_path, arguments, message):
     done = example(tmp_path, *arguments)
     assert done.returncode != 0 and message in done.stderr
     assert contents(tmp_path / "shop") == {"worker.py": b"mine"}
+
+
+@pytest.mark.parametrize(
+    ("kind", "folder"),
+    [
+        ("topologies", "topologies"),
+        ("experiments", "scripts/experiments"),
+        ("scenarios", "scripts/experiments/scenarios"),
+    ],
+)
+def test_every_built_in_file_is_copied_and_valid(tmp_path, kind, folder):
+    sources = sorted((ROOT / folder).glob("*.yaml"))
+    assert sources
+    assert example(tmp_path, "shop").returncode == 0
+    for source in sources:
+        done = example(tmp_path, f"{kind}/{source.stem}", "--output", "mine/")
+        assert done.returncode == 0, done.stderr
+        copy = f"mine/{source.name}"
+        assert (tmp_path / copy).read_bytes() == source.read_bytes()
+        check = {
+            "topologies": ["topology", "check", copy],
+            "experiments": ["run", copy, "--check"],
+            "scenarios": ["run", "shop/shop.yaml", "--scenario", copy, "--check"],
+        }[kind]
+        done = subprocess.run([BINARY, *check], cwd=tmp_path, capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr

@@ -11,26 +11,30 @@ import UserText
 public enum TablesCommand {
     public static let all = CommandSpec.parse(
         """
-        table create: create tables from describe-table, CloudFormation, CDK or Terraform
+        table create: create a table by its key, or from CloudFormation, CDK or Terraform
         ~ tables create
         FILE…: describe-table output, a template, cdk.out, serverless.yml or Terraform JSON
+        --key ATTRIBUTE: partition key of one table, named in place of FILE; id:N is a number
+        --sort ATTRIBUTE: with --key: its sort key
         --parameter NAME=VALUE: a parameter of the template; may be repeated
         --regions REGION,REGION: replica regions (default: those in the files, or all)
         \(ReplicaPolicy.optionHelp)
         --skip-unreadable: skip tables, replicas and items that cannot be read
         \(ParsedCommand.encodingOption)
         \(CommonOptions.clusterAndJSON)
+        $ atoll table create users --key id # an on-demand table in every region
         $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
         $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
         """
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
+        let sketch = try self.parseSketch(command)
         var cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
         if let standstill = cluster.suspendedError { throw standstill }
-        var file = try self.readTableFiles(command, cluster)
+        var file = try self.readTableFiles(command, sketch: sketch, in: cluster)
         if let grown = try self.startLazyRegions(file.replacedRegions, in: cluster) {
-            (cluster, file) = (grown, try self.readTableFiles(command, grown))
+            (cluster, file) = (grown, try self.readTableFiles(command, sketch: sketch, in: grown))
         }
         let (outcomes, notes) = try MainLoop.run { [cluster, file] loop throws(ClusterError) in
             let creator = TableCreator(cluster, on: loop)
@@ -48,6 +52,20 @@ public enum TablesCommand {
             console.print(view.render(console.style))
         }
         return ExitCode.success
+    }
+
+    /// Returns the table of `--key`; nil if the command names files.
+    private static func parseSketch(_ command: ParsedCommand) throws(UsageError) -> TableSketch? {
+        let example = "For example: atoll table create events --key user --sort at:N"
+        guard let key = command.optionValue("--key") else {
+            guard command.hasOption("--sort") else { return nil }
+            throw UsageError("--sort needs --key", hint: example)
+        }
+        let name = command.positionals[0]
+        guard command.positionals.count == 1,
+            ![".json", ".yaml", ".yml"].contains(where: name.hasSuffix)
+        else { throw UsageError("--key needs the name of one table, and no file", hint: example) }
+        return try TableSketch(name: name, key: key, sort: command.optionValue("--sort"))
     }
 
     /// Health-checks each region, which starts it under `--like moto`; nil if none started.
@@ -74,7 +92,8 @@ public enum TablesCommand {
 
     private static func readTableFiles(
         _ command: ParsedCommand,
-        _ cluster: ClusterState
+        sketch: TableSketch?,
+        in cluster: ClusterState
     ) throws -> TableDefinitionFile {
         let regions = cluster.regions.map(\.name)
         var settings = TableDefinitionFile.Settings(regions: regions)
@@ -101,6 +120,21 @@ public enum TablesCommand {
         }
         do { settings.parameters = try TemplateParameters.parseOption(of: command) } catch {
             throw ClusterError(error.message, hint: error.hint)
+        }
+        if let sketch {
+            settings.sketches = [sketch]
+            // No file declares this table's regions, so its replicas need no note.
+            if settings.replicaPolicy != .never { settings.chosen = settings.chosen ?? regions }
+            return try TableDefinitionFile.read([], settings)
+        }
+        if let name = command.positionals.first, !name.contains(where: "./".contains),
+            !Files.exists(name)
+        {
+            throw ClusterError(
+                "there is no file \(TextEscaper.escapeForTerminal(name))",
+                hint: "For a table of that name, give its key: atoll table create "
+                    + "\(TextEscaper.quoteForShell(name)) --key id"
+            )
         }
         return try TableDefinitionFile.read(command.positionals, settings)
     }

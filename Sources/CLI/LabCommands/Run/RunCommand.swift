@@ -121,6 +121,9 @@ struct RunCommand {
         options.cluster = self.command.optionValue("--cluster")
         options.shrinks = !self.command.hasOption("--no-shrink")
         let baseline = try self.command.optionValue("--baseline").map(BaselineCheck.init(path:))
+        if self.command.hasOption("--check") {
+            return try CheckCommand.run(self.plan, command: self.command, console: self.console)
+        }
         let runner = ExperimentRunner(self.plan, options: options, progress: self.progress)
         do throws(ClusterError) {
             if self.command.hasOption("--both") { return try self.compareSimulatedWithReal(runner) }

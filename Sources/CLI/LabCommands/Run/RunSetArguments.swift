@@ -193,10 +193,18 @@ struct RunSetArguments {
             return try reject(self.options, "needs --scenarios or --vary", hint: "Omit it.")
         }
         if !selection.isEmpty { try reject(["--scenario"], "cannot be combined with --scenarios") }
+        let conflict = "cannot be combined with --scenarios or --vary"
         try reject(
-            ["--cluster", "--hold", "--keep", "--simulate", "--seeds", "--no-shrink", "--both"],
-            "cannot be combined with --scenarios or --vary",
+            ["--cluster", "--hold", "--keep"],
+            conflict,
             hint: "Use it for a single run, with --scenario NAME or --set NAME=VALUE."
+        )
+        try reject(
+            ["--simulate", "--seeds", "--no-shrink", "--both"],
+            conflict,
+            hint: selection.isEmpty
+                ? "Simulate one value at a time, with --set NAME=VALUE."
+                : "Omit it: scenarios run only on real processes."
         )
     }
 }

@@ -16,6 +16,9 @@ struct RunSetCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError) -> Int32? {
         guard let arguments = try RunSetArguments(command) else { return nil }
         let set = try RunSetCommand(arguments, console)
+        if command.hasOption("--check") {
+            return try CheckCommand.run(arguments.plan.base, command: command, console: console)
+        }
         do throws(ClusterError) {
             return try set.run()
         } catch {

@@ -1,5 +1,6 @@
 import CommandKit
 import Experiments
+import JSON
 import RunReports
 import UserText
 import VerdictViews
@@ -13,6 +14,10 @@ enum ScalingModelCommand {
         try self.rejectInapplicableOptions(command, name: model.name)
         let report = try model.makeReport(expecting: command.optionValues("--expect"))
         let result = report.verdict
+        if command.hasOption("--check") {
+            console.print(["valid": .bool(true)], for: command, or: "\(model.name) is valid.\n")
+            return ExitCode.success
+        }
         if command.hasOption("--json") {
             console.print(report.json)
         } else {

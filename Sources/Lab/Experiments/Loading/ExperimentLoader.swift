@@ -123,7 +123,7 @@ public struct ExperimentLoader {
             )
             if let functions { plan.functionServices.append(functions) }
         }
-        guard plan.tables.count == self.tables.count else { return }
+        guard plan.tables.count == self.tables.count, plan.tableSketches.isEmpty else { return }
         for file in plan.functionServices.compactMap(\.tableFile) where !plan.tables.contains(file)
         {
             plan.tables.append(file)

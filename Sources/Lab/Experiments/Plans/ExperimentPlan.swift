@@ -105,6 +105,8 @@ public struct ExperimentPlan: Sendable {
     public internal(set) var tables: [String] = []
     /// Whether an unreadable part of ``tables`` is a note instead of an error.
     var skipsUnreadable = false
+    /// The tables that the experiment defines by their keys.
+    var tableSketches: [TableSketch] = []
     var replicaPolicy = ReplicaPolicy.auto
     /// Whether the load uses tables that an FIS template names, but whose replicas are unknown.
     var loadsTemplateTables = false

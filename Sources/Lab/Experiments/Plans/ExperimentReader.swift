@@ -128,12 +128,7 @@ public struct ExperimentReader: YAMLConfigReader {
             topology: topology,
             topologyText: text
         )
-        plan.tables = self.readStringList(
-            fields["tables"],
-            of: "tables",
-            allowed: "a list of files"
-        )
-        .map(\.text)
+        self.readTables(fields["tables"], into: &plan)
         self.templateParameters =
             self.readVariables(fields["template-parameters"], of: "template-parameters")
         plan.templateParameters = self.templateParameters

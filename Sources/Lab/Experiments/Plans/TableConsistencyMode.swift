@@ -43,7 +43,7 @@ extension ExperimentPlan {
             return "the first region creates the tables, so it cannot be the witness"
         }
         guard case .load(let load) = self.traffic else {
-            return self.tables.isEmpty
+            return !self.definesTables
                 ? "consistency applies to load or tables, but the experiment has neither" : nil
         }
         return load.rates.first { $0.region == self.witness }.map {

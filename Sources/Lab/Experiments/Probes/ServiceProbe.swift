@@ -17,7 +17,19 @@ import Topology
         var isTimeout = false
         /// Whether waiting for the service to start cannot help.
         var isPermanent = false
+        /// The setting that probably causes the failure.
+        var advice: String?
     }
+
+    /// The statuses with which a service that has started rejects the form of a request.
+    private static let adviceByStatus = [
+        405: "the path does not accept this method; set the probe's method",
+        406: "add an Accept header to the probe",
+        411: "give the probe a body",
+        413: "shorten the probe's body",
+        414: "shorten the probe's URL",
+        415: "give the probe a body, and the Content-Type header that the service expects",
+    ]
 
     private let plan: ProbeSettings
     private let environment: [String]
@@ -111,7 +123,14 @@ import Topology
         ) { result in
             switch result {
             case .success(let response):
-                done(self.plan.failure(of: response, number: number).map { Failure(text: $0) })
+                let advice =
+                    self.plan.accepts(status: response.status)
+                    ? nil : Self.adviceByStatus[response.status]
+                done(
+                    self.plan.failure(of: response, number: number).map {
+                        Failure(text: $0, isPermanent: advice != nil, advice: advice)
+                    }
+                )
             case .failure(.timedOut): done(self.timeout)
             case .failure(let failure): done(Failure(text: failure.description))
             }

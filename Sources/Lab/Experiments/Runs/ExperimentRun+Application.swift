@@ -6,6 +6,7 @@ import Primitives
 import ServiceRouting
 import Services
 import TemporaryClusters
+import Topology
 
 /// Starts and observes a run's services and router.
 extension ExperimentRun {
@@ -119,6 +120,9 @@ extension ExperimentRun {
     func holdUntilInterrupt() async {
         guard !self.isInterrupted, self.events.probeProblem == nil else { return }
         self.isHolding = true
+        let marker = "\(self.directory.path)/\(ClusterLocator.heldMarker)"
+        try? Files.write([], to: marker)
+        defer { try? Files.remove(marker) }
         self.progress.log(
             "holding until Ctrl-C; inject faults at "
                 + "http://127.0.0.1:\(self.cluster.state.controlPort), or with: "

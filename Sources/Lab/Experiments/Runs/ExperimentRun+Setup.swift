@@ -35,21 +35,20 @@ extension ExperimentRun {
         }
         try self.runbook.switchClientTables(to: [])
         let maker = TableCreator(self.cluster.state, on: self.loop)
+        let regions = self.cluster.state.regions.map(\.name)
         if case .load(let load) = self.plan.traffic {
-            let regions = self.cluster.state.regions.map(\.name)
             try await maker.createTables(self.plan.tableCreationPlans(for: load, in: regions))
             for region in try await self.functions.regionsWithoutTrigger(among: load.triggers) {
                 try await self.runSetupCommand(WorkloadStreamTriggers.addTriggerCommand(in: region))
             }
         }
-        let lines = try await maker.createTables(
-            from: self.plan.tables.map { $0.hasPrefix("/") ? $0 : self.plan.directory + "/" + $0 },
-            parameters: self.plan.templateParameters,
-            skipsUnreadable: self.plan.skipsUnreadable,
-            replicaPolicy: self.plan.replicaPolicy,
-            transform: self.plan.applyingConsistency
-        )
-        for line in lines { self.progress.log(line) }
+        if let file = try self.plan.readTableDefinitions(regions: regions) {
+            let lines = try await maker.createTables(
+                in: file,
+                transform: self.plan.applyingConsistency
+            )
+            for line in lines { self.progress.log(line) }
+        }
         if let note = maker.addedReplicasNote { self.events.notes.append(note) }
         guard let setup = self.plan.setup else { return }
         self.progress.log("setup: \(setup)")

@@ -150,6 +150,10 @@ import UserText
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         self.events.notes += self.events.steps.flatMap(\.notes) + self.plan.faultScopeNotes
         self.trafficUsage = await self.cluster.fetchTrafficUsage()
+        let alarms = try? await self.cluster.callControlAPI(SupervisorAPI.alarms)
+        self.events.warnings += (alarms?.missingDataWarnings ?? []).map {
+            TextEscaper.escapeForTerminal($0, max: 500)
+        }
         await self.recheckJourneys()
         if let verify = self.plan.verify { self.events.verify = await self.runVerify(verify) }
         let stoppedAt = self.loop.now
@@ -316,6 +320,7 @@ import UserText
             {
                 self.events.probeProblem =
                     "the probe never succeeded, so no fault was injected: \(end ?? failure.text)"
+                    + (failure.advice.map { " (\($0))" } ?? "")
                 return false
             }
             if self.loop.now > reportedAt + .seconds(5) {

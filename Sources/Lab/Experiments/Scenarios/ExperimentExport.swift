@@ -37,7 +37,11 @@ public struct ExperimentExport {
         for key in ["replication", "time", "consistency", "add-replicas"] {
             if let text = values("--" + key).last { self.root.set(key, to: YAMLNode(text)) }
         }
-        if !values("--tables").isEmpty { self.root.set("tables", to: YAMLNode(list: plan.tables)) }
+        if !values("--tables").isEmpty {
+            let own = self.root["tables"].map { [$0] + $0.elements } ?? []
+            let entries = own.filter { !$0.entries.isEmpty } + plan.tables.map { YAMLNode($0) }
+            self.root.set("tables", to: YAMLNode(line: 1, content: .sequence(entries)))
+        }
         if case .command(let words) = plan.traffic {
             let line = "exec " + words.map(TextEscaper.quoteForShellScript).joined(separator: " ")
             self.root.set("load", to: nil)

@@ -31,7 +31,7 @@ public struct SearchConstraints: Sendable {
         self.canEvacuate = plan.routing != nil
         self.needsQuorum =
             topology.regions.count > 2
-            && (plan.isStrong || !plan.hasLoad || !plan.tables.isEmpty)
+            && (plan.isStrong || !plan.hasLoad || plan.definesTables)
         self.limitsRPO = plan.expectationsOfAllModes.contains {
             [.rpo, .late].contains($0.subject.metric) && $0.relation.isUpperBound
         }

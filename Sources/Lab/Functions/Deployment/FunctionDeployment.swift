@@ -120,7 +120,8 @@ import UserText
         }
         guard let source = missing.first(where: { !found.contains($0.table) }) else { return }
         throw ClusterError(
-            "\(source.function) reads the stream of \(TextEscaper.escapeForTerminal(source.table)), but there is no such table",
+            "\(source.function) reads the stream of "
+                + "\(TextEscaper.escapeForTerminal(source.table)), but there is no such table",
             hint: "Add the table's file to the experiment's tables."
         )
     }

@@ -17,7 +17,8 @@ enum FunctionNotices {
             omissions.isEmpty
             ? []
             : [
-                "Atoll does not run these parts of \(service.name): \(FunctionService.list(omissions))."
+                "Atoll does not run these parts of \(service.name): "
+                    + "\(FunctionService.list(omissions))."
             ]
         let placeholders = stacks.flatMap(\.placeholders).filter {
             seen.insert("$" + $0.key).inserted
@@ -65,18 +66,22 @@ enum FunctionNotices {
             return "\(subject) got HTTP 501, because Atoll does not run its integration."
         case .timeout:
             return
-                "\(name) exceeded its timeout of \(DisplayFormat.duration(function?.timeout ?? 0)). "
-                + "It can handle a failed request only if its SDK's timeouts and retries end sooner."
+                "\(name) exceeded its timeout of "
+                + "\(DisplayFormat.duration(function?.timeout ?? 0)). "
+                + "It can handle a failed request only if its SDK's "
+                + "timeouts and retries end sooner."
         case .initializationFailure: return "\(name) failed to start: \(subject)"
         case .crash: return "\(name) crashed; see the log of \(service.name)."
         case .malformedResponse: return "\(name) returned a malformed response: \(subject)."
         case .error: return "\(name) raised \(subject); see the log of \(service.name)."
         case .throttled:
             return
-                "\(name) was throttled at its reserved concurrency of \(function?.reservedConcurrency ?? 0)."
+                "\(name) was throttled at its reserved concurrency of "
+                + "\(function?.reservedConcurrency ?? 0)."
         case .poolExhausted:
             return
-                "\(name) used all its \(service.settings.concurrency) processes, so calls waited that "
+                "\(name) used all its \(service.settings.concurrency) processes, "
+                + "so calls waited that "
                 + "Lambda would have started. Raise the key concurrency of \(service.name)."
         }
     }

@@ -87,7 +87,8 @@ public struct FunctionService: Sendable {
                 self.folder,
                 "has no file for the handler \(TextEscaper.escapeForTerminal(handler))",
                 hint:
-                    "app.main is the function main in app.py or app.js. A program must be executable."
+                    "app.main is the function main in app.py or app.js. "
+                    + "A program must be executable."
             )
         }
         function.timeout = self.settings.timeout
@@ -110,7 +111,8 @@ public struct FunctionService: Sendable {
         let declared = Set(self.stacks.values.flatMap(\.declaredFunctions)).sorted()
         if let name = self.settings.skipped.first(where: { !declared.contains($0) }) {
             throw UsageError(
-                "\(self.name) skips \(TextEscaper.escapeForTerminal(name)), which is no function of its template",
+                "\(self.name) skips \(TextEscaper.escapeForTerminal(name)), "
+                    + "which is no function of its template",
                 hint: "Its functions are " + NameListFormatter.format(declared, max: 20) + "."
             )
         }
@@ -118,7 +120,8 @@ public struct FunctionService: Sendable {
             guard let stack = self.stacks[region] else { continue }
             guard !stack.functions.isEmpty else {
                 throw UsageError(
-                    "\(self.name) has no function in \(region) that an HTTP route or a DynamoDB stream invokes",
+                    "\(self.name) has no function in \(region) that an HTTP route "
+                        + "or a DynamoDB stream invokes",
                     hint: stack.omissions.isEmpty
                         ? "Check the template, or limit the service with the key regions."
                         : "Atoll does not run " + Self.list(stack.omissions) + "."
@@ -135,7 +138,9 @@ public struct FunctionService: Sendable {
                     )
                 else { continue }
                 throw UsageError(
-                    "the function \(function.id) of \(self.name) needs \(TextEscaper.escapeForTerminal(program, max: 300)), which was not found",
+                    "the function \(function.id) of \(self.name) needs "
+                        + "\(TextEscaper.escapeForTerminal(program, max: 300)), "
+                        + "which was not found",
                     hint: "Install it, or name another program with the service's key interpreter."
                 )
             }

@@ -38,8 +38,8 @@ import UserText
             // S3 returns 409 for a bucket that another service's template has created.
             guard let response, response.status == 200 || response.status == 409 else {
                 throw ClusterError(
-                    "the service that provides \(resource.service.rawValue) in \(self.region) did not "
-                        + "create \(TextEscaper.escapeForTerminal(resource.name))",
+                    "the service that provides \(resource.service.rawValue) in \(self.region) "
+                        + "did not create \(TextEscaper.escapeForTerminal(resource.name))",
                     hint: response.map {
                         "HTTP \($0.status): " + TextEscaper.escapeForTerminal(text, max: 500)
                     }
@@ -56,7 +56,7 @@ import UserText
 
     private func makeRequest(for resource: ProvidedResource, port: UInt16) -> [UInt8] {
         var request = HTTPRequestBuilder(method: "POST", target: "/", host: "127.0.0.1:\(port)")
-        // Emulators take the service and the region from a signature's scope, which they do not check.
+        // Emulators take the service and the region from a signature, which they do not check.
         request.setHeader(
             "Authorization",
             "AWS4-HMAC-SHA256 Credential=local/20200101/\(self.region)/\(resource.service.rawValue)"

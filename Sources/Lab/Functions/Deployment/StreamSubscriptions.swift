@@ -57,7 +57,8 @@ import UserText
         var body = source.settings
         body["EventSourceArn"] = arn
         body["FunctionName"] = .string(
-            "http://localhost:\(server.port)\(FunctionHost.invocationPrefix)\(source.function)\(Self.addressSuffix)"
+            "http://localhost:\(server.port)\(FunctionHost.invocationPrefix)"
+                + "\(source.function)\(Self.addressSuffix)"
         )
         let response = await self.callMappingsAPI("POST", body: body, port: port)
         guard let id = response?["UUID"]?.string else {

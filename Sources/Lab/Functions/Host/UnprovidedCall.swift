@@ -27,7 +27,8 @@ struct UnprovidedCall {
             "Nothing provides \(self.target) in this experiment; add a service with provides"
         guard self.contentType.contains("json") || self.isProxied else {
             let error =
-                "<Error><Code>\(code)</Code><Message>\(TextEscaper.escapeForXML(message))</Message></Error>"
+                "<Error><Code>\(code)</Code>"
+                + "<Message>\(TextEscaper.escapeForXML(message))</Message></Error>"
             let isQuery = self.contentType.contains("x-www-form-urlencoded")
             return OutgoingResponse(
                 status: 400,

@@ -32,12 +32,14 @@ const { connect } = net.Socket.prototype;
 const isProxied = environment.HTTPS_PROXY === runtime.origin;
 net.Socket.prototype.connect = function guardedConnect(...given) {
   const [first, second] = Array.isArray(given[0]) ? given[0] : given;
-  const host = (typeof first === "object" ? first && first.host : typeof second === "string" && second) || "localhost";
+  const named = typeof first === "object" ? first && first.host : second;
+  const host = (typeof named === "string" && named) || "localhost";
   const isLocal = /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/.test(host);
   if (isLocal || (!isProxied && !/\.amazonaws\.com$/.test(host))) return connect.apply(this, given);
   const fail = () => this.destroy(new Error(`Atoll does not let a function connect to ${host}`));
   this.connecting = true;
-  sendPlain({ host: runtime.hostname, port: runtime.port, method: "CONNECT", path: encodeURI(host) })
+  const path = encodeURI(host);
+  sendPlain({ host: runtime.hostname, port: runtime.port, method: "CONNECT", path })
     .on("connect", (response, socket) => {
       socket.destroy();
       fail();
@@ -54,7 +56,8 @@ Module._resolveFilename = function resolveInLayers(name, ...rest) {
   const candidates = name.startsWith("/opt/")
     ? layers.flatMap((layer) => [layer + name.slice(4), layer + name.replace(/^\/opt\/nodejs/, "")])
     : [];
-  const found = candidates.find((file) => ["", ".js", ".json"].some((end) => fs.existsSync(file + end)));
+  const exists = (file) => ["", ".js", ".json"].some((end) => fs.existsSync(file + end));
+  const found = candidates.find(exists);
   return resolveFilename.call(this, found || name, ...rest);
 };
 

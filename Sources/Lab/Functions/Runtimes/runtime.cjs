@@ -51,12 +51,14 @@ async function loadHandler() {
     .map((root) => names.reduce((object, name) => object && object[name], root))
     .find((value) => typeof value === "function");
   if (handler) return handler;
-  throw namedError("Runtime.HandlerNotFound", `${environment._HANDLER} is not an exported function`);
+  const message = `${environment._HANDLER} is not an exported function`;
+  throw namedError("Runtime.HandlerNotFound", message);
 }
 
 function invoke(handler, event, headers) {
   return new Promise((resolve, reject) => {
-    const done = (error, result) => (error === null || error === undefined ? resolve(result) : reject(error));
+    const done = (error, result) =>
+      (error === null || error === undefined ? resolve(result) : reject(error));
     const context = {
       awsRequestId: headers["lambda-runtime-aws-request-id"],
       invokedFunctionArn: headers["lambda-runtime-invoked-function-arn"],
@@ -99,5 +101,6 @@ async function serve() {
 
 serve().catch((error) => {
   const isMissing = /MODULE_NOT_FOUND$/.test(error && error.code);
-  return reportError(error, isMissing && "Runtime.ImportModuleError").finally(() => process.exit(1));
+  return reportError(error, isMissing && "Runtime.ImportModuleError")
+    .finally(() => process.exit(1));
 });

@@ -7,7 +7,7 @@ extension FunctionDefinition {
 
     /// The handler without its function: `src/app` for `src/app.handler`.
     ///
-    /// Python splits a handler at its last dot. Node.js splits it at the first dot of the file name.
+    /// Python splits a handler at its last dot, and Node.js at the first dot of the file name.
     var modulePath: String {
         guard self.runtime == .node else {
             return self.handler.split(separator: ".").dropLast().joined(separator: "/")

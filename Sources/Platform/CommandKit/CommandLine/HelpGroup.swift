@@ -28,6 +28,7 @@ struct HelpGroup {
         HelpGroup(
             heading: "Test and measure",
             featured: [
+                ("init", "write a first experiment for the application in this folder"),
                 ("run", "inject faults while your program runs; measure RPO and RTO"),
                 ("exec", "run a command against a temporary cluster"),
                 ("explore", "find bugs by rerunning your tests with one fault at a time"),
@@ -45,8 +46,7 @@ struct HelpGroup {
         ),
         HelpGroup(
             heading: "Watch replication",
-            featured: [("lag", "show replication lag between regions")],
-            others: ["diff", "conflicts", "transactions", "requests"]
+            others: ["lag", "diff", "conflicts", "transactions", "requests"]
         ),
         HelpGroup(
             heading: "Work with data",

@@ -217,6 +217,10 @@ public enum Files {
         if mkdir(path, 0o755) != 0 && errno != EEXIST {
             throw FileError("create directory", path)
         }
+        // Many commands can be the first to create this folder, and it never belongs in git.
+        if path.split(separator: "/").last == ".atoll" {
+            try? self.write(Array("*\n".utf8), to: path + "/.gitignore")
+        }
     }
 
     /// Deletes a file or a directory tree; a missing path is not an error.

@@ -1,0 +1,160 @@
+import Functions
+import TableTemplates
+import UserText
+
+/// The text of a first experiment for a project, with a comment at each part that needs attention.
+struct ExperimentDraft {
+    private(set) var lines: [String] = []
+    /// The requests to the user, each with its line number.
+    private(set) var openItems: [(line: Int, text: String)] = []
+    private let survey: ProjectSurvey
+
+    private static let marker = "TODO"
+    private static let skippedMax = 10
+
+    init(_ survey: ProjectSurvey) {
+        self.survey = survey
+        self.lines = [
+            "# Does the application keep its promises when a region fails?",
+            "regions: \(Self.formatList(survey.regions))",
+            "replication: aws  # replication lag as measured on AWS",
+        ]
+        self.addParameters()
+        self.addTables()
+        if let setup = survey.setup { self.lines.append("setup: \(Self.quote(setup))") }
+        self.addServices()
+        self.lines += [
+            "# These health checks keep a run short. Route 53 checks every 10s or 30s.",
+            "router: {service: \(Self.quote(survey.services.first?.name ?? "api")), "
+                + "interval: 1s, threshold: 2, ttl: 1s}",
+            "customers:", "  regions: all", "  rate: 5/s",
+            "  journey:  # {n} is unique to a customer; recheck repeats a call at the end",
+        ]
+        self.addJourney()
+        self.lines += [
+            "steps:", "  - {at: 5s, fault: region-down \(survey.regions[0]) --for 15s}",
+            "expect: [rto < 10s, lost = 0]  # the longest downtime, and no acknowledged write lost",
+        ]
+        for reason in survey.skipped.prefix(Self.skippedMax) {
+            self.lines.append("# Not used: " + TextEscaper.escapeForTerminal(reason, max: 400))
+        }
+    }
+
+    var text: String { self.lines.map { $0 + "\n" }.joined() }
+
+    private static func quote(_ text: String) -> String {
+        let isPlain =
+            text.first?.isLetter == true && text.last != " "
+            && text.utf8.allSatisfy { $0 < 128 }
+            && text.allSatisfy { $0.isLetter || $0.isNumber || " ./-_$=".contains($0) }
+        return isPlain ? text : TextEscaper.quoteForYAML(text)
+    }
+
+    private static func formatList(_ words: [String]) -> String {
+        "[" + words.map(self.quote).joined(separator: ", ") + "]"
+    }
+
+    private mutating func ask(_ text: String, indent: Int = 0) {
+        self.lines.append(String(repeating: " ", count: indent) + "# \(Self.marker): \(text)")
+        self.openItems.append((self.lines.count, text))
+    }
+
+    private mutating func addParameters() {
+        guard !self.survey.parameters.isEmpty else { return }
+        self.ask("These parameters have no default, so their values are guesses.")
+        self.lines.append("template-parameters:")
+        for (name, value) in self.survey.parameters.sorted(by: <) {
+            self.lines.append("  \(name): \(Self.quote(value))")
+        }
+    }
+
+    private mutating func addTables() {
+        guard self.survey.tableFiles.isEmpty else {
+            return self.lines.append("tables: \(Self.formatList(self.survey.tableFiles))")
+        }
+        self.ask("No table was found. Give each table's name and key, or the path of a template.")
+        self.lines.append("tables: [{name: items, key: id}]")
+    }
+
+    private mutating func addServices() {
+        self.lines.append("services:  # Atoll runs one copy of each in every region")
+        if self.survey.services.isEmpty {
+            self.lines.append("  api:")
+            self.ask("No server was found. Give the command that starts it on $PORT.", indent: 4)
+            self.lines.append("    command:")
+            self.addHealthCheck()
+        }
+        for (index, service) in self.survey.services.enumerated() {
+            self.lines.append("  \(Self.quote(service.name)):")
+            if !service.isStated {
+                let guess =
+                    "This command is a guess from \(service.origin). It must listen on $PORT."
+                self.ask(guess, indent: 4)
+            }
+            switch service.source {
+            case .command(let line): self.lines.append("    command: \(Self.quote(line))")
+            case .template(let path): self.lines.append("    template: \(Self.quote(path))")
+            }
+            if index == 0 { self.addHealthCheck() }
+        }
+    }
+
+    private mutating func addHealthCheck() {
+        let path = self.paths(for: "GET").first {
+            !$0.contains("{")
+                && $0.lowercased().split(separator: "/").last?.hasPrefix("health") == true
+        }
+        if let path { return self.lines.append("    health: \(TextEscaper.quoteForYAML(path))") }
+        self.ask(
+            "Give the path that your health check calls. Without one, it only connects.",
+            indent: 4
+        )
+        self.lines.append("    # health: /health")
+    }
+
+    private func paths(for method: String) -> [String] {
+        self.survey.routes.filter { $0.method ?? method == method }.map(\.path)
+    }
+
+    /// Adds a write and the read that shows it, using the template's routes if it has such a pair.
+    private mutating func addJourney() {
+        let value = "item-{n}"
+        let isItem = { (path: String) in
+            path.count { $0 == "{" } == 1 && path.hasSuffix("}") && !path.hasSuffix("+}")
+        }
+        var calls: (write: String, read: String)?
+        for path in self.paths(for: "GET") where calls == nil && isItem(path) {
+            let prefix = String(path.prefix { $0 != "{" })
+            let collection = prefix == "/" ? prefix : String(prefix.dropLast())
+            if let method = ["POST", "PUT"].first(where: {
+                self.paths(for: $0).contains(collection)
+            }) {
+                calls = ("\(method) \(collection)", "GET \(prefix)\(value)")
+            } else if self.paths(for: "PUT").contains(path) {
+                calls = ("PUT \(prefix)\(value)", "GET \(prefix)\(value)")
+            }
+        }
+        if calls == nil {
+            self.ask(
+                "Replace these calls with a write of your API, and a read that shows it.",
+                indent: 4
+            )
+            let known = self.survey.routes.prefix(12).map { "\($0.method ?? "ANY") \($0.path)" }
+            if !known.isEmpty {
+                let list = TextEscaper.escapeForTerminal(known.joined(separator: ", "), max: 600)
+                self.lines.append("    # Its routes: \(list)")
+            }
+        } else {
+            self.ask(
+                "Check the body. If the API chooses the ID, add save: {id: $.id} and read {id}.",
+                indent: 4
+            )
+        }
+        let (write, read) = calls ?? ("POST /items", "GET /items/\(value)")
+        let key = TextEscaper.quoteForYAML(self.survey.tables.first?.keyNames.first ?? "id")
+        self.lines += [
+            "    - {call: \(Self.quote(write)), body: {\(key): \"\(value)\"}}",
+            "    - {call: \(Self.quote(read)), match: \"\(value)\", recheck: true}",
+        ]
+    }
+}

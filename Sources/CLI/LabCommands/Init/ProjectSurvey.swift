@@ -1,0 +1,189 @@
+import CommandKit
+import Functions
+import JSON
+import TableTemplates
+import Topology
+import UserText
+
+/// The parts of an application that can be found in the current folder without running anything.
+struct ProjectSurvey {
+    struct Service {
+        enum Source {
+            case command(String)
+            case template(String)
+        }
+
+        var name: String
+        var source: Source
+        /// The file from which a command was taken or guessed.
+        var origin: String
+        /// Whether the file states the command, so that it is no guess.
+        var isStated = true
+    }
+
+    private(set) var regions = Self.defaultRegions
+    private(set) var tableFiles: [String] = []
+    private(set) var tables: [TableCreationPlan] = []
+    /// The services; the first one serves HTTP.
+    private(set) var services: [Service] = []
+    private(set) var setup: String?
+    /// The guessed values of the templates' parameters that have no default.
+    private(set) var parameters: [String: String] = [:]
+    private(set) var routes: [TemplateOutline.Route] = []
+    /// The files that seem relevant but are not used, each with the reason.
+    private(set) var skipped: [String] = []
+
+    private static let defaultRegions = ["us-east-1", "eu-west-1"]
+    private static let limit = FileSizeLimit("a project file", mebibytes: 4)
+    private static let (depthMax, entriesMax) = (3, 5_000)
+    private static let ignoredFolders: Set = [
+        "node_modules", "vendor", "venv", "target", "build", "dist", "events", "test", "tests",
+        "__tests__", "__pycache__", "site-packages",
+    ]
+    private static let tableMarks = [
+        "KeySchema", "AWS::Serverless::SimpleTable", "aws_dynamodb_table",
+    ]
+    private static let functionMarks = ["AWS::Serverless::Function", "AWS::Lambda::Function"]
+
+    init() {
+        var templates: [String] = []
+        for path in Self.listCandidates() {
+            let isAssembly = Files.isDirectory(path)
+            let text = Self.readText(at: path)
+            let mentions = { (mark: String) in isAssembly || text.firstRange(of: mark.utf8) != nil }
+            if Self.tableMarks.contains(where: mentions) { self.addTables(from: path) }
+            if Self.functionMarks.contains(where: mentions) { templates.append(path) }
+        }
+        self.readProcfile()
+        // A template that also has tables is more likely the application than a helper of it.
+        let ordered =
+            templates.filter(self.tableFiles.contains)
+            + templates.filter { !self.tableFiles.contains($0) }
+        for path in ordered { self.addFunctions(from: path) }
+        if self.services.isEmpty { self.guessCommand() }
+    }
+
+    /// Returns the files that may be templates or tables, and CDK assemblies; shallow ones first.
+    private static func listCandidates() -> [String] {
+        var (found, folders, count) = ([String](), [""], 0)
+        for _ in 0..<self.depthMax {
+            let paths = folders.flatMap { folder in
+                Files.entryNames(in: folder + ".").filter {
+                    !$0.hasPrefix(".") && !self.ignoredFolders.contains($0)
+                }.map { folder + $0 }
+            }.prefix(self.entriesMax - count)
+            (folders, count) = ([], count + paths.count)
+            for path in paths {
+                if !Files.isDirectory(path) {
+                    let kinds = [".json", ".yaml", ".yml", ".template", ".tf"]
+                    if kinds.contains(where: path.hasSuffix) { found.append(path) }
+                } else if path.hasSuffix("cdk.out") {
+                    found.append(path)
+                } else {
+                    folders.append(path + "/")
+                }
+            }
+        }
+        return found
+    }
+
+    /// Returns a file's text; empty for a folder, a pipe or a file that cannot be read.
+    private static func readText(at path: String) -> [UInt8] {
+        guard Files.size(path) > 0, let file = try? TextFile(path, limit: self.limit) else {
+            return []
+        }
+        return file.bytes
+    }
+
+    private mutating func skip(_ path: String, because reason: String) {
+        self.skipped.append(
+            "\(path): " + reason.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        )
+    }
+
+    private func parameters(adding path: String) -> [String: String] {
+        TemplateOutline.guessRequiredParameters(at: path).merging(self.parameters) { $1 }
+    }
+
+    private mutating func addTables(from path: String) {
+        var settings = TableDefinitionFile.Settings(regions: self.regions)
+        settings.fallbackRegion = self.regions[0]
+        settings.parameters = self.parameters(adding: path)
+        do {
+            let others = try TableDefinitionFile.read(path, settings).replacedRegions.sorted()
+            (settings.regions, settings.fallbackRegion) = (self.regions + others, nil)
+            let found = try TableDefinitionFile.read(path, settings).tables
+            if let twin = found.first(where: { table in
+                self.tables.contains { $0.name == table.name }
+            }) {
+                return self.skip(path, because: "another file also defines the table \(twin.name)")
+            }
+            self.tableFiles.append(path)
+            self.tables += found
+            self.parameters = settings.parameters
+        } catch {
+            return self.skip(path, because: "\(error.message) \(error.hint)")
+        }
+        // A default region is kept only if a table is in it, or to have a second region.
+        let declared = self.tables.flatMap { $0.declaredRegions ?? [] }
+        self.regions = settings.regions.filter(declared.contains)
+        self.regions += Self.defaultRegions.filter { !declared.contains($0) }.prefix(
+            max(0, 2 - self.regions.count)
+        )
+    }
+
+    private mutating func addFunctions(from path: String) {
+        let parameters = self.parameters(adding: path)
+        do {
+            let routes = try TemplateOutline.readRoutes(
+                from: Files.absolutePath(path),
+                region: self.regions[0],
+                parameters: parameters
+            )
+            guard !routes.isEmpty else { return }
+            guard self.services.isEmpty else {
+                return self.skip(path, because: "add it as a service if its routes are needed")
+            }
+            (self.routes, self.parameters) = (routes, parameters)
+            self.services = [Service(name: "api", source: .template(path), origin: path)]
+        } catch {
+            self.skip(path, because: "\(error.message) \(error.hint)")
+        }
+    }
+
+    /// Reads the lines `NAME: COMMAND`, where `web` serves HTTP and `release` runs once.
+    private mutating func readProcfile() {
+        let text = String(decoding: Self.readText(at: "Procfile"), as: UTF8.self)
+        var found: [Service] = []
+        for line in text.split(whereSeparator: \.isNewline) {
+            let parts = line.split(separator: ":", maxSplits: 1).map {
+                $0.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed()
+            }.map { String($0) }
+            guard parts.count == 2, !parts[0].hasPrefix("#") else { continue }
+            let name = String(parts[0].lowercased().map { $0 == "_" ? "-" : $0 })
+            if name == "release" {
+                self.setup = parts[1]
+            } else if !found.contains(where: { $0.name == name }) {
+                found.append(Service(name: name, source: .command(parts[1]), origin: "Procfile"))
+            }
+        }
+        self.services = found.filter { $0.name == "web" } + found.filter { $0.name != "web" }
+    }
+
+    private mutating func guessCommand() {
+        let package = try? TextFile.readJSON("package.json", limit: Self.limit)
+        let usual = [
+            ("manage.py", "python3 manage.py runserver --noreload $PORT"),
+            ("app.py", "python3 app.py"), ("main.py", "python3 main.py"),
+            ("server.py", "python3 server.py"), ("server.js", "node server.js"),
+            ("main.go", "go run ."), ("config.ru", "rackup --port $PORT"),
+        ]
+        let guess =
+            package?["scripts"]?["start"] != nil
+            ? ("package.json", "npm start") : usual.first { Files.exists($0.0) }
+        guard let (file, command) = guess else { return }
+        self.services = [
+            Service(name: "api", source: .command(command), origin: file, isStated: false)
+        ]
+    }
+}

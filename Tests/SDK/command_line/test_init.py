@@ -1,0 +1,127 @@
+"""`atoll init` and `atoll run --check`, on small projects of several kinds."""
+
+import json
+import shutil
+import subprocess
+
+import pytest
+from applications.test_function_host import FOLDER
+from conftest import BINARY, run_on_schedule
+from experiments.test_run import TABLE, environment
+
+ITEMS = """
+import json, boto3, os
+table = boto3.resource("dynamodb").Table(os.environ["TABLE"])
+def put(event, context):
+    table.put_item(Item=json.loads(event["body"]))
+    return {"statusCode": 200}
+def get(event, context):
+    item = table.get_item(Key={"sku": event["pathParameters"]["sku"]}, ConsistentRead=True)
+    return {"statusCode": 200 if "Item" in item else 404, "body": json.dumps(item.get("Item"))}
+"""
+TEMPLATE = """
+Transform: AWS::Serverless-2016-10-31
+Parameters: {Origin: {Type: String}}
+Globals:
+  Function: {Runtime: python3.11, Environment: {Variables: {TABLE: !Ref Items, FROM: !Ref Origin}}}
+Resources:
+  Items:
+    Type: AWS::Serverless::SimpleTable
+    Properties: {PrimaryKey: {Name: sku, Type: String}}
+  Put:
+    Type: AWS::Serverless::Function
+    Properties:
+      Handler: items.put
+      Events: {Call: {Type: Api, Properties: {Path: /stock, Method: post}}}
+  Get:
+    Type: AWS::Serverless::Function
+    Properties:
+      Handler: items.get
+      Events: {Call: {Type: Api, Properties: {Path: "/stock/{sku}", Method: get}}}
+"""
+
+
+def atoll(place, *arguments):
+    done = run_on_schedule(
+        [BINARY, *arguments], cwd=place, env=environment(place), capture_output=True, text=True
+    )
+    print(done.stdout[-3000:], done.stderr[-3000:])
+    return done
+
+
+def outline(place):
+    assert atoll(place, "init").returncode == 0
+    return json.loads(atoll(place, "run", "atoll.yaml", "--check", "--json").stdout)
+
+
+def test_the_draft_for_a_template_runs_unchanged(tmp_path):
+    (tmp_path / "items.py").write_text(ITEMS)
+    (tmp_path / "template.yaml").write_text(TEMPLATE)
+    assert outline(tmp_path)["services"] == ["api"]
+    assert not (tmp_path / "atoll").exists()
+    done = atoll(tmp_path, "run", "atoll.yaml", "--scenario", "no-fault", "--json")
+    assert done.returncode == 0
+    assert "GET /stock/item-{n}" in done.stderr
+
+
+def test_a_procfile_gives_the_services_and_tables_give_the_regions(tmp_path):
+    command = """sh -c 'echo "a: #b"' {x}"""
+    lines = ["# web: none", f"my_worker: {command}", "web: ./serve $PORT ", "release: ./seed"]
+    (tmp_path / "Procfile").write_bytes("\r\n".join(lines).encode("utf-8-sig"))
+    replicas = [{"RegionName": name} for name in ("us-west-2", "ap-south-1")]
+    arn = "arn:aws:dynamodb:us-west-2:111122223333:table/shop"
+    for folder in ("infra", "node_modules"):
+        (tmp_path / folder).mkdir()
+        table = TABLE["Table"] | {"Replicas": replicas, "TableArn": arn}
+        (tmp_path / folder / "a [table].json").write_text(json.dumps({"Table": table}))
+    found = outline(tmp_path)
+    assert (found["services"], found["tables"]) == (["web", "my-worker"], ["shop"])
+    assert sorted(found["regions"]) == ["ap-south-1", "us-west-2"]
+    text = (tmp_path / "atoll.yaml").read_text()
+    assert json.dumps(command) in text and "./seed" in text and "Not used" not in text
+
+
+def test_what_was_not_found_is_marked_and_fails_the_check(tmp_path):
+    (tmp_path / "broken.json").write_text('{"KeySchema": [')
+    printed = atoll(tmp_path, "init").stdout
+    lines = (tmp_path / "atoll.yaml").read_text().splitlines()
+    marked = [number for number, line in enumerate(lines, 1) if "TODO" in line]
+    assert len(marked) == 4 and all(f"atoll.yaml:{number} " in printed for number in marked)
+    assert lines[-1].startswith("# Not used: broken.json")
+    done = atoll(tmp_path, "run", "atoll.yaml", "--check")
+    assert done.returncode == 2 and "command" in done.stderr
+
+
+def test_a_file_is_never_replaced_even_by_a_race(tmp_path):
+    shutil.copytree(FOLDER, tmp_path, dirs_exist_ok=True)
+    racers = [subprocess.Popen([BINARY, "init"], cwd=tmp_path) for _ in range(4)]
+    assert sorted(racer.wait() for racer in racers) == [0, 1, 1, 1]
+    (tmp_path / "atoll.yaml").write_text("mine")
+    assert "was not changed" in atoll(tmp_path, "init").stderr
+    assert [path.read_text() for path in tmp_path.glob("atoll.yaml*")] == ["mine"]
+
+
+@pytest.mark.parametrize(
+    ("keys", "options", "message"),
+    [
+        ({"tables": ["absent.json"]}, [], "absent.json"),
+        ({"tables": [{"name": "users"}]}, [], "{name: orders, key: id}"),
+        ({"tables": [{"name": "users", "key": "id:number"}]}, [], "id:N"),
+        ({"services": {"api": {"command": "./api", "directory": "gone"}}}, [], "not a folder"),
+        ({}, ["--scenarios", "partitoin"], "partition"),
+        ({}, ["--repeat", "0"], "--repeat"),
+    ],
+)
+def test_the_check_finds_a_mistake_and_starts_nothing(tmp_path, keys, options, message):
+    plan = {
+        "regions": ["us-east-1", "eu-west-1"],
+        "program": "touch started",
+        "steps": [{"at": "1s", "fault": "region-down us-east-1 --for 1s"}],
+        "expect": ["lost = 0"],
+    }
+    (tmp_path / "it.yaml").write_text(json.dumps(plan))
+    assert atoll(tmp_path, "run", "it.yaml", "--check", "--scenarios", "partition").returncode == 0
+    (tmp_path / "it.yaml").write_text(json.dumps(plan | keys))
+    done = atoll(tmp_path, "run", "it.yaml", "--check", *options)
+    assert done.returncode == 2 and message in done.stderr
+    assert [path.name for path in tmp_path.iterdir()] == ["it.yaml"]
