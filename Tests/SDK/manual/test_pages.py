@@ -167,18 +167,26 @@ def shortened(printed, expected):
     return "".join(line + "\n" for line in kept)
 
 
+def reader_steps(clone, path):
+    """Saves the files of a page, and yields its commands with their expected output.
+
+    A tutorial's files are saved where they appear, because one can replace an earlier version.
+    """
+    page = path.read_text()
+    starts = [found.start() for found in PROGRAM.finditer(page) if path.parent.name == "tutorial"]
+    for start, end in zip([0, *starts], [*starts, len(page)]):
+        for name, program in PROGRAM.findall(page[start:end]):
+            (clone.directory / name).write_text(clone.on_own_ports(program))
+        yield from sessions(page[start:end])
+
+
 def follow(clone, path):
     """Runs the commands of a page, and compares what they print."""
     page = path.read_text()
-    for name, program in PROGRAM.findall(page):
-        (clone.directory / name).write_text(clone.on_own_ports(program))
     differences = []
-    for command, expected in list(sessions(page)):
-        # A demonstration has a test of its own, and a pace for people.
-        if command.startswith("atoll demo "):
-            continue
-        # The standard set takes minutes, so test_design_flaws.py checks the README's table.
-        if path == README and command.endswith("--scenarios standard"):
+    for command, expected in reader_steps(clone, path):
+        # Playing a demo runs at reading speed, and has a test of its own.
+        if re.fullmatch(r"atoll demo \S+( --auto)?", command):
             continue
         printed, deadline = clone.type(command), time.monotonic() + 20
         while (command.startswith(LOOKS) and not is_alike(printed, expected)
@@ -223,10 +231,17 @@ def test_the_tour_prints_what_its_page_says(clone):
     follow(clone, TOUR)
 
 
-def test_the_readme_quotes_the_demo():
-    """`follow` skips demos, and `test_demo.py` compares the fixture with a run."""
-    quoted = dict(sessions(README.read_text()))["atoll demo lost-update"]
+@pytest.mark.parametrize("page", [README, NAMED["consistency-demo"]], ids=lambda page: page.stem)
+def test_a_page_quotes_the_demo(page):
+    """`follow` plays no demo, and `test_demo.py` compares the fixture with a run."""
+    quoted = dict(sessions(page.read_text()))["atoll demo lost-update"]
     assert is_alike((ROOT / "Tests/SDK/command_line/demonstrations/lost-update.txt").read_text(), quoted)
+
+
+def test_every_built_in_scenario_is_described():
+    described = re.findall(r"^\| `([a-z-]+)` \|", NAMED["scenarios"].read_text(), re.MULTILINE)
+    files = (ROOT / "scripts/experiments/scenarios").glob("*.yaml")
+    assert sorted(described) == sorted(path.stem for path in files)
 
 
 # The clients

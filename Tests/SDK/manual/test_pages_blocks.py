@@ -72,7 +72,8 @@ def blocks_of(path):
             "transcript": text.startswith("$ "),
             # pytest and Go find the files of that page by themselves.
             "file of a transcript": file and (
-                file[1] in commands or f"tables: [{file[1]}]" in page or path.stem == "testing"),
+                file[1] in commands or f"tables: [{file[1]}]" in page or path.stem == "testing"
+                or f"command: python3 {file[1]}\n" in page),
             "client": path.stem == "clients" and text in CLIENTS,
             "untried": listed(UNTRIED, path.stem, text),
             "elsewhere": listed(ELSEWHERE, path.stem, text),
