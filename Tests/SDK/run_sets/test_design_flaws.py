@@ -60,8 +60,8 @@ def test_the_sound_shop_survives_every_built_in_scenario(tmp_path):
     runs = {name: row["runs"][0] for name, row in rows.items()}
     assert {run["audit"] for run in runs.values()} == {"held"}
     assert [name for name, run in runs.items() if run["ownExpectations"]] == ["region-lost"]
-    readme = (ROOT / "README.md").read_text()
-    assert re.findall(r"^  (\S+) +PASS .* PASS$", readme, re.MULTILINE) == list(rows)[:18]
+    page = (ROOT / "docs/how-to/scenarios.md").read_text()
+    assert re.findall(r"^\| `([a-z-]+)` \|", page, re.MULTILINE) == list(rows)
 
 
 def test_the_sound_shop_survives_errors_in_its_primary_region(tmp_path):
