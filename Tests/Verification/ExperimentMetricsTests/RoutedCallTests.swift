@@ -11,13 +11,11 @@ import Testing
     private func measure(capacity: Int = 100_000, _ calls: (UInt64) -> [(String, Int)])
         -> RunMeasurements
     {
-        var observation = ExperimentRunMetadata()
-        (observation.ending, observation.until) = (.complete, Record.ms(12_000))
-        observation.routedCalls = RoutedCallLog(capacity: capacity)
+        var log = RoutedCallLog(capacity: capacity)
         for time in stride(from: UInt64(0), to: 15_000, by: 50) {
             for (path, status) in calls(time) {
                 let span = HistoryInterval(Record.ms(time), Record.ms(time + 2))
-                observation.routedCalls?.append(
+                log.append(
                     RoutedCall(
                         span: span,
                         method: "POST",
@@ -29,6 +27,13 @@ import Testing
                 )
             }
         }
+        return self.measure(log)
+    }
+
+    private func measure(_ log: RoutedCallLog) -> RunMeasurements {
+        var observation = ExperimentRunMetadata()
+        (observation.ending, observation.until) = (.complete, Record.ms(12_000))
+        observation.routedCalls = log
         let outage = Outage(
             name: "f1",
             text: "kill api@us-east-1",
@@ -61,6 +66,40 @@ import Testing
         #expect(self.verdict(run, of: "POST /v1/orders") == "broken")
         #expect(self.verdict(run, of: "POST /*/orders") == "held")
         #expect(self.verdict(run, of: "GET /v2/orders") == "undecided")
+    }
+
+    /// With so few calls, the status alone could be one of the route's usual ones.
+    @Test func aRareStatusCountsAsFailedDuringDowntime() {
+        let run = self.measure { time in
+            time.isMultiple(of: 200)
+                ? [("/orders", (4_000..<5_800).contains(time) ? 400 : 200)] : []
+        }
+        #expect(run.routeSummaries.map(\.failed) == [9])
+    }
+
+    /// Only one journey reaches its second step during the fault, and fails there first.
+    @Test func theEvidenceOfAJourneyHasTheFailuresOfAllSteps() throws {
+        var log = RoutedCallLog()
+        log.journeySteps = ["POST /orders", "GET /orders"]
+        for time in stride(from: UInt64(95), to: 12_000, by: 100) {
+            for (step, method) in ["POST", "GET"].enumerated() {
+                let start = time + 5 * UInt64(step)
+                let isServed = !Self.fault.contains(start)
+                var call = RoutedCall(
+                    span: HistoryInterval(Record.ms(start), Record.ms(start + 2)),
+                    method: method,
+                    path: "/orders",
+                    region: "us-east-1",
+                    status: isServed ? 200 : 503,
+                    outcome: .responded
+                )
+                call.journeyStep = .init(journey: Int(time), step: step)
+                if let index = log.append(call) { log.judge(index, isAccepted: isServed) }
+                if !isServed { break }
+            }
+        }
+        let evidence = try #require(self.measure(log).trafficEvidence(for: MetricSelector(.rto)))
+        #expect(evidence.calls.map(\.failed).reduce(0, +) >= 40)
     }
 
     @Test func aFoldedOperationCannotPass() {

@@ -81,7 +81,9 @@ extension RunMeasurements {
         let routes =
             worst?.0.source == .probe
             ? traffic.probeRoutes : traffic.allRoutes
-        let named = routes.filter { $0.name == worst?.0.route }
+        var named = routes.filter { $0.name == worst?.0.route }
+        // A journey ends at its first failed step, so a later step lacks most of the failures.
+        if named.first?.isJourney == true { named = routes.filter { $0.isJourney } }
         let calls = (named.isEmpty ? routes : named).flatMap { route in
             route.attempts.grouped { $0.region }.map { attempts -> TrafficGroup in
                 var group = TrafficGroup(attempts, target: route.name, during: period, in: self)

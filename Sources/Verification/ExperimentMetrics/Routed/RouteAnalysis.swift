@@ -6,6 +6,16 @@ struct RouteAnalysis: Sendable {
     private(set) var downtime = Downtime(source: .router)
     /// Bounds on the share of calls that were not served; nil without a call during a fault.
     private(set) var unservedShare: ClosedRange<Double>?
+
+    /// The number of calls that failed or were late, or got a new status while the route was down.
+    var failedCount: Int {
+        let down = IntervalSet(self.downtime.periods)
+        let isRejected = { (index: Int) in
+            self.route.attempts[index].isGood && down.overlaps(self.route.calls[index].span)
+        }
+        return self.route.attempts.count { !$0.isGood }
+            + self.route.newRejections.count(where: isRejected)
+    }
 }
 
 /// Measures a route against its normal rate.

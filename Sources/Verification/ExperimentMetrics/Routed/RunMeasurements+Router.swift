@@ -160,7 +160,7 @@ extension RunMeasurements {
             return RouteSummary(
                 route: own.route.name,
                 calls: own.route.calls.count,
-                failed: own.route.attempts.count { !$0.isGood },
+                failed: own.failedCount,
                 rto: own.unservedShare == nil
                     ? unmet : self.recoveryTime(MetricSelector(.rto), of: downtimes),
                 availability: own.unservedShare.map {
