@@ -17,6 +17,8 @@ final class Regions {
 
     static let all = (0..<3).map { RegionID(UInt8($0)) }
 
+    static let equalDistances = RegionDistances(all.map { _ in all.map { _ in .milliseconds(20) } })
+
     private let disks = (0..<3).map { _ in Disk() }
     private(set) var voters: [RegionVoter] = []
     private var epoch: UInt64 = 0
@@ -32,7 +34,7 @@ final class Regions {
     /// The latencies that the voters are configured with; messages take 20 ms regardless.
     private let distances: RegionDistances
 
-    init(distances: RegionDistances = RegionDistances()) {
+    init(distances: RegionDistances = Regions.equalDistances) {
         self.distances = distances
         self.voters = (0..<3).map(self.voter)
         self.run { self.voters.allSatisfy { $0.leader != nil } }
@@ -93,6 +95,10 @@ final class Regions {
             self.voters[place].receiveMessage(message, time, disk, into: &effects)
         }
         self.voters[place].tick(now: self.now, into: &effects)
+        self.voters[place].flushSubmissionsAndRaft(time, disk, into: &effects)
+        for effect in effects { self.perform(effect, place) }
+        // The end of a disk write starts another turn at once.
+        effects = []
         self.voters[place].flushSubmissionsAndRaft(time, disk, into: &effects)
         for effect in effects { self.perform(effect, place) }
         while let entry = self.voters[place].next {

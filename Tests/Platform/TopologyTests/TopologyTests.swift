@@ -57,10 +57,10 @@ struct TopologyTests {
         let topology = try read(head + "replication: {delay: 400ms, jitter: 300ms}")
         #expect(topology.replication == both)
         #expect(topology.withReplicationDelay(.none) == (try read(head)))
-        for delay in [both, .none, ReplicationDelay(delay: .microseconds(1_500))] {
+        for delay in [both, .none, .awsTail, ReplicationDelay(delay: .microseconds(1_500))] {
             #expect(try ReplicationDelay(text: delay.text) == delay)
         }
-        for text in ["", "soon", "1s+", "1s+1s+1s", "61s", "1s+61s"] {
+        for text in ["", "soon", "1s+", "1s+1s+1s+1s", "61s", "1s+61s"] {
             #expect(throws: QuantityError.self) { try ReplicationDelay(text: text) }
         }
     }

@@ -15,7 +15,7 @@ struct ExperimentDraft {
     init(_ survey: ProjectSurvey) {
         self.survey = survey
         self.lines = [
-            "# Does the application keep its promises when a region fails?",
+            "title: The application loses a region",
             "regions: \(Self.formatList(survey.regions))",
             "replication: aws  # replication lag as measured on AWS",
         ]
