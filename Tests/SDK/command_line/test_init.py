@@ -37,6 +37,7 @@ Resources:
     Type: AWS::Serverless::Function
     Properties:
       Handler: items.get
+      CodeUri: items.py
       Events: {Call: {Type: Api, Properties: {Path: "/stock/{sku}", Method: get}}}
 """
 
@@ -62,6 +63,13 @@ def test_the_draft_for_a_template_runs_unchanged(tmp_path):
     done = atoll(tmp_path, "run", "atoll.yaml", "--scenario", "no-fault", "--json")
     assert done.returncode == 0
     assert "GET /stock/item-{n}" in done.stderr
+
+
+def test_a_template_without_its_code_is_used_and_the_check_names_the_code(tmp_path):
+    (tmp_path / "template.yaml").write_text(TEMPLATE)
+    assert "api (from template.yaml)" in atoll(tmp_path, "init").stdout
+    done = atoll(tmp_path, "run", "atoll.yaml", "--check")
+    assert done.returncode == 2 and "items" in done.stderr
 
 
 def test_a_procfile_gives_the_services_and_tables_give_the_regions(tmp_path):

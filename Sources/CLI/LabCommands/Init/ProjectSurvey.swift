@@ -33,6 +33,8 @@ struct ProjectSurvey {
     /// The files that seem relevant but are not used, each with the reason.
     private(set) var skipped: [String] = []
 
+    private var templatesWithoutRoutes: [String] = []
+
     private static let defaultRegions = ["us-east-1", "eu-west-1"]
     private static let limit = FileSizeLimit("a project file", mebibytes: 4)
     private static let (depthMax, entriesMax) = (3, 5_000)
@@ -61,6 +63,9 @@ struct ProjectSurvey {
             + templates.filter { !self.tableFiles.contains($0) }
         for path in ordered { self.addFunctions(from: path) }
         if self.services.isEmpty { self.guessCommand() }
+        for path in self.templatesWithoutRoutes where self.services.isEmpty {
+            self.skip(path, because: "no HTTP route invokes one of its functions")
+        }
     }
 
     /// Returns the files that may be templates or tables, and CDK assemblies; shallow ones first.
@@ -140,14 +145,18 @@ struct ProjectSurvey {
                 region: self.regions[0],
                 parameters: parameters
             )
-            guard !routes.isEmpty else { return }
+            guard !routes.isEmpty else { return self.templatesWithoutRoutes.append(path) }
             guard self.services.isEmpty else {
                 return self.skip(path, because: "add it as a service if its routes are needed")
             }
             (self.routes, self.parameters) = (routes, parameters)
             self.services = [Service(name: "api", source: .template(path), origin: path)]
         } catch {
-            self.skip(path, because: "\(error.message) \(error.hint)")
+            guard self.services.isEmpty, self.tableFiles.contains(path) else {
+                return self.skip(path, because: "\(error.message) \(error.hint)")
+            }
+            // Its code is usually not built yet, which a check of the experiment reports.
+            self.services = [Service(name: "api", source: .template(path), origin: path)]
         }
     }
 

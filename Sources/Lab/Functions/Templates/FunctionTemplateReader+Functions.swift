@@ -80,6 +80,11 @@ extension FunctionTemplateReader {
             )
         }
         let folder = self.localPath(path)
+        // SAM packages a single source file as the only file of the function's folder.
+        if Files.size(folder) > 0, [".py", ".js", ".mjs", ".cjs"].contains(where: folder.hasSuffix)
+        {
+            return Files.parentDirectory(of: folder)
+        }
         guard Files.isDirectory(folder) else {
             let problem = Files.exists(folder) ? "is no folder; unpack it" : "does not exist"
             let message = "the code of \(resource.id), \(folder), \(problem)"
