@@ -193,7 +193,7 @@ def check_deliveries(cluster):
     eventually(lambda: measure(cluster, "delivered twice = 0")[0], [len(stored)])
 
 
-def test_outages_and_errors_weigh_as_long_as_they_last(cluster, clients):
+def test_outages_weigh_as_long_as_they_last(cluster, clients):
     both = [clients(cluster, US, "us", timeout=3), clients(cluster, EU, "eu", timeout=1.5)]
     await_successes(both, 25)
     for client in both:
@@ -206,26 +206,30 @@ def test_outages_and_errors_weigh_as_long_as_they_last(cluster, clients):
     for client in both:
         check_outage(cluster, client)
 
+
+def test_errors_weigh_as_long_as_they_last(cluster, clients):
+    """The cluster has had no clients, whose pause after an outage would count as downtime."""
     metrics = [
         f"{name} in {region} < 1s" for region in (US, EU) for name in ("unavailable", "degraded")
     ]
-    before, _ = measure(cluster, *metrics)
     for region in (US, EU):
         cluster.fault("endpoint", region, "--shape", "errors", "--share", "20%")
     both = [clients(cluster, region, region) for region in (US, EU)]
     await_successes(both, 40)
     for client in both:
         client.stop()
-    after, _ = measure(cluster, *metrics)
-    added = [new - old for new, old in zip(after, before, strict=True)]
-    for client, down, degraded in zip(both, added[::2], added[1::2], strict=True):
+    values, _ = measure(cluster, *metrics)
+    for client, down, degraded in zip(both, values[::2], values[1::2], strict=True):
         error = slack(client)
+        # Each metric bridges only its own gaps, so neither has those between down and degraded.
+        gaps = [b.start - a.end for a, b in itertools.pairwise(client.failures)]
+        unbridged = sum(sorted(gap for gap in gaps if gap < 1 - error)[-2:]) if down else 0
         # If backoff halves a client's rate, that time is both degraded and without service.
-        assert impaired(client, 1 - error) - error <= down + degraded
+        assert impaired(client, 1 - error) - error - unbridged <= down + degraded
         assert max(down, degraded) <= impaired(client, 1 + error) + 2 * error
     # Downtime needs intervals in which most calls fail, which the open loop rarely has.
     if len(both[1].failures) >= 8 and slack(both[1]) < 0.5:
-        assert added[3] > 0
+        assert values[3] > 0
     check_deliveries(cluster)
 
 

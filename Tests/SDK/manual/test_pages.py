@@ -142,6 +142,7 @@ def shape(text):
     text = re.sub(r"\b([0-9a-f]{8}){1,2}\b", "0", text)
     text = re.sub(r"[+–-]?\d[\d.,:]*( ?(ns|µs|ms|s|B|kB|MB)\b)?", "N", text)
     # Races of some milliseconds, which a busy machine decides otherwise.
+    text = re.sub(r"while N of N (\w+) failed", r"while all N \1 failed", text)
     text = re.sub(r"(visible immediately:|nothing pending; max N from) \S+", r"\1 EITHER", text)
     return [" ".join(line.split()) for line in text.splitlines()]
 

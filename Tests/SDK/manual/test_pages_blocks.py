@@ -12,6 +12,7 @@ import subprocess
 import textwrap
 
 import pytest
+from command_line import test_init
 from command_line.test_demo_files import demo_json
 from manual import test_pages
 from conftest import ROOT, end_with_parent, regions_text
@@ -254,6 +255,9 @@ def test_a_topology_is_valid(clone, block):
 @each("experiment")
 def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
     (clone.directory / "it.yaml").write_text(block.text)
+    if "template: template.yaml" in block.text:
+        (clone.directory / "template.yaml").write_text(test_init.TEMPLATE)
+        (clone.directory / "items.py").write_text(test_init.ITEMS)
     printed = clone.run("atoll run it.yaml --simulate && echo it held")
     # That is said only of a file that was understood.
     assert re.search(r"it held\n\Z|can be simulated, but|(probe|services) cannot be simulated|is not simulated", printed), printed
