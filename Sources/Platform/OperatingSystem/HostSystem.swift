@@ -34,18 +34,6 @@ public enum HostSystem {
         )
     }
 
-    /// The idle time and the total time of all processors since boot, in the kernel's ticks.
-    ///
-    /// It is nil if this process may use only some of the machine.
-    public static var processorTicks: (idle: UInt64, total: UInt64)? {
-        let ticks = KernelText.words(inFile: "/proc/stat", after: "cpu ").prefix(8).compactMap {
-            UInt64($0)
-        }
-        guard ticks.count == 8, self.usableProcessorCount == sysconf(Int32(_SC_NPROCESSORS_ONLN))
-        else { return nil }
-        return (ticks[3], ticks.reduce(0, +))
-    }
-
     package static func countProcessors(online: Int, status: [UInt8], quota: [UInt8]) -> Int {
         let allowed = KernelText.words(in: status, after: "Cpus_allowed:").joined()
             .compactMap(\.hexDigitValue).reduce(0) { $0 + $1.nonzeroBitCount }

@@ -20,7 +20,7 @@ public final class ChildRun {
     private var exit: (status: Int64, signal: Int32)?
     private var process: ChildProcess?
     private var killAt: Nanoseconds?
-    let startedAt: Nanoseconds
+    private let startedAt: Nanoseconds
     private let timeout: Nanoseconds
 
     private static let parentVariable = "ATOLL_SET_PID"

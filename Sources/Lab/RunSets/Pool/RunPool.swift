@@ -23,9 +23,7 @@ final class RunPool: RunExecutor {
     private let files: FileChangeMonitor
     private let progress: RunSetProgress
     private let loop: EventLoop
-    private var machine = MachineCapacity()
-    /// The value of `jobs` that the machine's capacity alone has set; nil if the user chose it.
-    private var estimatedJobs: Int?
+    private let machine = MachineCapacity()
     private var queue: [RunRequest] = []
     private var running: [ChildRun] = []
     private var attempts: [String: Attempts] = [:]
@@ -39,7 +37,6 @@ final class RunPool: RunExecutor {
     {
         (self.options, self.files, self.progress) = (options, files, progress)
         self.jobs = options.jobs ?? self.machine.jobs
-        self.estimatedJobs = options.jobs == nil ? self.jobs : nil
         do { self.loop = try EventLoop() } catch { throw ClusterError(error) }
     }
 
@@ -55,7 +52,6 @@ final class RunPool: RunExecutor {
             self.progress.clearStatus()
         }
         while !self.isInterrupted, !(self.queue.isEmpty && self.running.isEmpty) {
-            self.growIfRunsMostlyWait()
             try self.startNextIfDue()
             self.progress.showStatus(running: self.running.map(\.request.key))
             self.wait()
@@ -76,17 +72,6 @@ final class RunPool: RunExecutor {
     }
 
     // MARK: Processes
-
-    /// Allows one more run while long runs leave the machine idle, unless any run was disturbed.
-    private func growIfRunsMostlyWait() {
-        let now = self.loop.now
-        guard self.jobs == self.estimatedJobs, self.jobs > 1, self.running.count == self.jobs,
-            !self.queue.isEmpty, now > self.running[0].startedAt + MachineCapacity.longRun,
-            self.machine.measureSpareCapacity(beside: self.jobs, now: now)
-        else { return }
-        self.jobs += 1
-        self.estimatedJobs = self.jobs
-    }
 
     private func startNextIfDue() throws(ClusterError) {
         guard let request = self.queue.first else { return }
@@ -182,22 +167,17 @@ final class RunPool: RunExecutor {
             self.repeatRun(run, because: "was inconclusive on a busy machine")
             return nil
         }
-        self.reduceJobs(below: run)
+        self.jobs = min(self.jobs, run.peakJobs - 1)
         if report.verdict == .failed {
             result.notes.append("\(result.key) failed on a busy machine; confirm it alone.")
         }
         return result
     }
 
-    private func reduceJobs(below run: ChildRun) {
-        self.jobs = min(self.jobs, run.peakJobs - 1)
-        self.estimatedJobs = nil
-    }
-
     /// Queues a run with fewer neighbors, and with none the second time.
     private func repeatRun(_ run: ChildRun, because reason: String) {
         let key = run.request.key
-        self.reduceJobs(below: run)
+        self.jobs = min(self.jobs, run.peakJobs - 1)
         let runsAlone = self.jobs == 1 || self.attempts[key] != nil
         let note =
             "\(key) \(reason) (see \(self.keepAttempt(run))), and is repeated "
