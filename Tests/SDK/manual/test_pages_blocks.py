@@ -256,7 +256,8 @@ def test_a_topology_is_valid(clone, block):
 def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
     (clone.directory / "it.yaml").write_text(block.text)
     if "template: template.yaml" in block.text:
-        (clone.directory / "template.yaml").write_text(test_init.TEMPLATE)
+        template = test_init.TEMPLATE.replace("{Type: String}}", "{Type: String, Default: a}}", 1)
+        (clone.directory / "template.yaml").write_text(template)
         (clone.directory / "items.py").write_text(test_init.ITEMS)
     printed = clone.run("atoll run it.yaml --simulate && echo it held")
     # That is said only of a file that was understood.
