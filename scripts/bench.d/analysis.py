@@ -1,8 +1,9 @@
-"""The processor time and the memory that `atoll run` needs to analyze many routed calls."""
+"""The cost of analyzing many routed calls, and of one scenario, beside an earlier release."""
 
 # The shared benchmark modules have no type annotations.
 # mypy: allow-untyped-calls
 
+import contextlib
 import json
 import os
 import pathlib
@@ -17,19 +18,23 @@ from cluster import BenchError, wait_until
 from figures import Targets, table, text
 from router import RESPONSE
 
+HOME = pathlib.Path(__file__).resolve().parents[2]
+RELEASE = "60046176"
 CALLS = 105_000
 # Each call has a path of its own, as calls to the items of a REST API do.
 CLIENT = """
 import os, socket, sys, time
 port = int(os.environ["ATOLL_SERVICE_URL"].rsplit(":", 1)[1])
 sockets = [socket.create_connection(("127.0.0.1", port)) for _ in range(20)]
-for first in range(0, int(sys.argv[1]), len(sockets)):
+start, end, total = map(int, sys.argv[1:])
+for first in range(start, end, len(sockets)):
     for number, one in enumerate(sockets, first):
         one.sendall(b"GET /orders/%d HTTP/1.1\\r\\nHost: localhost\\r\\n\\r\\n" % number)
     for one in sockets:
         while not one.recv(4096).endswith(b"!"):
             pass
-open("done", "w").close()
+if end == total:
+    open("done", "w").close()
 """
 
 
@@ -47,12 +52,20 @@ def peak_megabytes(pid: int) -> float:
 
 def measure(binary: pathlib.Path, folder: pathlib.Path, calls: int) -> dict[str, float]:
     """Returns the processor time from the last call to the exit, and the peak memory."""
+    # A step's command may take only a minute, so each makes a part of the calls.
+    steps = [
+        {
+            "after" if start else "at": "0s",
+            "run": f"{sys.executable} client.py {start} {min(start + CALLS, calls)} {calls}",
+        }
+        for start in range(0, calls, CALLS)
+    ]
     plan = {
         "topology": "local",
         "services": {"api": {"command": "./answer response $PORT", "health": "/"}},
         "router": {"service": "api", "interval": "1s", "ttl": "1s"},
         "probe": {"url": "/", "rate": "1/s"},
-        "steps": [{"at": "0s", "run": f"{sys.executable} client.py {calls}"}],
+        "steps": steps,
         "expect": ["availability > 99%"],
     }
     (folder / "e.yaml").write_text(json.dumps(plan))
@@ -79,21 +92,70 @@ def measure(binary: pathlib.Path, folder: pathlib.Path, calls: int) -> dict[str,
     return {"calls": calls, "seconds": total - before, "total": total, "megabytes": peak}
 
 
+def measure_scenario(binary: pathlib.Path, folder: pathlib.Path) -> float:
+    """Returns the processor time of all of Atoll's processes during one scenario of the shop."""
+    command = [str(binary), "run", "shop/shop.yaml", "--set", "COUNTER=regional"]
+    environment = {"PATH": f"{HOME}/.venv/bin:{os.environ['PATH']}", "HOME": str(folder)}
+    seconds: dict[int, float] = {}
+    with subprocess.Popen(
+        [*command, "--scenario", "region-dead"],
+        cwd=folder,
+        env=environment,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+    ) as process:
+        while process.poll() is None:
+            for path in pathlib.Path("/proc").glob("[0-9]*"):
+                with contextlib.suppress(OSError):
+                    if (path / "exe").samefile(binary):
+                        seconds[int(path.name)] = own_seconds(int(path.name))
+            time.sleep(0.1)
+    if process.returncode:
+        raise BenchError(f"the shop did not pass with {binary}")
+    return sum(seconds.values())
+
+
+def find_release(settings: SimpleNamespace) -> pathlib.Path:
+    if settings.baseline:
+        return pathlib.Path(settings.baseline).resolve()
+    command = [str(HOME / "scripts/earlier"), "--optimised", RELEASE]
+    built = subprocess.run(command, stdout=subprocess.PIPE, text=True)
+    if built.returncode:
+        raise BenchError("there is no binary to compare with; name one: --baseline FILE")
+    return pathlib.Path(built.stdout.strip())
+
+
 def run(settings: SimpleNamespace) -> tuple[dict[str, Any], Targets, float]:
-    started = time.monotonic()
+    release, started = find_release(settings), time.monotonic()
     with tempfile.TemporaryDirectory(prefix="atoll-bench-") as name:
         folder = pathlib.Path(name)
         source = pathlib.Path(__file__).with_name("answer.c")
         subprocess.run(["clang", "-O2", "-o", folder / "answer", source], check=True)
         (folder / "response").write_bytes(RESPONSE + b"x" * 1023 + b"!")
         (folder / "client.py").write_text(CLIENT)
+        before = measure(release, folder, CALLS)
         small, large = (measure(settings.binary, folder, n) for n in (CALLS, 10 * CALLS))
+        example = [settings.binary, "example", "shop"]
+        subprocess.run(example, cwd=folder, check=True, capture_output=True)
+        shop = folder / "shop/shop.yaml"
+        shop.write_text(shop.read_text().replace("rate: 5}", "rate: 15}"))
+        old, new = (measure_scenario(binary, folder) for binary in (release, settings.binary))
     columns = [("calls", "", 0), ("seconds", "s", 2), ("total", "s", 2), ("megabytes", "MB", 0)]
-    rows = [[text(one[key], *form) for key, *form in columns] for one in (small, large)]
-    print(table(["calls", "analysis", "whole run", "peak memory"], rows))
+    rows = [
+        [label, *(text(one[key], *form) for key, *form in columns)]
+        for label, one in [("release", before), ("this", small), ("this", large)]
+    ]
+    print(table(["binary", "calls", "analysis", "whole run", "peak memory"], rows))
+    print(f"  One scenario of the shop takes {new:.1f} s, and {old:.1f} s with the release.")
     targets = Targets()
-    targets.below("analysis of 105,000 calls: processor time", small["seconds"], 4, "s", 2)
-    targets.below("analysis of 105,000 calls: memory", small["megabytes"], 65, "MB", 0)
+    for label, key in [("processor time", "seconds"), ("memory", "megabytes")]:
+        targets.at_most(f"analysis: {label}", small[key] / before[key], 0.33, "× release", 2)
     growth = large["seconds"] / small["seconds"]
     targets.below("analysis of ten times the calls: processor time", growth, 12, "×", 1)
-    return {"sizes": [small, large]}, targets, time.monotonic() - started
+    targets.at_most("one scenario: processor time", new / old, 0.5, "× release", 2)
+    results = {
+        "sizes": [small, large],
+        "release": before,
+        "scenario": {"this": new, "release": old},
+    }
+    return results, targets, time.monotonic() - started

@@ -98,9 +98,9 @@ public struct HistoryIndex: Sendable {
         }
         let operations = evidence.operations
         let applied = evidence.applied
-        self.operations = groupByKey(operations, \.key)
-        self.applied = groupByKey(applied, \.key)
-        self.finalStates = groupByKey(evidence.finalStates, \.key)
+        self.operations = groupByKey(operations) { $0.key }
+        self.applied = groupByKey(applied) { $0.key }
+        self.finalStates = groupByKey(evidence.finalStates) { $0.key }
         let lastWrite = operations.last { $0.kind.isWrite }?.invoked ?? 0
         self.lastChange = max(lastWrite, applied.last?.rank ?? 0)
         self.writers = [UInt32](repeating: Self.none, count: names.writeCount)

@@ -91,8 +91,8 @@ struct AvailabilityAnalyzer {
 
     /// Counts all requests, the reads and the writes by interval.
     private func countsByKindAndInterval(_ attempts: [ClientAttempt]) -> [[RequestCounts]] {
-        [attempts, attempts.filter(\.kind.isRead), attempts.filter { !$0.kind.isRead }]
-            .map(self.countsByInterval)
+        let kinds = attempts.grouped { $0.kind.isRead }
+        return ([attempts] + (kinds.count > 1 ? kinds : [])).map(self.countsByInterval)
     }
 
     private func countsByInterval(_ attempts: [ClientAttempt]) -> [RequestCounts] {
@@ -102,8 +102,8 @@ struct AvailabilityAnalyzer {
         for (index, attempt) in attempts.enumerated()
         where attempt.end >= self.span.from && attempt.start <= self.span.until {
             let first = bin(attempt.start)
-            let retry = self.nextFailedAttemptStart(of: index, in: attempts).map(bin) ?? 0
-            let end = attempt.isGood ? first + 1 : max(bin(attempt.end) + 1, retry)
+            let retry = { self.nextFailedAttemptStart(of: index, in: attempts).map(bin) ?? 0 }
+            let end = attempt.isGood ? first + 1 : max(bin(attempt.end) + 1, retry())
             tallies[first].all += 1
             tallies[end].all -= 1
             guard !attempt.isGood else { continue }

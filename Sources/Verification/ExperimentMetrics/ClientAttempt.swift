@@ -27,9 +27,11 @@ public struct ClientAttempt: Equatable, Sendable {
     public var start: HistoryTime
     /// The time of the response or of giving up, or `.max` while the request is in flight.
     public var end: HistoryTime
+    /// The time after which a response is late.
+    var timeLimit = ClientAttempt.timeout
+    var work: WorkKind
     public var region: RegionRank
     public var outcome: Outcome
-    var work: WorkKind
     /// Nil if the request was not read from a history.
     var target: RequestTarget?
     /// Whether the request reads at most one item.
@@ -38,8 +40,6 @@ public struct ClientAttempt: Equatable, Sendable {
     var caller: InternedString?
     /// The error that the history recorded for the request.
     var error: InternedString?
-    /// The time after which a response is late.
-    var timeLimit = ClientAttempt.timeout
 
     public var kind: RequestKind { self.work.request }
     public var isRead: Bool { self.work.isRead }

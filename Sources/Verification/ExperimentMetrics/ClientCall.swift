@@ -31,6 +31,7 @@ struct ClientCall {
         let span = HistoryInterval(attempts.first?.start ?? end, end)
         let failed = Set(attempts.filter { $0.outcome != .served }.map(\.target))
         var (calls, others) = ([ClientCall](), [ClientAttempt]())
+        calls.reserveCapacity(attempts.count)
         for attempt in attempts {
             if failed.contains(attempt.target) {
                 others.append(attempt)
@@ -41,7 +42,7 @@ struct ClientCall {
         for item in others.grouped(by: \.target) {
             calls += self.link(item: item, faultStart: faultStart, span: span)
         }
-        return calls.sorted { $0.span.from < $1.span.from }
+        return calls.ordered { $0.span.from }
     }
 
     private init(_ attempt: ClientAttempt, end: HistoryTime) {

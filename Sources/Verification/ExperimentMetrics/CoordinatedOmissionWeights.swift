@@ -40,9 +40,9 @@ struct CoordinatedOmissionWeights {
         let group = { (attempt: ClientAttempt) in
             Int(attempt.region) << 8 | Int(attempt.kind.rawValue)
         }
-        let medians = Dictionary(grouping: attempts, by: group).mapValues {
-            $0.map(length).sorted()[($0.count - 1) / 2]
-        }
+        var lengths: [Int: [HistoryTime]] = [:]
+        for attempt in attempts { lengths[group(attempt), default: []].append(length(attempt)) }
+        let medians = lengths.mapValues { $0.sorted()[($0.count - 1) / 2] }
         for (index, attempt) in attempts.enumerated() {
             let limit = max(Self.slowMin, 2 * medians[group(attempt), default: 0])
             let isStalled = !attempt.isGood || length(attempt) > limit

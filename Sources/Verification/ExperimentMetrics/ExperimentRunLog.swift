@@ -36,6 +36,8 @@ public struct ExperimentRunLog: Sendable {
     /// By client: the request that its latest operation belongs to.
     private var latest: [UInt32: Int] = [:]
     private var classifier = ResponseClassifier()
+    /// The one instance that all attempts with equal details share.
+    private var details: [WorkKind.Details: Shared<WorkKind.Details>] = [:]
 
     /// Whether the requests come from the simulator, whose load is an open loop.
     let isSimulated: Bool
@@ -65,7 +67,9 @@ public struct ExperimentRunLog: Sendable {
             self.open[request.id] = self.attempts.count
             let kind: RequestKind = request.prefix == nil ? .scan : .page
             var attempt = ClientAttempt(start: request.time, region: request.region, kind: kind)
-            (attempt.work.tables, attempt.work.index) = ([request.table.number], request.index)
+            attempt.work.details = self.share(
+                .init(tables: [request.table.number], index: request.index)
+            )
             attempt.target = .partition(request.prefix)
             attempt.caller = request.caller
             attempt.readsOneItem = request.limit == 1 && request.after == nil
@@ -138,9 +142,10 @@ public struct ExperimentRunLog: Sendable {
         {
             self.open[invocation.id] = known
             self.attempts[known].readsOneItem = false
-            let tables = self.attempts[known].work.tables
-            if !tables.contains(table) {
-                self.attempts[known].work.tables = (tables + [table]).sorted()
+            var details = self.attempts[known].work.details?.value ?? .init()
+            if !details.tables.contains(table) {
+                details.tables = (details.tables + [table]).sorted()
+                self.attempts[known].work.details = self.share(details)
             }
             if invocation.operation != .get { self.attempts[known].work.isRead = false }
             return
@@ -153,14 +158,23 @@ public struct ExperimentRunLog: Sendable {
             region: invocation.region,
             kind: isPart ? .transaction : RequestKind(invocation.operation)
         )
-        (attempt.work.tables, attempt.work.isRead) = ([table], invocation.operation == .get)
+        attempt.work.isRead = invocation.operation == .get
         (attempt.target, attempt.readsOneItem) = (.item(invocation.key), attempt.kind == .getItem)
         attempt.caller = invocation.caller
+        var details = WorkKind.Details(tables: [table])
         if let call = invocation.request {
-            (attempt.work.api, attempt.work.update) = (call.api, call.update)
-            (attempt.work.condition, attempt.work.attributes) = (call.condition, call.attributes)
+            (details.api, details.update) = (call.api, call.update)
+            (details.condition, details.attributes) = (call.condition, call.attributes)
         }
+        attempt.work.details = self.share(details)
         self.attempts.append(attempt)
+    }
+
+    private mutating func share(_ details: WorkKind.Details) -> Shared<WorkKind.Details> {
+        if let known = self.details[details] { return known }
+        let shared = Shared(details)
+        self.details[details] = shared
+        return shared
     }
 
     /// Completes an operation, giving its request the worst outcome of all its operations.

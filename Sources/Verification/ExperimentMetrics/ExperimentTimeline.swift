@@ -50,7 +50,7 @@ extension RunMeasurements {
         let binIndex = { span.binIndex(of: $0, width: step) }
         let traffic = self.names.regions.indices.compactMap {
             rank -> ExperimentTimeline.TrafficSeries? in
-            let attempts = Array(self.attempts(in: RegionRank(rank)))
+            let attempts = self.attempts(in: RegionRank(rank))
             guard !attempts.isEmpty else { return nil }
             return self.makeTrafficSeries(
                 attempts,

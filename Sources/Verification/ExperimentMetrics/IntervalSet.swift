@@ -8,7 +8,7 @@ struct IntervalSet: Sendable {
     private(set) var intervals: [HistoryInterval] = []
 
     init(_ intervals: [HistoryInterval] = []) {
-        for next in intervals.filter({ $0.length > 0 }).sorted(by: { $0.from < $1.from }) {
+        for next in intervals.selecting({ $0.length > 0 }).ordered(by: { $0.from }) {
             if let last = self.intervals.last, next.from < last.until {
                 self.intervals[self.intervals.count - 1].until = max(last.until, next.until)
             } else {

@@ -9,16 +9,20 @@ extension RunMeasurements {
         return all.filter { self.names.regions[$0] == name }.map { RegionRank($0) }
     }
 
-    func attempts(in region: RegionRank) -> some Sequence<ClientAttempt> {
-        self.attempts.lazy.filter { $0.region == region }
+    func attempts(in region: RegionRank) -> [ClientAttempt] {
+        self.attempts.selecting { $0.region == region }
     }
 
     /// Returns the requests of a service, or all requests, in the order of their starts.
     func attempts(of service: String?) -> [ClientAttempt] {
         guard let service else { return self.attempts }
-        return self.serviceAttempts.filter { $0.caller.map(self.serviceName) == service }.sorted {
-            $0.start < $1.start
-        }
+        let callers = self.serviceCallers { self.serviceName(of: $0) == service }
+        return self.serviceAttempts.selecting { callers.contains($0.caller) }.ordered { $0.start }
+    }
+
+    /// Returns the selected callers of the services' requests.
+    func serviceCallers(where isIncluded: (InternedString) -> Bool) -> Set<InternedString?> {
+        Set(self.serviceAttempts.lazy.map { $0.caller }).filter { $0.map(isIncluded) == true }
     }
 
     /// The time after a heal that still counts as part of the fault.
@@ -145,37 +149,15 @@ extension RunMeasurements {
         }
         let attempts = self.weightedAttempts(subject, during: [self.span])
             .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
-        return self.latencyPercentile(subject.percentile, of: attempts, until: self.span.until)
-    }
-
-    func latencyPercentile(
-        _ percentile: Int,
-        of attempts: [(attempt: ClientAttempt, weight: Double)],
-        until end: HistoryTime
-    ) -> MetricReading {
-        let waits: [(wait: LatencySample, weight: Double)] = attempts.map { attempt, weight in
-            // A client that gave up knows only a lower bound.
-            let length = min(attempt.end, end) - attempt.start
-            return ((length, attempt.outcome != .none), weight)
-        }
-        .sorted { Self.isShorterLatency($0.wait, than: $1.wait) }
-        guard var found = waits.last?.wait else { return .unknown("no such request was made") }
-        // Counting from the slowest request keeps the maximum exact despite rounding.
-        let total = waits.reduce(0) { $0 + $1.weight }
-        var slower = 0.0
-        for (wait, weight) in waits.reversed() {
-            guard slower * 1_000 <= total * Double(1_000 - percentile) else { break }
-            found = wait
-            slower += weight
-        }
-        return found.isOver
-            ? .known(found.length) : .atLeast(found.length, "requests got no response")
+        return WeightedLatencies(attempts.lazy.map { ($0, $1) }, until: self.span.until)[
+            subject.percentile
+        ]
     }
 
     typealias LatencySample = (length: HistoryTime, isOver: Bool)
 
     /// Orders waits by length; of two equal waits, the unfinished one is longer.
-    private static func isShorterLatency(_ one: LatencySample, than other: LatencySample) -> Bool {
+    static func isShorterLatency(_ one: LatencySample, than other: LatencySample) -> Bool {
         (one.length, one.isOver ? 0 : 1) < (other.length, other.isOver ? 0 : 1)
     }
 

@@ -9,12 +9,12 @@ extension RunMeasurements {
 
     /// Returns the periods of `.unavailable` or `.degraded`; for all regions if `region` is nil.
     func impairedPeriods(_ metric: ExperimentMetric, in region: RegionRank?) -> [HistoryInterval] {
-        let attempts = region.map { Array(self.attempts(in: $0)) } ?? self.attempts
+        let attempts = region.map { self.attempts(in: $0) } ?? self.attempts
         let impaired = self.availabilityAnalyzer.impairedIntervals(attempts)
         // A program that fails over is not impaired, although the region that it left is down.
         let regions = region.map { [$0] } ?? self.names.regions.indices.map { RegionRank($0) }
         let down = regions.map {
-            self.availabilityAnalyzer.downIntervals(Array(self.attempts(in: $0)))
+            self.availabilityAnalyzer.downIntervals(self.attempts(in: $0))
         }
         return self.availabilityAnalyzer.mergeFlaggedTimeBuckets(
             impaired.indices.map { bin in

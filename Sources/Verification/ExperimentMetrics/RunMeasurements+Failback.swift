@@ -13,7 +13,7 @@ extension RunMeasurements {
     var failbackNotes: [String] {
         guard let healedAt = self.healedAt else { return [] }
         let served = self.servedAttempts
-        let used = Set(served.filter { $0.start > healedAt }.map { $0.region })
+        let used = Set(served.lazy.filter { $0.start > healedAt }.map { $0.region })
         let left = self.returnTimes(after: healedAt, in: served).filter { $0.time == nil }
         guard !used.isEmpty, !left.isEmpty else { return [] }
         // A request that the region rejects has returned there too.
@@ -28,8 +28,8 @@ extension RunMeasurements {
 
     private var servedAttempts: [ClientAttempt] {
         let unrecorded = self.routed == nil ? self.unrecordedWrites : []
-        return self.customerAttempts.filter { $0.outcome == .served }
-            + unrecorded.map { $0.asAttempt(self.names) }
+        let served = self.customerAttempts.selecting { $0.outcome == .served }
+        return unrecorded.isEmpty ? served : served + unrecorded.map { $0.asAttempt(self.names) }
     }
 
     /// Returns when each failed region that had clients was serving them again, if it was.
@@ -39,9 +39,9 @@ extension RunMeasurements {
         -> [(region: RegionRank, time: HistoryTime?)]
     {
         let start = self.faultSpan.from
-        let before = served.filter { $0.end < start }
-        let isWriting = (served + self.customerAttempts).contains {
-            !$0.kind.isRead && $0.end >= start
+        let before = served.selecting { $0.end < start }
+        let isWriting = [served, self.customerAttempts].contains {
+            $0.contains { !$0.kind.isRead && $0.end >= start }
         }
         return Set(self.outages.flatMap(self.affectedRegions(in:))).compactMap { region in
             let skipsReads = isWriting && before.contains { $0.region == region && !$0.kind.isRead }

@@ -91,7 +91,7 @@ public struct RunMeasurements: Sendable {
         observation: ExperimentRunMetadata = ExperimentRunMetadata(),
         since: HistoryTime = 0
     ) {
-        let attempts = (attempts ?? log.attempts).filter { $0.end >= since }
+        let attempts = (attempts ?? log.attempts).selecting { $0.end >= since }
         let until = min(observation.until ?? .max, observation.routedCalls?.fullSince ?? .max)
         let calls = observation.routedCalls?.calls(during: HistoryInterval(since, until))
         let times = attempts.map { HistoryInterval($0.start, $0.end) } + (calls ?? []).map(\.span)
@@ -104,9 +104,9 @@ public struct RunMeasurements: Sendable {
         // Clients may keep sending after every recording process has stopped.
         let last = times.map { $0.until == .max ? $0.from : $0.until }.max() ?? start
         self.names = history.names
-        self.attempts = attempts.sorted { $0.start < $1.start }
+        self.attempts = attempts.ordered { $0.start }
         self.outages = outages
-        self.serviceAttempts = (isOpenLoop ? log.attempts : attempts).filter {
+        self.serviceAttempts = (isOpenLoop ? log.attempts : attempts).selecting {
             $0.caller != nil && $0.end >= since
         }
         self.span = HistoryInterval(start, max(log.end, last, start))

@@ -179,7 +179,7 @@ extension Downtime {
 extension WorkKind {
     /// Returns a phrase such as `PutItem requests on orders`.
     func displayName(_ names: HistoryStringTable) -> String {
-        "\(self.api.map { names.displayName($0) } ?? self.request.name) requests"
+        "\(self.details?.value.api.map { names.displayName($0) } ?? self.request.name) requests"
             + (self.tableNames(names).map { " on \($0)" } ?? "")
     }
 

@@ -25,7 +25,7 @@ struct ServiceContext {
         self.isDisturbed =
             faults.affectsClients
             || attempts.contains { $0.end >= faults.start && (!$0.isGood || $0.outcome != .served) }
-        let good = attempts.filter { $0.isGood && $0.timeLimit == ClientAttempt.timeout }
+        let good = attempts.selecting { $0.isGood && $0.timeLimit == ClientAttempt.timeout }
         let before = good.prefix { $0.start < faults.start }.map { $0.end - $0.start }.sorted()
         let usual = before.isEmpty ? ClientAttempt.timeout : 2 * before[before.count * 9 / 10]
         self.slowResponses = IntervalSet(

@@ -24,8 +24,8 @@ final class StreamTraffic {
     init(_ attempts: [ClientAttempt], _ context: ServiceContext) {
         let (start, end) = (context.faults.start, context.span.until)
         self.context = context
-        self.successes = attempts.filter { $0.outcome == .served && $0.end <= end }.sorted {
-            $0.end < $1.end
+        self.successes = attempts.selecting { $0.outcome == .served && $0.end <= end }.ordered {
+            $0.end
         }
         let before = self.successes.prefix { $0.end < start }
         let pauses = zip(before, before.dropFirst()).map { $1.end - $0.end }
@@ -40,12 +40,14 @@ final class StreamTraffic {
         self.baseline = self.isOngoing ? TrafficBaseline(before, fault: start) : nil
 
         // A rejection, such as a failed condition, is a failure only if the fault made it common.
-        let rejections = attempts.filter(\.outcome.isRejection)
+        let rejections = attempts.filter { $0.outcome.isRejection }
         let earlier = rejections.count { $0.end < start }
         let later = self.successes.count - before.count
         let expected = earlier * (later + 1) / (before.count + 1)
         let countsRejections = start > 0 && rejections.count - earlier > 2 * expected + 2
-        let counted = attempts.filter { countsRejections || !$0.outcome.isRejection || !$0.isGood }
+        let counted = attempts.selecting {
+            countsRejections || !$0.outcome.isRejection || !$0.isGood
+        }
         self.calls = ClientCall.link(counted, faultStart: start, end: end)
         let failing = self.calls.filter {
             !$0.isServed || $0.wasRetried && $0.span.length >= Downtime.periodMin

@@ -61,7 +61,8 @@ struct UnrecordedWrite: Sendable {
             kind: .updateItem,
             outcome: .served
         )
-        (attempt.work.tables, attempt.target) = ([names.tableNumber(of: self.key)], .item(self.key))
+        attempt.work.details = Shared(.init(tables: [names.tableNumber(of: self.key)]))
+        attempt.target = .item(self.key)
         return attempt
     }
 }

@@ -4,17 +4,25 @@ import History
 ///
 /// They are only compared for equality, so no name has a meaning.
 struct WorkKind: Hashable, Sendable {
-    /// The tables of the request, in ascending order; empty if they were not recorded.
-    var tables: [UInt32] = []
+    /// The properties that only a recorded DynamoDB request has.
+    struct Details: Hashable, Sendable {
+        /// The tables of the request, in ascending order.
+        var tables: [UInt32] = []
+        /// The API operation and the expressions of a write.
+        var api, update, condition: InternedString?
+        /// The index of a query or a scan.
+        var index: InternedString?
+        /// The hash of a put's attribute names.
+        var attributes: UInt64?
+    }
+
+    var details: Shared<Details>?
     var request: RequestKind
     /// Whether the request changes nothing, which distinguishes the two kinds of transaction.
     var isRead: Bool
-    /// The API operation and the expressions of a write.
-    var api, update, condition: InternedString?
-    /// The index of a query or a scan.
-    var index: InternedString?
-    /// The hash of a put's attribute names.
-    var attributes: UInt64?
+
+    /// The tables of the request, in ascending order; empty if they were not recorded.
+    var tables: [UInt32] { self.details?.value.tables ?? [] }
 }
 
 /// The item or the partition that a request addresses; for several items, the first.
@@ -22,7 +30,7 @@ enum RequestTarget: Hashable, Sendable {
     case item(InternedKey)
     case partition(InternedString?)
     /// A routed call, which shares its target with no other.
-    case call(Int)
+    case call(UInt32)
 }
 
 /// The requests of one kind of work, in the order of their starts.
@@ -187,22 +195,5 @@ struct WorkClassifier {
                 let sums = zip(times, times.dropFirst(4)).map { $1 - $0 }.sorted()
                 return sums.isEmpty || sums[sums.count / 4] >= 4 * self.pollIntervalMin
             }
-    }
-}
-
-extension Array {
-    /// Returns groups in the order of their first elements, so that reports are deterministic.
-    func grouped<Key: Hashable>(by key: (Element) -> Key) -> [[Element]] {
-        var (indexes, groups) = ([Key: Int](), [[Element]]())
-        for element in self {
-            let key = key(element)
-            if let index = indexes[key] {
-                groups[index].append(element)
-            } else {
-                indexes[key] = groups.count
-                groups.append([element])
-            }
-        }
-        return groups
     }
 }

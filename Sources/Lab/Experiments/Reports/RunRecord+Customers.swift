@@ -10,28 +10,24 @@ import Topology
 /// The parts of a report that tell where customers went, and what Atoll assumed about them.
 extension RunRecord {
     func addCustomers(to report: inout RunReport) {
-        let names = { (attempts: [ClientAttempt]) in
-            Set(attempts.map(\.region)).sorted().map { self.measures.names.displayName(region: $0) }
+        let names = { (regions: [RegionRank]) in
+            Set(regions).sorted().map { self.measures.names.displayName(region: $0) }
         }
-        report.servingRegions = names(self.measures.customerAttempts.filter(\.outcome.isServed))
+        report.servingRegions = names(
+            self.measures.customerAttempts.compactMap { $0.outcome.isServed ? $0.region : nil }
+        )
         report.writingRegions = names(
-            self.measures.attempts.filter { !$0.isRead && $0.outcome == .served }
+            self.measures.attempts.compactMap {
+                !$0.isRead && $0.outcome == .served ? $0.region : nil
+            }
         )
         guard let router = self.plan.router, report.router != nil else { return }
-        var flows: [[String]: RunReport.Router.Flow] = [:]
-        for (call, isServed) in self.measures.judgedCalls {
-            guard let origin = call.origin, let region = call.region else { continue }
-            var flow = flows[[origin.location, region]] ?? RunReport.Router.Flow()
-            flow.location = origin.location
-            flow.region = region
-            flow.calls += 1
-            if !isServed { flow.failed += 1 }
-            if origin.isStuck { flow.stuck += 1 }
-            flows[[origin.location, region]] = flow
-        }
+        let flows = self.countFlows()
         let regions = report.regions
         report.router?.customers = router.customers.regions.flatMap { location in
-            regions.compactMap { flows[[location, $0]] }
+            regions.flatMap { region in
+                flows.filter { $0.location == location && $0.region == region }
+            }
         }
         report.router?.operatorActions = self.events.operatorActions.map { action in
             .init {
@@ -43,7 +39,15 @@ extension RunRecord {
         }
         report.assumptions += self.describeRouting(router, hasPassed: report.verdict == .passed).map
         { ReportNotice(.routing, $0) }
-        let stuck = flows.values.map(\.stuck).reduce(0, +)
+        if report.verdict == .passed, let writers = report.writingRegions, writers.count == 1,
+            report.faults.contains(where: { $0.effect?.kind == .partition })
+        {
+            let text =
+                "Only \(writers[0]) writes, so a partition causes no conflict. To move customers "
+                + "during one, use --scenario failover-in-partition."
+            report.assumptions.append(ReportNotice(.routing, text))
+        }
+        let stuck = flows.map(\.stuck).reduce(0, +)
         // The run has waited for the connections that a short keep-alive closes.
         if stuck > 0, router.routing.redirectionTime == router.routing.timeToLive {
             let text =
@@ -52,12 +56,31 @@ extension RunRecord {
             report.warnings.append(ReportNotice(.routing, text))
         }
         for location in router.customers.regions
-        where !flows.isEmpty && !flows.values.contains(where: { $0.location == location }) {
+        where !flows.isEmpty && !flows.contains(where: { $0.location == location }) {
             let text =
                 "No call came from \(location). Each connection belongs to one customer, "
                 + "so open more of them, or call $\(VariableText.urlName("service", location))."
             report.warnings.append(ReportNotice(.measurement, text))
         }
+    }
+
+    /// Counts the calls from each location to each region.
+    private func countFlows() -> [RunReport.Router.Flow] {
+        var flows: [RunReport.Router.Flow] = []
+        self.measures.forEachJudgedCall { call, isServed in
+            guard let origin = call.origin, let region = call.region else { return }
+            let index =
+                flows.firstIndex { $0.location == origin.location && $0.region == region }
+                ?? flows.count
+            if index == flows.count {
+                flows.append(RunReport.Router.Flow())
+                (flows[index].location, flows[index].region) = (origin.location, region)
+            }
+            flows[index].calls += 1
+            if !isServed { flows[index].failed += 1 }
+            if origin.isStuck { flows[index].stuck += 1 }
+        }
+        return flows
     }
 
     private func describeRouting(_ router: RouterSettings, hasPassed: Bool) -> [String] {

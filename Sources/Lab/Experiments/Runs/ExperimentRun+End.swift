@@ -132,7 +132,7 @@ extension ExperimentRun {
                 return
             }
             if next != reason { self.progress.log(next) }
-            let pause = min(max(.milliseconds(500), self.loop.now - now), .seconds(2))
+            let pause = wait.pause(afterMeasuring: self.verdict.measurementCost)
             (reason, checkAt) = (next, self.loop.now + pause)
         }
     }

@@ -2,6 +2,7 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
+import OperatingSystem
 import Primitives
 import RunReports
 import Services
@@ -39,6 +40,10 @@ import UserText
     private var isOver = false
     private var isBusy = false
     private var isRejected = false
+    /// Whether a thread is measuring the history. Two at once would double the peak memory.
+    private var isMeasuring = false
+    /// The duration of the latest measurement, for any purpose.
+    private(set) var measurementCost: Nanoseconds = 0
     /// Called if another run is already publishing to the dashboard.
     var onRejection: () -> Void = {}
     private var lines: [ExpectationStatus]
@@ -73,25 +78,22 @@ import UserText
 
     func startPublishing() {
         MainLoop.startTask {
-            var measuredAt: Nanoseconds = 0
-            var cost: Nanoseconds = 0
+            var updatedAt: Nanoseconds = 0
             while !self.isOver {
                 self.isBusy = true
-                let latest = self.takeSnapshot()
+                var latest = self.takeSnapshot()
                 // The end of an outage may depend on the result, so it must not be put off.
                 let isUrgent =
                     self.plan.healsAtLimit && !self.isDowntimeExceeded
                     && latest.unserved?.isEmpty == false
-                if latest.faultAt != nil, isUrgent || self.loop.now > measuredAt + self.share * cost
-                {
-                    let begun = self.loop.now
+                let isDue =
+                    updatedAt == 0 || self.loop.now > updatedAt + self.share * self.measurementCost
+                if latest.faultAt != nil, isUrgent || isDue && !self.isMeasuring {
                     await self.updateExpectations(latest.events)
-                    (measuredAt, cost) = (self.loop.now, self.loop.now - begun)
+                    updatedAt = self.loop.now
+                    latest = self.takeSnapshot()
                 }
-                if !self.isOver {
-                    let snapshot = self.takeSnapshot()
-                    await self.publish(snapshot, state: snapshot.state.rawValue)
-                }
+                if !self.isOver { await self.publish(latest, state: latest.state.rawValue) }
                 self.isBusy = false
                 await self.loop.sleep(milliseconds: Self.interval / 1_000_000)
             }
@@ -99,6 +101,11 @@ import UserText
     }
 
     func stopPublishing() { self.isOver = true }
+
+    /// Waits until no thread is measuring the history.
+    func awaitMeasurement() async {
+        while self.isMeasuring { await self.loop.sleep(milliseconds: 10) }
+    }
 
     /// Publishes the final verdict.
     func publishFinalVerdict(_ report: RunReport) async {
@@ -129,7 +136,13 @@ import UserText
         events.attempts = self.attempts()
         let (records, now) = (self.cluster.records, self.loop.now)
         events.observation.until = events.observation.until ?? now - Self.recordingDelay
+        await self.awaitMeasurement()
+        let begun = self.loop.now
+        self.isMeasuring = true
+        defer { (self.isMeasuring, self.measurementCost) = (false, self.loop.now - begun) }
         return await BackgroundThreadRunner.run(on: self.loop) { [events] in
+            // The next measurement may run on another thread, which cannot reuse this memory.
+            defer { CurrentProcess.releaseFreeHeap() }
             let since = events.firstRequest ?? 0
             return try? read(
                 RealClusterRun.computeMetricsFromHistory(

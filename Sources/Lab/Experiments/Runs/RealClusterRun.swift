@@ -88,6 +88,7 @@ struct RealClusterRun {
                     topology: self.topology(of: cluster),
                     replication: replication
                 )
+                await run.verdict.awaitMeasurement()
                 let record = try await self.measure(
                     events: events,
                     records: cluster.records,

@@ -41,6 +41,13 @@ struct RecoveryWaitPolicy: Sendable {
         now > self.start + ExperimentLimits.recoveryWait.lowerBound
     }
 
+    /// Returns the time between two measurements that each take `cost`.
+    ///
+    /// Behind a slow router the wait takes minutes, and must leave the processors to other runs.
+    func pause(afterMeasuring cost: Nanoseconds) -> Nanoseconds {
+        max(.milliseconds(500), min(cost, .seconds(2)), min(20 * cost, self.routerDelay / 20))
+    }
+
     /// Returns what the run is still waiting for; nil if it can end.
     func reasonToWait(_ measures: RunMeasurements, at now: Nanoseconds) -> String? {
         let down = self.subjects.flatMap(measures.measureDowntimes).compactMap(\.unfinished)

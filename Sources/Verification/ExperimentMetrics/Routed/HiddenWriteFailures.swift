@@ -20,15 +20,14 @@ struct HiddenWriteFailures: Sendable {
         var (writes, unreported) = ([ClientAttempt](), [ClientAttempt]())
         for calls in routed.attempts.grouped(by: { $0.region }) {
             let copies = services.map { "\($0)@\(run.names.regions[Int(calls[0].region)])" }
+            let callers = run.serviceCallers { copies.contains(run.copyName(of: $0)) }
             let serving = calls.times(until: end, lingering: Downtime.second) {
                 $0.outcome != .failed
             }
             let failing = calls.times(until: end) { !$0.tookEffect }
             let succeeding = calls.times(until: end) { $0.tookEffect }
             for write in run.serviceAttempts
-            where !write.isRead && write.start <= end
-                && write.caller.map({ copies.contains(run.copyName(of: $0)) }) == true
-            {
+            where !write.isRead && write.start <= end && callers.contains(write.caller) {
                 let span = HistoryInterval(write.start, min(write.end, end) + 1)
                 guard serving.overlaps(span) || failing.overlaps(span) else { continue }
                 writes.append(write)

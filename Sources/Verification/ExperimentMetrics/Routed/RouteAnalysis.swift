@@ -39,8 +39,10 @@ extension RouteAnalysis {
         // A location's calls stay one share of the traffic, whichever region serves them.
         let shares = Array(route.calls.indices).grouped {
             route.calls[$0].origin?.location ?? route.calls[$0].region
-        }.map { $0.map { route.attempts[$0] } }
-        let regions = shares.count > 1 ? shares.map { StreamTraffic($0, context) } : []
+        }
+        let regions = (shares.count > 1 ? shares : []).map {
+            StreamTraffic($0.map { route.attempts[$0] }, context)
+        }
         let estimate = DowntimeEstimator(traffic, regions: regions)
         // A route that also redirects without a fault may be serving customers with redirects.
         let redirects = zip(route.calls, route.attempts).contains {

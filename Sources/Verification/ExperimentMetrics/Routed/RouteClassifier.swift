@@ -5,25 +5,35 @@
 enum RouteClassifier {
     typealias Route = (name: String, calls: [RoutedCall])
 
-    /// The index of a call, and the part of its path that has been classified.
+    /// The index of a call, and the bytes of its path that are being classified.
     private struct Entry {
         let call: Int
-        private var offset = 0
+        private var segment: Range<Int32> = 0..<0
+        private(set) var isIdentifier = false
 
         init(call: Int) { self.call = call }
 
-        /// Returns the next segment before the query, and moves past it.
-        mutating func takeSegment(of path: String) -> Substring? {
-            let bytes = path.utf8
+        var isAtEnd: Bool { self.segment.isEmpty }
+
+        /// Moves to the next segment before the query.
+        mutating func advance(in path: String) {
             let (slash, query) = (UInt8(ascii: "/"), UInt8(ascii: "?"))
-            var start = bytes.index(bytes.startIndex, offsetBy: self.offset)
-            while start < bytes.endIndex, bytes[start] == slash { bytes.formIndex(after: &start) }
-            var end = start
-            while end < bytes.endIndex, bytes[end] != slash, bytes[end] != query {
-                bytes.formIndex(after: &end)
+            var path = path
+            path.withUTF8 { bytes in
+                let rest = bytes[Int(self.segment.upperBound)...].drop { $0 == slash }
+                let next = rest.prefix { $0 != slash && $0 != query }
+                let digits = next.count { (0x30...0x39).contains($0) }
+                self.segment = Int32(next.startIndex)..<Int32(next.endIndex)
+                self.isIdentifier = digits == next.count || digits >= 4
             }
-            self.offset = bytes.distance(from: bytes.startIndex, to: end)
-            return start == end ? nil : Substring(bytes[start..<end])
+        }
+
+        func text(in path: String) -> String {
+            var path = path
+            return path.withUTF8 { bytes in
+                let range = Int(self.segment.lowerBound)..<Int(self.segment.upperBound)
+                return String(decoding: UnsafeBufferPointer(rebasing: bytes[range]), as: UTF8.self)
+            }
         }
     }
 
@@ -53,55 +63,44 @@ enum RouteClassifier {
         return steps.filter { !$0.calls.isEmpty } + routes.sorted { $0.name < $1.name }
     }
 
-    private static func split(_ entries: [Entry], of calls: [RoutedCall], below path: [Substring])
+    private static func split(_ entries: [Entry], of calls: [RoutedCall], below path: [String])
         -> [Route]
     {
-        let words = self.findWords(in: entries, of: calls)
-        var (ending, labels, groups) = ([Int](), [Substring](), [[Entry]]())
-        for var entry in entries {
-            guard let segment = entry.takeSegment(of: calls[entry.call].path) else {
-                ending.append(entry.call)
-                continue
-            }
-            let label = !self.isIdentifier(segment) && words.contains(segment) ? segment : "*"
-            if let group = labels.firstIndex(of: label) {
-                groups[group].append(entry)
-            } else {
-                labels.append(label)
-                groups.append([entry])
-            }
-        }
+        var entries = entries
+        for index in entries.indices { entries[index].advance(in: calls[entries[index].call].path) }
+        let ending = entries.selecting { $0.isAtEnd }
         let own: [Route] = ending.prefix(1).map {
             // A single route shares the storage of all calls.
-            let members = ending.count == calls.count ? calls : ending.map { calls[$0] }
-            return ("\(calls[$0].method) /\(path.joined(separator: "/"))", members)
+            let members = ending.count == calls.count ? calls : ending.map { calls[$0.call] }
+            return ("\(calls[$0.call].method) /\(path.joined(separator: "/"))", members)
         }
-        return own + zip(labels, groups).flatMap { self.split($1, of: calls, below: path + [$0]) }
+        entries = entries.selecting { !$0.isAtEnd }
+        let words = self.findWords(in: entries, of: calls)
+        let label = { (entry: Entry) -> String in
+            guard !entry.isIdentifier, !words.isEmpty else { return "*" }
+            let text = entry.text(in: calls[entry.call].path)
+            return words.contains(text) ? text : "*"
+        }
+        return own
+            + entries.grouped(by: label).flatMap {
+                self.split($0, of: calls, below: path + [label($0[0])])
+            }
     }
 
-    /// Returns the entries' next segments that are words, and not identifiers.
-    private static func findWords(in entries: [Entry], of calls: [RoutedCall]) -> Set<Substring> {
-        var (counts, words) = ([Substring: Int](), Set<Substring>())
-        for var entry in entries {
-            guard let segment = entry.takeSegment(of: calls[entry.call].path) else { continue }
-            if !self.isIdentifier(segment) {
-                words.insert(segment)
-                guard words.count <= self.siblingsMax else { return [] }
-            } else if counts.count > self.siblingsMax {
-                // More identifiers would not change the result.
-                continue
-            }
+    /// Returns the entries' segments that are words, and not identifiers.
+    private static func findWords(in entries: [Entry], of calls: [RoutedCall]) -> Set<String> {
+        var (counts, words) = ([String: Int](), Set<String>())
+        // Beyond the limit, more identifiers would not change the result.
+        for entry in entries where !entry.isIdentifier || counts.count <= self.siblingsMax {
+            let segment = entry.text(in: calls[entry.call].path)
+            if !entry.isIdentifier { words.insert(segment) }
+            guard words.count <= self.siblingsMax else { return [] }
             counts[segment, default: 0] += 1
         }
         // A rare word among many values is one more identifier, such as a hash with few digits.
         let hasManyValues =
             counts.count > self.siblingsMax || counts.values.count(where: { $0 <= 2 }) > 3
         return hasManyValues ? words.filter { counts[$0, default: 0] > 2 } : words
-    }
-
-    private static func isIdentifier(_ segment: Substring) -> Bool {
-        let digits = segment.utf8.count { (0x30...0x39).contains($0) }
-        return digits == segment.utf8.count || digits >= 4
     }
 
     private static func segments(of target: some StringProtocol) -> [Substring] {

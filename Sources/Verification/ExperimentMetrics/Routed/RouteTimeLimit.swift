@@ -15,7 +15,7 @@ enum RouteTimeLimit {
         -> HistoryTime
     {
         let slow = ClientAttempt.timeout / 2
-        let early = calls.filter { $0.span.until < start || $0.span.from + slow < start }
+        let early = calls.selecting { $0.span.until < start || $0.span.from + slow < start }
         let waits = early.map { min($0.span.until, start) - $0.span.from }.sorted()
         guard var longest = waits.last, waits[(waits.count - 1) / 2] > slow else {
             return ClientAttempt.timeout

@@ -20,6 +20,7 @@ struct RouteTraffic: Sendable {
 
     /// Fewer responses need not show all of a route's usual statuses.
     static let statusSamplesMin = 50
+    private static let readMethods = ["GET", "HEAD", "OPTIONS"]
 
     var isJourney: Bool { self.calls[0].journeyStep != nil }
     var isSlow: Bool { !self.isJourney && self.timeLimit > ClientAttempt.timeout }
@@ -70,16 +71,17 @@ struct RouteTraffic: Sendable {
             return usual.contains(status) || isRare ? .rejected : .failed
         }
         var rank = 0
-        self.attempts = self.calls.enumerated().map { index, call in
+        self.attempts = self.calls.indices.map { [calls = self.calls] index in
+            let call = calls[index]
             // A call without a region counts where the previous one went.
             rank = call.region.flatMap(regions.firstIndex) ?? rank
             var attempt = ClientAttempt(
                 start: call.span.from,
                 end: call.outcome == .open ? .max : max(call.span.from, call.span.until),
                 region: RegionRank(rank),
-                kind: ["GET", "HEAD", "OPTIONS"].contains(call.method) ? .getItem : .putItem
+                kind: Self.readMethods.contains(call.method) ? .getItem : .putItem
             )
-            attempt.target = .call(index)
+            attempt.target = .call(UInt32(index))
             if call.outcome == .failed { attempt.outcome = .failed }
             if call.outcome == .responded {
                 attempt.outcome =

@@ -14,7 +14,7 @@ public struct RoutedCall: Equatable, Sendable {
     }
 
     /// The place of a call's customer, and how that customer came to the call's region.
-    public struct Origin: Equatable, Sendable {
+    public struct Origin: Hashable, Sendable {
         public var location: String
         /// The time since which the customer, or its connection, has used only this region.
         public var routedSince: HistoryTime
@@ -39,24 +39,48 @@ public struct RoutedCall: Equatable, Sendable {
         }
     }
 
+    /// The properties that many calls have in common.
+    fileprivate struct Common: Hashable, Sendable {
+        var method: String
+        var region: String?
+        var isProbe: Bool
+        var origin: Origin?
+        var journeyStep: JourneyStep?
+    }
+
     /// The time from the request to the outcome, on the history's clock.
     public var span: HistoryInterval
-    public var method: String
     /// The request target, with its query.
     public var path: String
-    /// The region that the router chose, if any.
-    public var region: String?
-    public var status: Int?
+    fileprivate var common: Shared<Common>
+    private var statusCode: Int16?
     public var outcome: Outcome
-    /// Whether the experiment's probe made the call.
-    public var isProbe: Bool
-    /// Nil if the call reached no region, or if its customer is unknown.
-    public var origin: Origin?
     /// Whether the call was the first of several on its connection.
     public fileprivate(set) var opensSession = false
-    public var journeyStep: JourneyStep?
     /// Whether the journey's customer was served; nil until that is known.
     public fileprivate(set) var isAccepted: Bool?
+
+    public var method: String { self.common.value.method }
+    /// The region that the router chose, if any.
+    public var region: String? { self.common.value.region }
+    /// Whether the experiment's probe made the call.
+    public var isProbe: Bool { self.common.value.isProbe }
+
+    public var status: Int? {
+        get { self.statusCode.map { Int($0) } }
+        set { self.statusCode = newValue.map { Int16(clamping: $0) } }
+    }
+
+    /// Nil if the call reached no region, or if its customer is unknown.
+    public var origin: Origin? {
+        get { self.common.value.origin }
+        set { self.update { $0.origin = newValue } }
+    }
+
+    public var journeyStep: JourneyStep? {
+        get { self.common.value.journeyStep }
+        set { self.update { $0.journeyStep = newValue } }
+    }
 
     public init(
         span: HistoryInterval,
@@ -68,12 +92,16 @@ public struct RoutedCall: Equatable, Sendable {
         isProbe: Bool = false
     ) {
         self.span = span
-        self.method = method
         self.path = path
-        self.region = region
-        self.status = status
+        self.common = Shared(Common(method: method, region: region, isProbe: isProbe))
         self.outcome = outcome
-        self.isProbe = isProbe
+        self.status = status
+    }
+
+    fileprivate mutating func update(_ change: (inout Common) -> Void) {
+        var common = self.common.value
+        change(&common)
+        if common != self.common.value { self.common = Shared(common) }
     }
 }
 
@@ -93,7 +121,10 @@ public struct RoutedCallLog: Sendable {
     /// The metrics know nothing after it.
     public private(set) var fullSince: HistoryTime?
     private let capacity: Int
+    /// The instances that recent calls share.
+    private var recent: Set<Shared<RoutedCall.Common>> = []
 
+    private static let recentCommonMax = 4_096
     private static let pathBytesMax = 200
     private static let methodBytesMax = 15
 
@@ -112,10 +143,16 @@ public struct RoutedCallLog: Sendable {
             return nil
         }
         var call = call
-        call.path = String(decoding: call.path.utf8.prefix(Self.pathBytesMax), as: UTF8.self)
-        call.method = String(decoding: call.method.utf8.prefix(Self.methodBytesMax), as: UTF8.self)
+        call.path = Self.truncate(call.path, to: Self.pathBytesMax)
+        call.update { $0.method = Self.truncate($0.method, to: Self.methodBytesMax) }
+        if self.recent.count >= Self.recentCommonMax { self.recent = [] }
+        call.common = self.recent.insert(call.common).memberAfterInsert
         self.calls.append(call)
         return self.calls.count - 1
+    }
+
+    private static func truncate(_ text: String, to bytes: Int) -> String {
+        text.utf8.count <= bytes ? text : String(decoding: text.utf8.prefix(bytes), as: UTF8.self)
     }
 
     public mutating func markSessionStart(_ index: Int) { self.calls[index].opensSession = true }

@@ -29,9 +29,7 @@ struct RoutedTraffic: Sendable {
         self.probeRoutes = self.classify(calls.filter { $0.isProbe && hasProbe }, in: run).map {
             $0.judged(by: run.observation.probe ?? [])
         }
-        self.attempts = (routes + self.probeRoutes).flatMap { $0.attempts }.sorted {
-            $0.start < $1.start
-        }
+        self.attempts = .merging((routes + self.probeRoutes).map { $0.attempts })
         let (context, window) = run.makeServiceContext(self.attempts)
         let (faults, end) = (context.faults, run.observedUntil)
         self.analyze(routes, context, window: window, in: run)
@@ -85,12 +83,10 @@ struct RoutedTraffic: Sendable {
         in run: RunMeasurements
     ) {
         let end = run.observedUntil
-        let unserved = ((run.routed?.attempts ?? []) + self.attempts).times(until: end) {
+        let unserved = [run.routed?.attempts ?? [], self.attempts].times(until: end) {
             !$0.tookEffect
         }
-        let new = routes.filter { $0.attempts[0].start >= context.faults.start }.flatMap {
-            $0.attempts
-        }
+        let new = routes.map { $0.attempts }.filter { $0[0].start >= context.faults.start }
         self.routes = routes.map { route in
             if route.isJourney || route.isSlow || route.hasFinished(context) {
                 return RouteAnalysis(outcomesOf: route, context, window: window)
@@ -163,33 +159,6 @@ extension RoutedCallLog {
                 result.append(call)
             }
         }
-        return result
-    }
-}
-
-extension [ClientAttempt] {
-    /// Returns the times at which the selected attempts were in flight, or had just ended.
-    func times(
-        until end: HistoryTime,
-        lingering: HistoryTime = 1,
-        where isIncluded: (ClientAttempt) -> Bool
-    ) -> IntervalSet {
-        IntervalSet(
-            self.filter(isIncluded).map {
-                HistoryInterval($0.start, Swift.min($0.end, end) + lingering)
-            }
-        )
-    }
-}
-
-extension [RoutedCall] {
-    /// Filters a large array without growing the result, and shares the storage if all calls stay.
-    func selecting(_ isIncluded: (RoutedCall) -> Bool) -> [RoutedCall] {
-        let count = self.count(where: isIncluded)
-        guard count < self.count else { return self }
-        var result: [RoutedCall] = []
-        result.reserveCapacity(count)
-        for call in self where isIncluded(call) { result.append(call) }
         return result
     }
 }

@@ -14,15 +14,13 @@ extension RunMeasurements {
     /// The router's calls, and the DynamoDB requests that no service behind it made.
     public var customerAttempts: [ClientAttempt] {
         guard let routed = self.routed else { return self.attempts }
-        return (routed.attempts + self.attempts.filter { $0.caller == nil }).sorted {
-            $0.start < $1.start
-        }
+        return .merging([routed.attempts, self.attempts.filter { $0.caller == nil }])
     }
 
-    /// The router's calls during the measurement, each with whether it was served in time.
-    public var judgedCalls: some Sequence<(call: RoutedCall, isServed: Bool)> {
-        (self.routed?.allRoutes ?? []).lazy.flatMap { route in
-            zip(route.calls, route.attempts).lazy.map { (call: $0, isServed: $1.isGood) }
+    /// Visits the router's calls during the measurement, each with whether it was served in time.
+    public func forEachJudgedCall(_ visit: (RoutedCall, _ isServed: Bool) -> Void) {
+        for route in self.routed?.allRoutes ?? [] {
+            for (call, attempt) in zip(route.calls, route.attempts) { visit(call, attempt.isGood) }
         }
     }
 
@@ -87,7 +85,7 @@ extension RunMeasurements {
         case .rto: reading = self.recoveryTime(subject, of: self.routedDowntimes(traffic, subject))
         case .availability: reading = self.routedAvailability(traffic, subject, probe: probe)
         default:
-            var all = traffic.routes.map { self.latency(subject.percentile, of: $0.route) }
+            var all = traffic.routes.map { self.latencies(of: $0.route)[subject.percentile] }
             if let probe {
                 all.append(
                     Self.latencyPercentile(subject.percentile, of: probe.map(\.latencySample))
@@ -101,14 +99,10 @@ extension RunMeasurements {
         return subject.metric == .rto ? .atLeast(reading.lowerBound ?? 0, reason) : .unknown(reason)
     }
 
-    private func latency(_ percentile: Int, of route: RouteTraffic) -> MetricReading {
+    private func latencies(of route: RouteTraffic) -> WeightedLatencies {
         let weights = CoordinatedOmissionWeights(route.attempts, self.availabilityAnalyzer)
             .requestWeights(during: [self.span])
-        return self.latencyPercentile(
-            percentile,
-            of: zip(route.attempts, weights).map { ($0, $1) },
-            until: self.observedUntil
-        )
+        return WeightedLatencies(zip(route.attempts, weights), until: self.observedUntil)
     }
 
     private static let unclearShareReason =
@@ -157,6 +151,7 @@ extension RunMeasurements {
         let summaries = routed.routes.map { own in
             let downtimes = routed.downtimes.filter { $0.route == own.route.name }
             let unmet = MetricReading.unknown("the route had no call during a fault")
+            let latencies = self.latencies(of: own.route)
             return RouteSummary(
                 route: own.route.name,
                 calls: own.route.calls.count,
@@ -166,8 +161,8 @@ extension RunMeasurements {
                 availability: own.unservedShare.map {
                     Self.availability(unserved: $0, atMost: nil, ifUnclear: Self.unclearShareReason)
                 } ?? unmet,
-                medianLatency: self.latency(500, of: own.route),
-                latency99: self.latency(990, of: own.route)
+                medianLatency: latencies[500],
+                latency99: latencies[990]
             )
         }
         guard let route = routed.probeRoutes.first, let calls = self.observation.probe else {
@@ -211,14 +206,16 @@ extension RunMeasurements {
         {
             notes.append("The RTO is uncertain, because \(reason).")
         }
+        // The later steps of a journey get no calls while an earlier one fails.
+        let entries = routed.routes.filter { $0.route.calls[0].journeyStep?.step ?? 0 == 0 }
         if let worst = downtimes.max(by: { $0.lowerBound < $1.lowerBound }),
             worst.lowerBound >= Downtime.second,
-            routed.routes.contains(where: { 2 * $0.downtime.upperBound < worst.lowerBound })
+            entries.contains(where: { 2 * $0.downtime.upperBound < worst.lowerBound })
         {
             notes.append("The longest downtime was that of \(worst.noun).")
         }
         let used = Set(
-            routed.attempts.filter { self.overlapsFault($0, andAfter: 0) }.map { $0.region }
+            routed.attempts.compactMap { self.overlapsFault($0, andAfter: 0) ? $0.region : nil }
         )
         for outage in self.outages {
             let regions = self.affectedRegions(in: outage)

@@ -18,7 +18,7 @@ struct ServiceWork: Sendable {
     }
 
     static func findAll(behind routed: RoutedTraffic, in run: RunMeasurements) -> [ServiceWork] {
-        let attempts = run.routedServiceAttempts.sorted { $0.start < $1.start }
+        let attempts = run.routedServiceAttempts.ordered { $0.start }
         var homes: [InternedString?: RegionRank] = [:]
         for caller in Set(attempts.compactMap { $0.caller }) {
             homes[caller] = run.homeRegion(of: caller)
@@ -28,7 +28,7 @@ struct ServiceWork: Sendable {
         // A long poll is always in flight, so it would seem to cause every request.
         let all = routed.allRoutes.filter { !$0.isRead || !$0.isSlow }
         let candidates = [writing, all].map { routes in
-            (routes: routes, busy: routes.flatMap { $0.attempts }.times(until: start) { _ in true })
+            (routes: routes, busy: routes.map { $0.attempts }.times(until: start) { _ in true })
         }
         let streams = WorkClassifier(attempts, names: run.names, faultStart: start, bug: nil)
             .streams
