@@ -17,6 +17,8 @@ public struct RunSetPlan {
         var inapplicableReason: String?
         /// The time at which the last step ends.
         var duration: Nanoseconds = 0
+
+        var isLong: Bool { self.duration >= .seconds(60) }
     }
 
     /// The experiment before any value is varied.
@@ -60,6 +62,18 @@ public struct RunSetPlan {
                 }
             }
         }
+    }
+
+    var hasLongRuns: Bool {
+        2 * self.rows.count { $0.isLong } > self.rows.count { $0.inapplicableReason == nil }
+    }
+
+    /// The rows' indexes with the long rows last, and of those the longest first.
+    ///
+    /// A set that runs side by side then does not end with one long run alone.
+    var parallelOrder: [Int] {
+        let key = { (index: Int) in self.rows[index].isLong ? .max - self.rows[index].duration : 0 }
+        return self.rows.indices.sorted { key($0) < key($1) }
     }
 
     private static func combine(_ varied: [VariedSetting], runsEach: Int) throws(UsageError)

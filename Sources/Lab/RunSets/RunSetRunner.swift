@@ -56,8 +56,10 @@ public final class RunSetRunner {
     {
         let (options, progress) = (self.session.options, self.session.progress)
         // Repetitions alternate between rows, so that a busy minute does not favor one value.
+        let rows =
+            executor.jobs > 1 ? self.plan.parallelOrder.map { self.requests[$0] } : self.requests
         let order = (0..<options.repeatCount).flatMap { round in
-            self.requests.filter { !$0.isEmpty }.map { $0[round] }
+            rows.filter { !$0.isEmpty }.map { $0[round] }
         }
         progress.total = order.count
         progress.log(

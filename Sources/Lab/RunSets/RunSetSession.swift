@@ -42,7 +42,8 @@ public final class RunSetSession {
             self.files.hasResults = true
             progress.log("continuing the unfinished set in \(options.directory)")
         }
-        self.pool = try RunPool(options, files: self.files, progress: progress)
+        let machine = MachineCapacity(hasLongRuns: plan.hasLongRuns)
+        self.pool = try RunPool(options, on: machine, files: self.files, progress: progress)
         (self.options, self.progress) = (options, progress)
     }
 

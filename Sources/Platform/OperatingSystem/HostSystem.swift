@@ -34,6 +34,14 @@ public enum HostSystem {
         )
     }
 
+    /// The number of other threads that run or wait to run, per processor of the whole machine.
+    public static var runQueueLength: Double? {
+        let words = KernelText.words(inFile: "/proc/loadavg")
+        guard words.count > 3, let count = Int(words[3].prefix { $0 != "/" }), count > 0
+        else { return nil }
+        return Double(count - 1) / Double(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))))
+    }
+
     package static func countProcessors(online: Int, status: [UInt8], quota: [UInt8]) -> Int {
         let allowed = KernelText.words(in: status, after: "Cpus_allowed:").joined()
             .compactMap(\.hexDigitValue).reduce(0) { $0 + $1.nonzeroBitCount }

@@ -49,13 +49,10 @@ public enum PortTable {
     )] {
         let findOwners = { () -> [String: Int32] in
             var owners: [String: Int32] = [:]
-            var pending = roots.map { (root: $0, process: SystemProcess($0)) }
-            while let (root, process) = pending.popLast() {
-                pending += process.children.map { (root, SystemProcess($0)) }
-                for descriptor in process.descriptors {
-                    if let target = linkTarget(process.link(to: descriptor)) {
-                        owners[target] = root
-                    }
+            for root in roots.reversed() {
+                for process in SystemProcess(root).withDescendants {
+                    let links = process.descriptors.map { process.link(to: $0) }
+                    for target in links.compactMap({ linkTarget($0) }) { owners[target] = root }
                 }
             }
             return owners

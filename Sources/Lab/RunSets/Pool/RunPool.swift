@@ -1,5 +1,6 @@
 import CommandKit
 import EventLoop
+import OperatingSystem
 import Primitives
 import RunReports
 
@@ -23,7 +24,8 @@ final class RunPool: RunExecutor {
     private let files: FileChangeMonitor
     private let progress: RunSetProgress
     private let loop: EventLoop
-    private let machine = MachineCapacity()
+    private let machine: MachineCapacity
+    private var load = MachineLoad()
     private var queue: [RunRequest] = []
     private var running: [ChildRun] = []
     private var attempts: [String: Attempts] = [:]
@@ -32,11 +34,14 @@ final class RunPool: RunExecutor {
     private var failsAlone = false
     private var hasNamedWrittenFile = false
 
-    init(_ options: RunSetOptions, files: FileChangeMonitor, progress: RunSetProgress)
-        throws(ClusterError)
-    {
+    init(
+        _ options: RunSetOptions,
+        on machine: MachineCapacity,
+        files: FileChangeMonitor,
+        progress: RunSetProgress
+    ) throws(ClusterError) {
         (self.options, self.files, self.progress) = (options, files, progress)
-        self.jobs = options.jobs ?? self.machine.jobs
+        (self.machine, self.jobs) = (machine, options.jobs ?? machine.jobs)
         do { self.loop = try EventLoop() } catch { throw ClusterError(error) }
     }
 
@@ -91,7 +96,13 @@ final class RunPool: RunExecutor {
     private func wait() {
         _ = self.loop.startTimer(afterNanoseconds: .milliseconds(100)) { self.loop.stop() }
         self.loop.run()
-        for run in self.running { run.enforceDeadlines(now: self.loop.now) }
+        if let length = HostSystem.runQueueLength {
+            self.load.add(runQueueLength: length, at: self.loop.now)
+        }
+        for run in self.running {
+            run.enforceDeadlines(now: self.loop.now)
+            if self.load.isSaturated { run.hasMetSaturation = true }
+        }
         guard InterruptSignal.wasReceived else { return }
         InterruptSignal.reset()
         if self.isInterrupted {
@@ -162,13 +173,15 @@ final class RunPool: RunExecutor {
             self.repeatRun(run, because: "could not start beside other runs")
             return nil
         }
-        guard disturbance.isOverloaded else { return result }
-        if report.verdict == .inconclusive {
-            self.repeatRun(run, because: "was inconclusive on a busy machine")
-            return nil
+        if disturbance.isOverloaded {
+            guard report.verdict != .inconclusive else {
+                self.repeatRun(run, because: "was inconclusive on a busy machine")
+                return nil
+            }
+            self.jobs = min(self.jobs, run.peakJobs - 1)
         }
-        self.jobs = min(self.jobs, run.peakJobs - 1)
-        if report.verdict == .failed {
+        // Atoll's own timers can be punctual while the application starves.
+        if report.verdict == .failed, disturbance.isOverloaded || run.hasMetSaturation {
             result.notes.append("\(result.key) failed on a busy machine; confirm it alone.")
         }
         return result
