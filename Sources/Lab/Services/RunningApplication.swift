@@ -212,16 +212,7 @@ public import Topology
                     && (!$0.settings.restartsOnExit || $0.process?.couldNotRun != false
                         || $0 === copy && $0.outcome.exitCount >= Self.startAttemptsMax)
             }
-            return failed != nil || copy.state == .running || copy.ignoresPort || isInterrupted()
-        }
-        if copy.ignoresPort {
-            throw ClusterError(
-                "\(copy.outcome.name) did not start: \(copy.unreadyReason)",
-                hint:
-                    "Make it listen on $PORT, for example with --port $PORT in its command. For a "
-                    + "port that it cannot change, use the service's key port. To wait longer, set "
-                    + "its start-timeout."
-            )
+            return failed != nil || copy.state == .running || isInterrupted()
         }
         if let failed {
             let advice =

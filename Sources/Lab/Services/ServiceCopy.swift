@@ -26,8 +26,6 @@ import Topology
     private(set) var process: LoggedProcess?
     /// The result of the latest failed check.
     private(set) var unreadyReason = "no check has finished"
-    /// Whether the copy is idle, and serves HTTP on another port instead of its own.
-    private(set) var ignoresPort = false
     /// Nil before the copy's turn to start, and after its stop.
     private var launch: Launch?
     private var desired = ApplicationDesiredState.Copy()
@@ -40,6 +38,10 @@ import Topology
     /// A copy without a check counts as ready once it has run this long.
     private static let survival: Nanoseconds = .milliseconds(500)
     private static let restartDelay: Nanoseconds = .seconds(1)
+    private static let portScanInterval: Nanoseconds = .milliseconds(500)
+    private static let portAdvice =
+        "If that is its server, press Ctrl-C and add --port $PORT or the like to its command. "
+        + "For a port that it cannot change, use the service's key port."
     private static let (changesMax, exitsMax) = (10_000, 20)
 
     init(
@@ -155,10 +157,17 @@ import Topology
     private func watchStart(of process: LoggedProcess) async {
         await self.loop.wait(atMost: self.settings.startTimeout) { process.isSettled }
         let startedAt = self.loop.now
-        var stray = StrayListener()
+        var (otherPorts, nextScan) = ([UInt16](), startedAt)
         while process.status == nil, self.launch != nil {
             if let reason = await self.checkReadiness(since: startedAt) {
-                let cause = await self.diagnosePort(of: process, using: &stray)
+                if self.loop.now >= nextScan {
+                    let found = self.findOtherPorts(of: process)
+                    if otherPorts.isEmpty, let cause = self.describe(otherPorts: found) {
+                        self.log("\(self.outcome.name) \(cause). \(Self.portAdvice)")
+                    }
+                    (otherPorts, nextScan) = (found, self.loop.now + Self.portScanInterval)
+                }
+                let cause = self.describe(otherPorts: otherPorts).map { "it " + $0 }
                 if process.status == nil { self.unreadyReason = cause ?? reason }
             } else if self.state == .starting, process.status == nil {
                 self.wasReady = true
@@ -168,30 +177,24 @@ import Topology
         }
     }
 
-    /// Explains that the copy listens on the wrong port; nil if there is no sign of that.
-    private func diagnosePort(of process: LoggedProcess, using stray: inout StrayListener) async
-        -> String?
-    {
-        guard self.launch?.mustListen == true, self.settings.functions == nil,
+    /// Returns the ports on which a starting copy listens while it does not listen on its own.
+    ///
+    /// They are no reason to give up, because a debugger may listen long before the application.
+    private func findOtherPorts(of process: LoggedProcess) -> [UInt16] {
+        guard self.launch?.mustListen == true, self.settings.functions == nil, process.group > 0,
             self.outcome.restarts == 0, !hasListener(port: self.outcome.port)
-        else { return nil }
+        else { return [] }
         let known = self.settings.extraPorts.compactMap {
             self.settings.environment[$0].flatMap { UInt16($0) }
         }
-        let earlier = stray.ports
-        stray.poll(processesBelow: process.group, ignoring: known, now: self.loop.now)
-        guard !stray.ports.isEmpty, !hasListener(port: self.outcome.port) else { return nil }
-        let ports = stray.ports.prefix(5).map { "\($0)" }.joined(separator: ", ")
-        let cause = "listens on port \(ports), but not on its PORT, \(self.outcome.port)"
-        if earlier.isEmpty { self.log("\(self.outcome.name) \(cause)") }
-        for port in stray.ports.prefix(5) where stray.isSettled && !self.settings.hasOwnStartTimeout
-        {
-            if case .success = await self.requestStatus(of: "/", port: port) {
-                self.ignoresPort = true
-                self.unreadyReason = "it " + cause
-            }
-        }
-        return "it " + cause
+        let ports = PortTable.listeningPorts(of: SystemProcess(process.group).withDescendants)
+        return ports.contains(self.outcome.port) ? [] : ports.filter { !known.contains($0) }
+    }
+
+    private func describe(otherPorts ports: [UInt16]) -> String? {
+        let list = ports.prefix(5).map { "\($0)" }.joined(separator: ", ")
+        return ports.isEmpty
+            ? nil : "listens on port \(list), but not on its PORT, \(self.outcome.port)"
     }
 
     private func requestStatus(of path: String, port: UInt16) async -> Result<Int, HTTPFailure> {

@@ -97,11 +97,10 @@ extension YAMLConfigReader {
         service.fixedPorts = self.readFixedPorts(fields["port"], regions: service.regions)
         service.provides = fields["provides"].map { self.readProvidedServices($0) } ?? []
         service.functions = self.readFunctionSettings(fields, regions: service.regions)
-        service.hasOwnStartTimeout = fields["start-timeout"] != nil
         if service.functions != nil {
             service.extraPorts.append(FunctionSettings.invocationPortVariable)
             // A copy imports all its functions before it listens.
-            if !service.hasOwnStartTimeout { service.startTimeout = .seconds(120) }
+            if fields["start-timeout"] == nil { service.startTimeout = .seconds(120) }
         }
         if service.environment["PORT"] != nil {
             self.reportError(line: fields["env"]?.line, "env cannot set PORT; use the key port")

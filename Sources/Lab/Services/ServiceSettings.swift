@@ -17,8 +17,6 @@ public struct ServiceSettings: Equatable, Sendable {
     /// Whether a copy that exits by itself starts again, instead of failing the run.
     var restartsOnExit = false
     var startTimeout: Nanoseconds = .seconds(30)
-    /// Whether the experiment sets ``startTimeout``, so that a start is never abandoned earlier.
-    var hasOwnStartTimeout = false
     /// The working directory, relative to the experiment's.
     public var directory: String?
     /// The ports of a program that ignores `PORT`, by region.
