@@ -145,6 +145,13 @@ extension CauseExample {
             report: router("<\(unhealthy("$A", at: 5))>")
         ),
         Self(
+            kind: "checks-passed",
+            metric: "rto",
+            sentence: "calls to $A still failed 5 s after its health checks passed again",
+            traffic: calls,
+            report: router(unhealthy("$A", at: 4) + #"<,{"kind":"healthy","region":"$A","at":7}>"#)
+        ),
+        Self(
             kind: "no-healthy-region",
             metric: "rto",
             sentence: "health checks failed in $A and $B, which left no healthy region for 6 s",

@@ -31,8 +31,19 @@ extension DowntimeCauses {
         guard let group = self.calls.max(by: { $0.failing?.length ?? 0 < $1.failing?.length ?? 0 }),
             let failing = group.failing, self.isSubstantial(failing.length)
         else { return nil }
-        if let unhealthy = self.run.unhealthyParts(of: failing, in: group.region).first {
-            return self.explainSwitch(from: group.region, failing: failing, unhealthy: unhealthy)
+        let unhealthy = self.run.unhealthyParts(of: failing, in: group.region)
+        if let first = unhealthy.first, let last = unhealthy.last {
+            // Customers may have left and returned, so later failures say nothing about the switch.
+            let later = failing.until - last.until
+            guard self.isSubstantial(later) else {
+                let before = ReportPeriod(from: failing.from, until: last.until)
+                return self.explainSwitch(from: group.region, failing: before, unhealthy: first)
+            }
+            return FailureCause(
+                kind: .checksPassed,
+                sentence: "calls to \(group.region) still failed \(CauseText.duration(later)) "
+                    + "after its health checks passed again"
+            )
         }
         let requests = self.requests.first {
             $0.home == group.region && $0.mostlyFailed && 2 * $0.failed >= group.failed

@@ -5,6 +5,7 @@ struct DowntimeCauses {
     let run: RunEvidence
     let period: ReportPeriod
     let calls, requests: [ReportedTraffic]
+    private let hasRecovered: Bool
 
     /// A shorter wait, in seconds, is no hang.
     private static let hangMin = 2.0
@@ -15,12 +16,15 @@ struct DowntimeCauses {
         }
         self.run = run
         self.period = period
+        self.hasRecovered = check.bounds?.isNever != true
         self.calls = run.traffic(evidence.calls, areCalls: true)
         self.requests = run.traffic(evidence.requests)
     }
 
     func explain() -> FailureCause? {
-        if let cause = self.hiddenErrors ?? self.brokenDependency { return cause }
+        if let cause = self.hiddenErrors ?? self.brokenDependency ?? self.earlierFailures {
+            return cause
+        }
         guard self.calls.isEmpty else {
             return self.findHang(in: self.calls) ?? self.stuckConnections ?? self.noHealthyRegion
                 ?? self.misroutedCalls
@@ -38,6 +42,20 @@ struct DowntimeCauses {
             self.isSubstantial($0.period?.intersection(self.period).length ?? 0)
                 && $0.count > self.calls.map(\.failed).reduce(0, +)
         }.map(DataCauses.describeUnwrittenCalls)
+    }
+
+    /// Finds that the failures had begun before any fault, and never ended.
+    private var earlierFailures: FailureCause? {
+        guard !self.hasRecovered,
+            let before = self.run.report.phases.first(where: { $0.name == .before }),
+            before.failed >= 3, 5 * before.failed >= before.requests
+        else { return nil }
+        return FailureCause(
+            kind: .failingBeforeFault,
+            sentence: "\(before.failed) of \(before.requests) "
+                + "\(self.calls.isEmpty ? "requests" : "calls") had already failed before the "
+                + "first fault; fix that first"
+        )
     }
 
     /// Finds a client that could have served, but for a missing table or another region.

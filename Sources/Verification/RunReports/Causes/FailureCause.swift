@@ -12,6 +12,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case conditionRace = "condition-race"
         case crossRegionDependency = "cross-region-dependency"
         case discardedRecords = "discarded-records"
+        case failingBeforeFault = "failing-before-fault"
         case hangingRequests = "hanging-requests"
         case hiddenErrors = "hidden-errors"
         case missingJourneys = "missing-journeys"
