@@ -143,7 +143,7 @@ public import ServiceRouting
 
     private func makeSession() -> JourneySession {
         self.lastNumber += 1
-        return JourneySession(values: ["n": "\(self.lastNumber)", "shared": "\(self.lastShared)"])
+        return JourneySession(number: self.lastNumber, shared: self.lastShared)
     }
 
     private func play(

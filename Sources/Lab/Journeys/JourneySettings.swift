@@ -74,7 +74,15 @@ extension YAMLConfigReader {
     }
 
     private mutating func check(_ step: JourneyStep, after earlier: [JourneyStep], line: Int) {
-        let known = ["n", "shared"] + earlier.flatMap { $0.saves.map(\.name) }
+        let builtIn = JourneySession.builtInNames
+        let known = builtIn + earlier.flatMap { $0.saves.map(\.name) }
+        if let name = step.texts.compactMap({ $0.findFormatted(among: builtIn) }).first {
+            self.reportError(
+                line: line,
+                "{\(name)} takes no format; use {uuid} for a value of fixed length, "
+                    + "or put a space after a literal {"
+            )
+        }
         if let name = step.placeholders.first(where: { !known.contains($0) }) {
             self.reportError(
                 line: line,
@@ -83,8 +91,10 @@ extension YAMLConfigReader {
                     + "or put a space after a literal {"
             )
         }
+        // A journey can save its own uuid, which then replaces the generated one.
+        let taken = known.filter { $0 != "uuid" }
         for (name, _) in step.saves
-        where known.contains(name) || name.isEmpty || !name.utf8.allSatisfy(JourneyText.isNameByte)
+        where taken.contains(name) || name.isEmpty || !name.utf8.allSatisfy(JourneyText.isNameByte)
         {
             self.reportError(
                 line: line,

@@ -13,6 +13,17 @@ struct JourneySession {
     var values: [String: String]
     var cookies = CookieJar()
 
+    /// The placeholders that every journey has.
+    static let builtInNames = ["n", "uuid", "shared"]
+
+    init(number: Int, shared: Int) {
+        // The fixed bits of a version 4 UUID, which strict parsers check.
+        var id = ResourceID(of: "journey \(number)")
+        id.high = id.high & ~0xF000 | 0x4000
+        id.low = id.low >> 2 | 1 << 63
+        self.values = ["n": "\(number)", "uuid": id.text, "shared": "\(shared)"]
+    }
+
     var byteCount: Int {
         self.values.values.reduce(self.cookies.header?.utf8.count ?? 0) { $0 + $1.utf8.count + 64 }
     }
@@ -38,9 +49,11 @@ struct JourneyStep: Sendable {
 
     var name: String { "\(self.method) \(self.path.source)" }
 
-    var placeholders: [String] {
-        ([self.path, self.body, self.match] + self.headers.map(\.value)).flatMap { $0?.names ?? [] }
+    var texts: [JourneyText] {
+        ([self.path, self.body, self.match] + self.headers.map(\.value)).compactMap { $0 }
     }
+
+    var placeholders: [String] { self.texts.flatMap(\.names) }
 
     func header(_ name: String) -> JourneyText? {
         self.headers.first { $0.name.lowercased() == name }?.value

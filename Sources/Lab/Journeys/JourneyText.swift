@@ -41,6 +41,18 @@ struct JourneyText: Sendable {
         self.parts.compactMap { if case .placeholder(let name) = $0 { name } else { nil } }
     }
 
+    /// Returns the first of the names that is written with a format, as in `{n:012}`.
+    func findFormatted(among names: [String]) -> String? {
+        self.source.split(separator: "{", omittingEmptySubsequences: false).dropFirst().lazy
+            .compactMap { rest in
+                let parts = rest.prefix { $0 != "}" }.split(separator: ":", maxSplits: 1)
+                guard rest.contains("}"), parts.count == 2,
+                    parts[1].utf8.allSatisfy(Self.isNameByte)
+                else { return nil }
+                return names.first { $0 == parts[0] }
+            }.first
+    }
+
     func expand(_ values: [String: String], as encoding: Encoding) -> String {
         let bytes = self.parts.flatMap { part -> [UInt8] in
             switch part {

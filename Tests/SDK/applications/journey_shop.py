@@ -7,6 +7,7 @@ import os
 import threading
 import time
 import urllib.parse
+import uuid
 
 import boto3
 from botocore.config import Config
@@ -85,6 +86,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "GET":
             return get(seat)
         return 201, put(seat, self.body["name"], ConditionExpression="attribute_not_exists(pk)")
+
+    def users(self, user):
+        if uuid.UUID(user).version != 4 or str(uuid.UUID(user)) != user:
+            return 422, {}
+        return 201, put(user, "new", ConditionExpression="attribute_not_exists(pk)")
+
+    def digits(self, number):
+        return (201, put(number, "tea")) if len(number) == 1 else (422, {})
 
     def graphql(self):
         key = f"order#{self.body['n']}"

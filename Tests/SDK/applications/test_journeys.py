@@ -66,6 +66,32 @@ def test_two_regions_sell_one_seat_twice(tmp_path, policy, status):
     plan = shop(router=ROUTER | {"policy": policy}, **playing(book, read, regions="all"))
     result, report = rehearse(tmp_path, plan, "--scenario", "partition")
     assert (result, report["journeys"]["recheck"]["missing"] > 0) == (status, bool(status))
+    assert ("a partition causes no conflict" in str(report["assumptions"])) == (status == 0)
+
+
+def test_each_journey_has_a_valid_uuid_of_its_own(tmp_path):
+    status, report = rehearse(tmp_path, shop(**playing("POST /users/{uuid}")), *NO_FAULT)
+    assert (status, report["journeys"]["failed"]) == (0, 0)
+    assert report["journeys"]["completed"] > 10
+
+
+def test_failures_from_before_the_fault_are_not_blamed_on_the_router(tmp_path):
+    steps = [{"at": "3s", "fault": f"region-down {US} --shape errors --for 4s"}]
+    plan = shop(steps=steps, expect=["rto < 3s"], **playing("POST /digits/{n}"))
+    status, report = rehearse(tmp_path, plan)
+    assert (status, report["cause"]["kind"]) == (1, "failing-before-fault")
+
+
+def test_a_journey_that_never_succeeds_gets_no_advice_for_programs(tmp_path):
+    status, report = rehearse(tmp_path, shop(**playing("POST /digits/long")), *ERRORS)
+    assert status == 2 and "HTTP 422" in report["reason"]
+    assert "ATOLL_SERVICE_URL" not in str(report["expectations"])
+
+
+def test_an_audit_gets_the_surviving_regions(tmp_path):
+    plan = shop(verify='echo "$ATOLL_REGIONS $AWS_REGION" > seen', **playing())
+    rehearse(tmp_path, plan, "--scenario", "region-lost")
+    assert (tmp_path / "seen").read_text().split() == [EU, EU]
 
 
 def test_a_recheck_that_does_not_finish_is_inconclusive(tmp_path):
@@ -84,6 +110,7 @@ def test_a_saved_value_cannot_add_a_header(tmp_path):
     ("step", "message"),
     [
         ('{call: "GET /orders/{order}"}', "no earlier step saves 'order'"),
+        ('{call: "GET /orders/{n:012}"}', "{n} takes no format"),
         ("{call: GET http://127.0.0.1/}", "a method and a percent-encoded path"),
         ("{call: GET /, save: {id: $..id}}", "a path such as $.order.id"),
         ("{call: GET /, save: {n: $.id}}", "choose a new name"),

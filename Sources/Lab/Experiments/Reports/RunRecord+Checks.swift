@@ -118,6 +118,9 @@ extension RunRecord {
             ? "other regions kept serving; if the program fails over, use rto or "
                 + "unavailable overall" : nil
         switch (result, reading) {
+        // The verdict's reason has the problem, and a metric's own advice would mislead.
+        case (.inconclusive, .unknown) where self.events.probeProblem != nil:
+            return "no fault was injected"
         case (.inconclusive(let why), _): return why + (advice.map { "; " + $0 } ?? "")
         case (.failed, _): return advice ?? reading.caveat
         case (.passed, .between) where expectation.subject.metric != .dropped:

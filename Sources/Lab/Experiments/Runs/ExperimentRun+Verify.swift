@@ -118,15 +118,17 @@ extension ExperimentRun {
         self.events.applicationProblem = self.events.applicationProblem ?? problem
     }
 
-    /// The commands' environment, with a surviving region in place of a lost one.
+    /// The commands' environment, with the surviving regions, and one of them for a lost one.
     private var verifyEnvironment: ClientEnvironment {
-        let (environment, lost) = (self.environment.commands, self.steps.lostRegions)
-        guard
-            let survivor = self.cluster.state.regions.first(where: {
-                !lost.contains($0.name) && $0.name != self.plan.witness
-            })
-        else { return environment }
+        let lost = self.steps.lostRegions
+        let survivors = self.cluster.state.regions.map(\.name).filter {
+            !lost.contains($0) && $0 != self.plan.witness
+        }
+        let environment = self.environment.commands.settingVariables([
+            "ATOLL_REGIONS": survivors.joined(separator: ",")
+        ])
+        guard let survivor = survivors.first else { return environment }
         return ["AWS_REGION", "AWS_DEFAULT_REGION"].filter { lost.contains(environment[$0] ?? "") }
-            .reduce(environment) { $0.settingVariables([$1: survivor.name]) }
+            .reduce(environment) { $0.settingVariables([$1: survivor]) }
     }
 }

@@ -9,6 +9,8 @@ public struct RunSummary: Equatable, Sendable {
     /// The folder with the run's report; empty if there is none.
     public var directory: String
     public let cause: FailureCause?
+    /// The audit's failure with its last line of output, unless the cause already has it.
+    public let otherAuditFailure: String?
     /// Whether the scenario replaced the experiment's expectations.
     public let hasOwnExpectations: Bool
     /// The known metrics.
@@ -38,6 +40,10 @@ public struct RunSummary: Equatable, Sendable {
         self.reason = report.reason
         self.directory = directory
         self.cause = report.cause
+        let sentence = report.cause?.sentence ?? report.reason
+        self.otherAuditFailure = report.expectations.compactMap {
+            $0.kind == .verify ? $0.failure : nil
+        }.first { sentence.firstRange(of: $0) == nil }
         self.hasOwnExpectations = parts.contains { $0.scenario?.ownExpectations == true }
         self.checks = report.expectations.map {
             RunCheck($0, result: report.effectiveResult(of: $0))
@@ -104,6 +110,7 @@ public struct RunSummary: Equatable, Sendable {
             "ownExpectations": .bool(self.hasOwnExpectations),
             "warnings": JSONValue(encoding: self.warnings),
             "assumptions": JSONValue(encoding: self.assumptions),
+            "otherAuditFailure": .stringOrNull(self.otherAuditFailure),
             "failedCalls": JSONValue(encoding: self.failedCalls),
             "servingRegions": JSONValue(encoding: self.servingRegions),
             "writingRegions": JSONValue(encoding: self.writingRegions),
@@ -116,6 +123,7 @@ public struct RunSummary: Equatable, Sendable {
         self.reason = json["reason"]?.string ?? ""
         self.directory = json["directory"]?.string ?? ""
         self.cause = try fields.optional("cause")
+        self.otherAuditFailure = try fields.optional("otherAuditFailure")
         self.failedCalls = try fields.optional("failedCalls")
         self.servingRegions = try fields.optional("servingRegions")
         self.writingRegions = try fields.optional("writingRegions")
