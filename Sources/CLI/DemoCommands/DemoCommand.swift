@@ -102,12 +102,15 @@ public enum DemoCommand {
     static func makeRun(_ command: ParsedCommand, _ console: Console) throws -> DemoRun {
         let hasAudience = !["--output", "--json"].contains(where: command.hasOption)
         let isLive = try hasAudience && self.canRedraw(console.style)
+        let isWatched =
+            console.style.width != nil || command.hasOption("--auto")
+            || command.optionValue("--pace") != nil
         return DemoRun(
             style: hasAudience ? console.style : .plain,
             isLive: isLive,
             // The prompt for a key appears only in a terminal.
             isAutomatic: command.hasOption("--auto") || !isLive,
-            pace: hasAudience ? try self.parsePace(command, console: console) : 0
+            pace: hasAudience && isWatched ? try self.parsePace(command, console: console) : 0
         )
     }
 

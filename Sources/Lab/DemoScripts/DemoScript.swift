@@ -89,11 +89,12 @@ public struct DemoScript: Sendable {
     }
 
     /// Returns a line such as `ann in eu-west-1: SELECT …`.
-    func describe(request index: Int) -> String {
+    func describe(request index: Int, isBrief: Bool = false) -> String {
         let request = self.requests[index]
         let region = self.regions[request.region]
-        return (request.hasNamedClient ? "\(request.client) in " : "")
-            + "\(region): \(request.text)"
+        let isLong = isBrief && request.statements.count > 2
+        return (request.hasNamedClient ? "\(request.client) in " : "") + "\(region): "
+            + (isLong ? "the transaction in line \(request.line)" : request.text)
     }
 
     func locate(_ line: Int?) -> String { self.path + (line.map { ":\($0)" } ?? "") }

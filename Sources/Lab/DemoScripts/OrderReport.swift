@@ -182,7 +182,8 @@ public import JSON
         }
         var outcome = Outcome(isAnomaly: isAnomaly, script: script)
         outcome.lines = varying.map {
-            "\(script.describe(request: $0)) → \(script.requests[$0].expected?.string ?? "")"
+            let result = script.requests[$0].expected?.string ?? ""
+            return "\(script.describe(request: $0, isBrief: true)) → \(result)"
         }
         let items = self.values.describe(expected.items)
         outcome.lines.append(

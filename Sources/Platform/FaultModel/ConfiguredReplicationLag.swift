@@ -11,7 +11,7 @@ public enum ConfiguredReplicationLag: Hashable, Sendable {
     /// The delay has no known bound, for the given reason.
     case unknown(String)
 
-    public static let disrupted = Self.unknown("a fault or the catch-up after it")
+    public static let disrupted = Self.unknown("a fault, a start, or the catch-up after it")
     /// The least time that catch-up lasts, because nodes must restart, reconnect and elect leaders.
     public static let catchUpMin: Nanoseconds = .seconds(5)
     /// Catch-up ends when no change is overdue by more than this.

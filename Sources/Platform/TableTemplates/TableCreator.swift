@@ -87,9 +87,16 @@ import UserText
             }
         }
         if let failure {
-            let lacking = zip(tables, outcomes).filter { $1 == nil }.map(\.0.name)
+            let lists = [("not created", true), ("not completed", false)].compactMap {
+                label,
+                isNew in
+                let names = tables.indices.filter {
+                    outcomes[$0] == nil && existing[$0].isEmpty == isNew
+                }.map { tables[$0].name }
+                return names.isEmpty ? nil : "; \(label): \(names.joined(separator: ", "))"
+            }
             throw ClusterError(
-                "\(failure.message); not created: \(lacking.joined(separator: ", "))",
+                failure.message.dropLast(failure.message.hasSuffix(".") ? 1 : 0) + lists.joined(),
                 hint: failure.hint.isEmpty
                     ? "Tables already created are kept. Fix the error and run the command "
                         + "again."
@@ -189,8 +196,7 @@ import UserText
             )
         }
         for region in lacking where !table.isStrong {
-            let create: JSONValue = ["Create": table.replicaCreateAction(in: region)]
-            try await self.updateTable(table.name, with: ["ReplicaUpdates": [create]], in: home)
+            try await self.addReplica(of: table, in: region, from: home, isNew: isNew)
             try await self.client.waitUntilActive(table.name, in: home, replicas: [region])
         }
         for region in table.regions {
@@ -309,6 +315,29 @@ import UserText
                 "TimeToLiveSpecification": ["Enabled": true, "AttributeName": .string(expiry)],
             ]
             _ = try await self.client.callOperation("UpdateTimeToLive", request, in: home)
+        }
+    }
+
+    private func addReplica(
+        of table: TableCreationPlan,
+        in region: String,
+        from home: String,
+        isNew: Bool
+    ) async throws(ClusterError) {
+        let create: JSONValue = ["Create": table.replicaCreateAction(in: region)]
+        do {
+            try await self.updateTable(table.name, with: ["ReplicaUpdates": [create]], in: home)
+        } catch {
+            guard !isNew, let found = try? await self.client.findTable(table.name, in: home),
+                found["BillingModeSummary"]?["BillingMode"]?.string != "PAY_PER_REQUEST"
+            else { throw error }
+            throw ClusterError(
+                error.message,
+                hint: "The table exists with provisioned capacity. Switch it to on-demand, and "
+                    + "run the command again: aws dynamodb update-table --region \(home) "
+                    + "--table-name \(TextEscaper.quoteForShell(table.name)) "
+                    + "--billing-mode PAY_PER_REQUEST"
+            )
         }
     }
 

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from applications.test_services import API, PYTHON, SHOP, rehearse
+from applications.test_services import API, PYTHON, SHOP, plan_text, rehearse
 from conftest import BINARY, Cluster, regions_text, wait_until
 from experiments.test_run import environment
 
@@ -46,6 +46,23 @@ def test_a_table_is_created_from_its_keys(cluster):
     assert types == {"user": "S", "at": "N"}
     other = cluster.atoll("table", "create", "events", "--key", "id", check=False)
     assert other.returncode == 1 and "user (S), at (N)" in other.stderr
+
+
+def test_the_advice_for_a_provisioned_table_makes_it_global(cluster):
+    client = cluster.client(US)
+    client.create_table(
+        TableName="wallet",
+        KeySchema=[{"AttributeName": "pk", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": "pk", "AttributeType": "S"}],
+        ProvisionedThroughput={"ReadCapacityUnits": 5, "WriteCapacityUnits": 5},
+    )
+    wait_until(lambda: cluster.describe("wallet", US)["TableStatus"] == "ACTIVE")
+    error = cluster.atoll("table", "create", "wallet", "--key", "pk", check=False).stderr
+    assert "not completed: wallet" in error and "--billing-mode PAY_PER_REQUEST" in error
+    client.update_table(TableName="wallet", BillingMode="PAY_PER_REQUEST")
+    wait_until(lambda: cluster.describe("wallet", US)["TableStatus"] == "ACTIVE")
+    cluster.atoll("table", "create", "wallet", "--key", "pk")
+    assert cluster.describe("wallet", EU)["TableStatus"] == "ACTIVE"
 
 
 @pytest.mark.parametrize(
@@ -135,15 +152,22 @@ def test_variables_refer_to_each_other_in_any_order(tmp_path):
 
 def test_a_service_on_another_port_is_named_before_its_timeout(tmp_path):
     server = f"{PYTHON} -m http.server --bind 127.0.0.1 0"
-    status, message = rehearse(tmp_path, SHOP | SHORT | {"services": {"api": server}})
-    assert status == 2 and "but not on its PORT" in str(message)
-    assert "was not ready within" not in str(message)
+    service = {"command": server, "start-timeout": "10m"}
+    (tmp_path / "e.yaml").write_text(
+        plan_text(tmp_path, SHOP | SHORT | {"services": {"api": service}})
+    )
+    with subprocess.Popen(
+        [BINARY, "run", "e.yaml"], cwd=tmp_path, env=environment(tmp_path), stderr=subprocess.PIPE
+    ) as process:
+        line = next(line for line in process.stderr if b"but not on its PORT" in line)
+        process.send_signal(signal.SIGINT)
+        process.communicate()
+    assert b"--port $PORT" in line and process.returncode == 2
 
 
 def test_a_service_may_open_another_port_long_before_its_own(tmp_path):
     helper = f"{PYTHON} -m http.server --bind 127.0.0.1 0"
-    busy = f"{PYTHON} -c 'import time\nwhile time.process_time() < 4.5: pass'"
-    service = API | {"command": f"{helper} & {busy}; {API['command']}", "regions": [US]}
+    service = API | {"command": f"{helper} & sleep 5; {API['command']}", "regions": [US]}
     status, report = rehearse(tmp_path, SHOP | SHORT | {"services": {"api": service}})
     assert "did not start" not in str(report) and isinstance(report, dict), status
 

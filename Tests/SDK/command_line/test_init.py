@@ -89,6 +89,23 @@ def test_a_procfile_gives_the_services_and_tables_give_the_regions(tmp_path):
     assert json.dumps(command) in text and "./seed" in text and "Not used" not in text
 
 
+@pytest.mark.parametrize(
+    ("path", "line", "expected"),
+    [
+        ("src/api/web.py", "app = FastAPI(", ["uvicorn api.web:app --port", "directory: src"]),
+        ("shop.py", "site = Flask(__name__)", ["flask --app shop:site run --port"]),
+        ("shop.py", "    app = Flask(__name__)", ["No server was found"]),
+        ("a;b.py", "app = Flask(__name__)", ["No server was found"]),
+    ],
+)
+def test_a_python_server_is_guessed_from_its_source(tmp_path, path, line, expected):
+    (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / path).write_text(f"import os\r\n{line}\r\ndb.create_table(KeySchema=keys)\r\n")
+    assert atoll(tmp_path, "init").returncode == 0
+    text = (tmp_path / "atoll.yaml").read_text()
+    assert all(part in text for part in [*expected, f"The code in {path} defines one"])
+
+
 def test_what_was_not_found_is_marked_and_fails_the_check(tmp_path):
     (tmp_path / "broken.json").write_text('{"KeySchema": [')
     printed = atoll(tmp_path, "init").stdout

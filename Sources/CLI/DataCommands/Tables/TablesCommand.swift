@@ -22,7 +22,7 @@ public enum TablesCommand {
         --skip-unreadable: skip tables, replicas and items that cannot be read
         \(ParsedCommand.encodingOption)
         \(CommonOptions.clusterAndJSON)
-        $ atoll table create users --key id # an on-demand table in every region
+        $ atoll table create users --key id # in every region; adds the replicas that it lacks
         $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
         $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
         """

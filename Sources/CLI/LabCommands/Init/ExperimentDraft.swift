@@ -28,7 +28,7 @@ struct ExperimentDraft {
             "router: {service: \(Self.quote(survey.services.first?.name ?? "api")), "
                 + "interval: 1s, threshold: 2, ttl: 1s}",
             "customers:", "  regions: all", "  rate: 5/s",
-            "  journey:  # {n} is unique to a customer; recheck repeats a call at the end",
+            "  journey:  # {n} and {uuid} are unique to a customer; recheck repeats a call at the end",
         ]
         self.addJourney()
         self.lines += [
@@ -73,6 +73,10 @@ struct ExperimentDraft {
             return self.lines.append("tables: \(Self.formatList(self.survey.tableFiles))")
         }
         self.ask("No table was found. Give each table's name and key, or the path of a template.")
+        if let script = self.survey.tableScript {
+            let name = TextEscaper.escapeForTerminal(script, max: 200)
+            self.lines.append("# The code in \(name) defines one.")
+        }
         self.lines.append("tables: [{name: items, key: id}]")
     }
 
@@ -95,6 +99,7 @@ struct ExperimentDraft {
             case .command(let line): self.lines.append("    command: \(Self.quote(line))")
             case .template(let path): self.lines.append("    template: \(Self.quote(path))")
             }
+            if let folder = service.directory { self.lines.append("    directory: \(folder)") }
             if index == 0 { self.addHealthCheck() }
         }
     }

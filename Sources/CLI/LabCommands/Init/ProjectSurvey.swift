@@ -19,6 +19,8 @@ struct ProjectSurvey {
         var origin: String
         /// Whether the file states the command, so that it is no guess.
         var isStated = true
+        /// The folder in which the command runs; nil for the project's own.
+        var directory: String?
     }
 
     private(set) var regions = Self.defaultRegions
@@ -32,6 +34,9 @@ struct ProjectSurvey {
     private(set) var routes: [TemplateOutline.Route] = []
     /// The files that seem relevant but are not used, each with the reason.
     private(set) var skipped: [String] = []
+
+    /// A Python file that creates a table, whose definition only running it would show.
+    private(set) var tableScript: String?
 
     private var templatesWithoutRoutes: [String] = []
 
@@ -49,7 +54,8 @@ struct ProjectSurvey {
 
     init() {
         var templates: [String] = []
-        for path in Self.listCandidates() {
+        let candidates = Self.listCandidates()
+        for path in candidates where !path.hasSuffix(".py") {
             let isAssembly = Files.isDirectory(path)
             let text = Self.readText(at: path)
             let mentions = { (mark: String) in isAssembly || text.firstRange(of: mark.utf8) != nil }
@@ -62,13 +68,15 @@ struct ProjectSurvey {
             templates.filter(self.tableFiles.contains)
             + templates.filter { !self.tableFiles.contains($0) }
         for path in ordered { self.addFunctions(from: path) }
-        if self.services.isEmpty { self.guessCommand() }
+        let python = PythonSources(candidates.filter { $0.hasSuffix(".py") }, read: Self.readText)
+        self.tableScript = python.tableScript
+        if self.services.isEmpty { self.guessCommand(python: python.server) }
         for path in self.templatesWithoutRoutes where self.services.isEmpty {
             self.skip(path, because: "no HTTP route invokes one of its functions")
         }
     }
 
-    /// Returns the files that may be templates or tables, and CDK assemblies; shallow ones first.
+    /// Returns the files that may be templates, tables or servers; shallow ones first.
     private static func listCandidates() -> [String] {
         var (found, folders, count) = ([String](), [""], 0)
         for _ in 0..<self.depthMax {
@@ -80,7 +88,7 @@ struct ProjectSurvey {
             (folders, count) = ([], count + paths.count)
             for path in paths {
                 if !Files.isDirectory(path) {
-                    let kinds = [".json", ".yaml", ".yml", ".template", ".tf"]
+                    let kinds = [".json", ".yaml", ".yml", ".template", ".tf", ".py"]
                     if kinds.contains(where: path.hasSuffix) { found.append(path) }
                 } else if path.hasSuffix("cdk.out") {
                     found.append(path)
@@ -179,7 +187,7 @@ struct ProjectSurvey {
         self.services = found.filter { $0.name == "web" } + found.filter { $0.name != "web" }
     }
 
-    private mutating func guessCommand() {
+    private mutating func guessCommand(python: Service?) {
         let package = try? TextFile.readJSON("package.json", limit: Self.limit)
         let usual = [
             ("manage.py", "python3 manage.py runserver --noreload $PORT"),
@@ -187,9 +195,9 @@ struct ProjectSurvey {
             ("server.py", "python3 server.py"), ("server.js", "node server.js"),
             ("main.go", "go run ."), ("config.ru", "rackup --port $PORT"),
         ]
-        let guess =
-            package?["scripts"]?["start"] != nil
-            ? ("package.json", "npm start") : usual.first { Files.exists($0.0) }
+        let hasScript = package?["scripts"]?["start"] != nil
+        if !hasScript, let python { return self.services = [python] }
+        let guess = hasScript ? ("package.json", "npm start") : usual.first { Files.exists($0.0) }
         guard let (file, command) = guess else { return }
         self.services = [
             Service(name: "api", source: .command(command), origin: file, isStated: false)

@@ -133,6 +133,9 @@ struct RunSetView {
         )
         var text = self.style.colored(label, as: row.verdict) + names.dropFirst(label.count)
         text += self.style.paragraph(RunSetRow.explain(rows), indent: 6)
+        if let audit = row.decidingRun?.otherAuditFailure {
+            text += self.style.paragraph(audit, indent: 6)
+        }
         if row.verdict != .notApplicable, !row.command.isEmpty {
             text += self.style.commandLines(row.command, indent: 6)
         }
