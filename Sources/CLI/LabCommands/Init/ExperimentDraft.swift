@@ -28,7 +28,7 @@ struct ExperimentDraft {
             "router: {service: \(Self.quote(survey.services.first?.name ?? "api")), "
                 + "interval: 1s, threshold: 2, ttl: 1s}",
             "customers:", "  regions: all", "  rate: 5/s",
-            "  journey:  # {n} and {uuid} are unique to a customer; recheck repeats a call at the end",
+            "  journey:  # each customer has its own {n} and {uuid}; recheck runs again at the end",
         ]
         self.addJourney()
         self.lines += [

@@ -40,7 +40,7 @@ import UserText
     private var isOver = false
     private var isBusy = false
     private var isRejected = false
-    /// Whether a thread is measuring the history. Two at once would double the peak memory.
+    /// Whether a thread is measuring the history; two at once would double the peak memory.
     private var isMeasuring = false
     /// The duration of the latest measurement, for any purpose.
     private(set) var measurementCost: Nanoseconds = 0
