@@ -10,8 +10,8 @@ public struct DemoScript: Sendable {
 
     struct Table: Sendable {
         var name: String
-        /// The partition key and the optional sort key, which are strings.
-        var keys: [String]
+        /// The partition key and the optional sort key, each with the type `S` or `N`.
+        var keys: [(name: String, type: String)]
     }
 
     /// One request: a statement, or a transaction of several.

@@ -114,14 +114,29 @@ struct DemoScriptReader: YAMLConfigReader {
         ) {
             Self.isName($0, signs: "-_") && !taken.contains($0) ? $0 : nil
         }
-        let keys = ["key", "sort"].compactMap { self.readText(fields[$0], of: $0, max: 60) }
-        if fields["name"] == nil || fields["key"] == nil || Set(keys).count < keys.count {
+        let keys = ["key", "sort"].compactMap { self.readKey(fields[$0], of: $0) }
+        if fields["name"] == nil || fields["key"] == nil
+            || Set(keys.map(\.name)).count < keys.count
+        {
             self.reportError(
                 line: node.line,
                 "write a table as {name: orders, key: id}, with an optional sort: day"
             )
         }
         self.script.tables.append(.init(name: name ?? "", keys: keys))
+    }
+
+    /// Reads `id` or `id:N`, as an experiment does.
+    private mutating func readKey(_ node: YAMLNode?, of field: String)
+        -> (name: String, type: String)?
+    {
+        guard let text = self.readText(node, of: field, max: 60) else { return nil }
+        let hasType = text.count > 2 && [":S", ":N"].contains(text.suffix(2))
+        if !hasType, text.contains(":") {
+            let advice = "write the \(field) as id for a string, or as id:N for a number"
+            self.reportError(line: node?.line, advice)
+        }
+        return hasType ? (String(text.dropLast(2)), String(text.suffix(1))) : (text, "S")
     }
 }
 

@@ -100,10 +100,10 @@ extension ScriptBackend {
     {
         let name = JSONValue.string(table.name)
         let schema: [JSONValue] = zip(table.keys, ["HASH", "RANGE"]).map {
-            ["AttributeName": .string($0), "KeyType": .string($1)]
+            ["AttributeName": .string($0.name), "KeyType": .string($1)]
         }
         let types: [JSONValue] = table.keys.map {
-            ["AttributeName": .string($0), "AttributeType": "S"]
+            ["AttributeName": .string($0.name), "AttributeType": .string($0.type)]
         }
         let replicas: [JSONValue] = script.regions.dropFirst().map {
             ["Create": ["RegionName": .string($0)]]
@@ -145,9 +145,12 @@ extension ScriptBackend {
         for (operation, member, count) in [
             ("PutItem", "Item", regions.count), ("DeleteItem", "Key", 0),
         ] {
-            for (region, name) in regions.enumerated() {
+            for region in regions.indices {
                 let key = JSONValue.object(
-                    table.keys.map { .init($0, ["S": .string("atoll \(name)")]) }
+                    table.keys.map {
+                        // No demo uses such a key, and it is valid as a string and as a number.
+                        .init($0.name, .object([.init($0.type, .string("-\(region + 1)e125"))]))
+                    }
                 )
                 _ = try await self.send(
                     operation,
@@ -201,7 +204,7 @@ extension DemoScript {
         )
         return ClusterError(
             "\(self.locate(request.line)): \(response.error ?? ""): \(message)",
-            hint: "Correct the statement. The keys of a demo's tables are strings."
+            hint: "Correct the statement. A key is a string, unless its table has key: id:N."
         )
     }
 }

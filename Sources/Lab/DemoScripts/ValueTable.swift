@@ -28,7 +28,7 @@ final class ValueTable {
 
     /// Stores `{TableName, Key}`.
     func internKey(of item: JSONValue, in table: String) -> Int {
-        let names = self.tables.first { $0.name == table }?.keys ?? []
+        let names = self.tables.first { $0.name == table }?.keys.map(\.name) ?? []
         let key = JSONValue.object(names.map { .init($0, item[$0] ?? .null) })
         return self.intern(["TableName": .string(table), "Key": key])
     }
@@ -56,7 +56,7 @@ final class ValueTable {
 
     /// Returns the key's values with slashes, after the table's name if there are several tables.
     func describe(key: Int) -> String {
-        let parts = (self[key]["Key"]?.members ?? []).map { $0.value["S"] }
+        let parts = (self[key]["Key"]?.members ?? []).map { $0.value["S"] ?? $0.value["N"] }
         return ((self.tables.count > 1 ? [self[key]["TableName"]] : []) + parts)
             .compactMap { $0?.string }.joined(separator: "/")
     }

@@ -226,7 +226,14 @@ extension YAMLConfigReader {
         case .mapping:
             let entries = self.readEntries(node, of: "body", under: " under body") ?? []
             if entries.count == 1, entries[0].value.isNull, entries[0].value.text == "" {
-                self.reportError(line: node.line, "put a placeholder in quotes, as in \"{n}\"")
+                // Only Atoll's own values are certain to be numbers.
+                let name = entries[0].key
+                if ["n", "shared"].contains(name) { return .number("{\(name)}") }
+                self.reportError(
+                    line: node.line,
+                    "put a placeholder in quotes, as in \"{id}\"; to send its value as a number, "
+                        + "write the whole body as JSON text in single quotes"
+                )
             }
             return .object(entries.map { JSONValue.Member($0.key, self.readJSON($0.value)) })
         }

@@ -8,7 +8,7 @@ from experiments.test_run import run
 
 from applications.test_customers import ERRORS, ROUTER
 from applications.test_lost_write_export import EU, US
-from applications.test_services import PYTHON, rehearse
+from applications.test_services import PYTHON, plan_text, rehearse
 
 ORDER = {"call": "POST /orders", "body": {"item": "tea-{n}"}, "save": {"id": "$.id"}}
 READ = {"call": "GET /orders/{id}", "match": "tea-{n}", "recheck": True}
@@ -75,6 +75,13 @@ def test_each_journey_has_a_valid_uuid_of_its_own(tmp_path):
     assert report["journeys"]["completed"] > 10
 
 
+def test_a_placeholder_without_quotes_is_a_number(tmp_path):
+    # The shop divides the value, which fails for a string.
+    plan = plan_text(tmp_path, shop(**playing({"call": "POST /graphql", "body": {"n": "NUMBER"}})))
+    status, report = run(tmp_path, plan.replace('"NUMBER"', "{n}"), *NO_FAULT)
+    assert (status, report["journeys"]["failed"]) == (0, 0)
+
+
 def test_failures_from_before_the_fault_are_not_blamed_on_the_router(tmp_path):
     steps = [{"at": "3s", "fault": f"region-down {US} --shape errors --for 4s"}]
     plan = shop(steps=steps, expect=["rto < 3s"], **playing("POST /digits/{n}"))
@@ -86,6 +93,7 @@ def test_a_journey_that_never_succeeds_gets_no_advice_for_programs(tmp_path):
     status, report = rehearse(tmp_path, shop(**playing("POST /digits/long")), *ERRORS)
     assert status == 2 and "HTTP 422" in report["reason"]
     assert "ATOLL_SERVICE_URL" not in str(report["expectations"])
+    assert report["services"][0]["log"] in report["warnings"][0]["text"]
 
 
 def test_an_audit_gets_the_surviving_regions(tmp_path):

@@ -124,6 +124,22 @@ def test_a_strong_table_needs_a_quorum(tmp_path):
     assert [slide["rows"][1] for slide in slides[1:]] == [["unavailable"], ["a n=1"]]
 
 
+def test_a_key_can_be_a_number(tmp_path):
+    add = "UPDATE data SET n = n + 1 WHERE id = 7"
+    script = {
+        "tables": [{"name": "data", "key": "id:N"}],
+        "setup": ["INSERT INTO data VALUE {'id': 7, 'n': 0}"],
+        "steps": [{"in": US, "sql": add}, {"in": EU, "sql": add}, {"deliver": {"key": "7"}}],
+    }
+    (tmp_path / "my.yaml").write_text(json.dumps(script))
+    assert demo(tmp_path, "my.yaml")[0] == 0
+    outcomes = demo_json(tmp_path, "my.yaml", "--all-orders")["outcomes"]
+    found = {(one["items"][0]["item"]["n"]["N"], one["anomaly"]) for one in outcomes}
+    assert found == {("2", False), ("1", True)}
+    (tmp_path / "my.yaml").write_text(json.dumps(script).replace("id:N", "id:B"))
+    assert "id:N for a number" in demo(tmp_path, "my.yaml")[2]
+
+
 def test_a_wrong_expectation_stops_the_demo(tmp_path):
     status, _, errors = demo(tmp_path, write(tmp_path, {"in": US, "sql": READ, "expect": {"n": 1}}))
     assert status == 1 and "my.yaml:2: the result is not the expected one: n=0" in errors

@@ -72,12 +72,14 @@ struct ExperimentDraft {
         guard self.survey.tableFiles.isEmpty else {
             return self.lines.append("tables: \(Self.formatList(self.survey.tableFiles))")
         }
-        self.ask("No table was found. Give each table's name and key, or the path of a template.")
-        if let script = self.survey.tableScript {
-            let name = TextEscaper.escapeForTerminal(script, max: 200)
-            self.lines.append("# The code in \(name) defines one.")
+        let found = self.survey.tableScript.map {
+            "The code in \(TextEscaper.escapeForTerminal($0, max: 200)) defines one table or more."
         }
-        self.lines.append("tables: [{name: items, key: id}]")
+        self.ask(
+            (found ?? "No table was found.")
+                + " Give each table's name and key, or the path of a template."
+        )
+        self.lines.append("tables: [{name: items, key: id}]  # id:N is a number; sort adds a key")
     }
 
     private mutating func addServices() {

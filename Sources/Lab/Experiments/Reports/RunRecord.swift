@@ -2,6 +2,7 @@ import ExperimentMetrics
 import History
 import Primitives
 import RunReports
+import ServiceRouting
 import Services
 import Topology
 
@@ -72,9 +73,17 @@ final class RunRecord: Sendable {
     }
 
     private func addNotices(to report: inout RunReport) {
-        let gaps =
+        var gaps =
             self.measures.recoveryNotes
             + self.measures.notes(onServices: self.plan.servicesThatUseTables)
+        if self.events.probeProblem != nil,
+            let copy = report.services.first(where: { $0.service == self.plan.router?.service })
+        {
+            gaps = [
+                "The output of \(copy.name) may show why: \(copy.log). Also check that it uses "
+                    + "AWS_ENDPOINT_URL_DYNAMODB."
+            ]
+        }
         report.warnings =
             gaps.map { ReportNotice(.measurement, $0) }
             + (self.events.warnings + self.describeUnjudgedHarm(in: report)).map {

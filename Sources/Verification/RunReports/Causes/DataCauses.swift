@@ -76,9 +76,9 @@ struct DataCauses {
             FailureCause(
                 kind: .repeatedWrite,
                 subject: [$0.table],
-                sentence: "\(CauseText.count($0.count, of: "update")) of \($0.keyPattern) "
-                    + "in the table \($0.table) took effect without a response, "
-                    + "and the same request then took effect again"
+                sentence: "\(CauseText.count($0.count, of: "update")) of "
+                    + "\(CauseText.keys([$0.keyPattern])) in the table \($0.table) took effect "
+                    + "without a response, and the same request then took effect again"
             )
         }
     }

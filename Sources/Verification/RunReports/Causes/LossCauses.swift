@@ -49,7 +49,7 @@ struct LossCauses {
         guard let main = ordered.first else { return nil }
         let causes = ordered.filter { $0.table == main.table }
         let count = causes.map(\.count).reduce(0, +)
-        let items = "\(CauseText.list(causes.map(\.keyPattern))) in the table \(main.table)"
+        let items = "\(CauseText.keys(causes.map(\.keyPattern))) in the table \(main.table)"
         let noun = causes.allSatisfy { $0.kind == .increment } ? "increment" : "write"
         let cause = FailureCause(
             kind: races.isEmpty ? .concurrentUpdates : .conditionRace,
@@ -88,7 +88,7 @@ struct LossCauses {
             let regions = groups.map(\.region) + winners
             kind = .conditionRace
             sentence =
-                "conditional writes to \(CauseText.list(groups.map(\.keyPattern))) succeeded in "
+                "conditional writes to \(CauseText.keys(groups.map(\.keyPattern))) succeeded in "
                 + (Set(regions).count == 2 ? "both " : "")
                 + "\(CauseText.list(regions)), which lost \(writes)"
         case .regional:
