@@ -10,6 +10,17 @@ import Testing
 @Suite("One start at a time in a cluster's directory") struct DirectoryLockTests {
     private static func place(_ name: String) -> String { "/tmp/atoll-\(name)-\(getpid())" }
 
+    /// Waits until a released lock is free.
+    ///
+    /// A child process of another test shares the lock between its fork and its exec.
+    private static func waitUntilFree(_ directory: ClusterDirectory) {
+        let file = open(directory.path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return }
+        while flock(file, LOCK_SH) != 0, errno == EINTR {}
+        flock(file, LOCK_UN)
+        close(file)
+    }
+
     @Test("a concurrent second start is rejected and leaves no files")
     func exclusive() throws {
         let place = Self.place("lock")
@@ -42,6 +53,7 @@ import Testing
         #expect(ClusterState.read(from: directory)?.localPID == getpid())
         try Files.write(state.text, to: directory.stateFile)
         first.release()
+        Self.waitUntilFree(directory)
         let second = try DirectoryLock.acquire(directory) { "" }
         defer { second.release() }
         #expect(state.localPID == nil && directory.isStarting && !second.continuesRun)
