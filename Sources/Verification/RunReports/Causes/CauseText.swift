@@ -11,12 +11,12 @@ enum CauseText {
         "\(count) \(noun)\(count == 1 ? "" : "s")"
     }
 
-    /// Lists the distinct names, such as `a, b and 3 more`.
     /// Lists key patterns; the pattern of a number or an ID would read as "everything".
     static func keys(_ patterns: [String]) -> String {
         self.list(patterns.map { $0 == "*" ? "an item" : $0 })
     }
 
+    /// Lists the distinct names, such as `a, b and 3 more`.
     static func list(_ names: [String]) -> String {
         var shown = names.groupedInOrder { $0 }.map { $0[0] }
         if shown.count > 3 { shown = [shown[0], shown[1], "\(shown.count - 2) more"] }
