@@ -55,9 +55,9 @@ public final class RunSetRunner {
         throws(ClusterError) -> RunSetReport
     {
         let (options, progress) = (self.session.options, self.session.progress)
-        // Repetitions alternate between rows, so that a busy minute does not favor one value.
         let rows =
             executor.jobs > 1 ? self.plan.parallelOrder.map { self.requests[$0] } : self.requests
+        // Repetitions alternate between rows, so that a busy minute does not favor one value.
         let order = (0..<options.repeatCount).flatMap { round in
             rows.filter { !$0.isEmpty }.map { $0[round] }
         }

@@ -328,8 +328,8 @@ import UserText
         do {
             try await self.updateTable(table.name, with: ["ReplicaUpdates": [create]], in: home)
         } catch {
-            guard !isNew, let found = try? await self.client.findTable(table.name, in: home),
-                found["BillingModeSummary"]?["BillingMode"]?.string != "PAY_PER_REQUEST"
+            // DynamoDB identifies this rejection only by the text of its ValidationException.
+            guard !isNew, error.message.firstRange(of: "Pay-Per-Request or AutoScaled") != nil
             else { throw error }
             throw ClusterError(
                 error.message,

@@ -26,6 +26,11 @@ extension RunMeasurements {
         self.history.evidence.operations.count(where: self.isStrongRead)
     }
 
+    /// Whether the run used an MREC table. Writes to an MRSC table cannot conflict.
+    public var usesEventualTable: Bool {
+        (0..<self.history.keyCount).contains { !self.history.isInMRSCTable(key: $0) }
+    }
+
     /// Counts the items that are not linearizable across regions.
     ///
     /// Without strong reads nearly every history passes, so zero is then inconclusive.

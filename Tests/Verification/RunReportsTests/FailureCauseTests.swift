@@ -261,6 +261,18 @@ extension CauseExample {
         }
     }
 
+    @Test(arguments: CauseExample.all, [true, false])
+    func reportsWhetherItIncludesTheAudit(_ example: CauseExample, isObserved: Bool) throws {
+        var report = try example.makeReport(isObserved: isObserved)
+        let isAudit = report.expectations[0].kind == .verify
+        // A second expectation fails, so that the cause has to choose between two.
+        report.expectations += try example.makeReport(failing: isAudit ? "rto" : "").expectations
+        let index = try #require(report.expectations.firstIndex { $0.kind == .verify })
+        report.expectations[index].failure = "the audit's output"
+        let cause = try #require(FailureCause.explain(report))
+        #expect(cause.includesAudit == cause.sentence.contains("the audit's output"))
+    }
+
     @Test(arguments: CauseExample.all) func needsItsEvidence(_ example: CauseExample) throws {
         let cause = try #require(FailureCause.explain(example.makeReport(isObserved: false)))
         #expect(cause.kind.rawValue != example.kind)

@@ -40,7 +40,8 @@ extension RunRecord {
         report.assumptions += self.describeRouting(router, hasPassed: report.verdict == .passed).map
         { ReportNotice(.routing, $0) }
         if report.verdict == .passed, let writers = report.writingRegions, writers.count == 1,
-            report.faults.contains(where: { $0.effect?.kind == .partition })
+            report.faults.contains(where: { $0.effect?.kind == .partition }),
+            self.measures.usesEventualTable
         {
             let text =
                 "Only \(writers[0]) writes, so a partition causes no conflict. To move customers "

@@ -72,20 +72,23 @@ final class RunRecord: Sendable {
         self.addApplication(to: &report, timeline: timeline)
     }
 
-    private func addNotices(to report: inout RunReport) {
-        var gaps =
-            self.measures.recoveryNotes
-            + self.measures.notes(onServices: self.plan.servicesThatUseTables)
-        if self.events.probeProblem != nil,
+    /// Describes what the metrics leave out, or where to look if the run ended before any fault.
+    private func describeMeasurementGaps(in report: RunReport) -> [String] {
+        guard self.events.probeProblem != nil,
             let copy = report.services.first(where: { $0.service == self.plan.router?.service })
-        {
-            gaps = [
-                "The output of \(copy.name) may show why: \(copy.log). Also check that it uses "
-                    + "AWS_ENDPOINT_URL_DYNAMODB."
-            ]
+        else {
+            return self.measures.recoveryNotes
+                + self.measures.notes(onServices: self.plan.servicesThatUseTables)
         }
+        return [
+            "The output of \(copy.name) may show why: \(copy.log). Also check that it uses "
+                + "AWS_ENDPOINT_URL_DYNAMODB."
+        ]
+    }
+
+    private func addNotices(to report: inout RunReport) {
         report.warnings =
-            gaps.map { ReportNotice(.measurement, $0) }
+            self.describeMeasurementGaps(in: report).map { ReportNotice(.measurement, $0) }
             + (self.events.warnings + self.describeUnjudgedHarm(in: report)).map {
                 ReportNotice(.application, $0)
             }

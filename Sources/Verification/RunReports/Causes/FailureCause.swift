@@ -42,6 +42,8 @@ public struct FailureCause: Codable, Equatable, Sendable {
     ///
     /// Users' text in it is not escaped.
     public var sentence: String
+    /// Whether the sentence reports the failure of `verify`; nil in reports of earlier releases.
+    public var includesAudit: Bool? = false
 
     /// Whether the sentence tells more than the reason of the verdict.
     public var isExplanation: Bool {
@@ -76,7 +78,8 @@ public struct FailureCause: Codable, Equatable, Sendable {
             kind: crash != nil ? .crash : check?.kind == .verify ? .audit : .expectation,
             // An audit or a program can fail for any reason, which only its output shows.
             subject: check.flatMap { $0.kind == .metric ? [$0.text] : nil },
-            sentence: check?.failure ?? report.reason
+            sentence: check?.failure ?? report.reason,
+            includesAudit: check?.kind == .verify
         )
     }
 
@@ -86,7 +89,9 @@ public struct FailureCause: Codable, Equatable, Sendable {
             // A report of several runs has the evidence of only one.
             guard run.report.verify?.result == .failed else { return nil }
             // Atoll cannot know what an audit checks, so the sentence keeps both observations.
-            return data.explainAudit()?.appending("; \(check.failure ?? "")")
+            var cause = data.explainAudit()?.appending("; \(check.failure ?? "")")
+            cause?.includesAudit = true
+            return cause
         }
         guard let evidence = run.evidence(for: check) else { return nil }
         // The causes of losses cover all items, so they cannot explain the count of only some.

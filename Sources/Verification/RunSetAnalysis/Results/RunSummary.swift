@@ -40,10 +40,9 @@ public struct RunSummary: Equatable, Sendable {
         self.reason = report.reason
         self.directory = directory
         self.cause = report.cause
-        let sentence = report.cause?.sentence ?? report.reason
-        self.otherAuditFailure = report.expectations.compactMap {
-            $0.kind == .verify ? $0.failure : nil
-        }.first { sentence.firstRange(of: $0) == nil }
+        self.otherAuditFailure =
+            report.cause?.includesAudit == true
+            ? nil : report.expectations.first { $0.kind == .verify && $0.failure != nil }?.failure
         self.hasOwnExpectations = parts.contains { $0.scenario?.ownExpectations == true }
         self.checks = report.expectations.map {
             RunCheck($0, result: report.effectiveResult(of: $0))
