@@ -104,6 +104,11 @@ struct DemoScriptReader: YAMLConfigReader {
     }
 
     private mutating func readTable(_ node: YAMLNode) {
+        let form = "write a table as {name: orders, key: id}, with an optional sort: day"
+        guard node.text == nil else {
+            let limit = "a demo reads no table file, and its tables have no indexes"
+            return self.reportError(line: node.line, "\(limit); \(form)")
+        }
         guard let fields = self.readFields(node, of: "a table", known: ["name", "key", "sort"])
         else { return }
         let taken = self.script.tables.map(\.name)
@@ -118,10 +123,7 @@ struct DemoScriptReader: YAMLConfigReader {
         if fields["name"] == nil || fields["key"] == nil
             || Set(keys.map(\.name)).count < keys.count
         {
-            self.reportError(
-                line: node.line,
-                "write a table as {name: orders, key: id}, with an optional sort: day"
-            )
+            self.reportError(line: node.line, form)
         }
         self.script.tables.append(.init(name: name ?? "", keys: keys))
     }

@@ -30,6 +30,7 @@ public enum ReplicaPolicy: String, CaseIterable, Sendable {
         guard !names.isEmpty else { return nil }
         let regions = Set(tables.flatMap(\.addedReplicas)).sorted()
         return "Added undeclared replicas of \(TableNotes.abbreviatedList(names)) in "
-            + "\(TableNotes.abbreviatedList(regions)). To omit them, use --add-replicas never."
+            + "\(TableNotes.abbreviatedList(regions)). If AWS will not have them, use "
+            + "--add-replicas never."
     }
 }

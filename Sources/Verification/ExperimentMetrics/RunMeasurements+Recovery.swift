@@ -238,8 +238,9 @@ extension RunMeasurements {
             downtimes.allSatisfy({ $0.upperBound < Downtime.second })
         {
             notes.append(
-                "At least \(Int(share * 100))% of the work was not served, but the RTO counts only "
-                    + "work at half its normal rate or less. Limit availability too."
+                "At least \(Int(share * 100))% of one kind of work was not served, but the RTO "
+                    + "counts only work that falls to half its normal rate. Add an expectation "
+                    + "such as availability > 99%."
             )
         }
         if self.noWritesReason == nil,

@@ -138,6 +138,8 @@ def test_a_key_can_be_a_number(tmp_path):
     assert found == {("2", False), ("1", True)}
     (tmp_path / "my.yaml").write_text(json.dumps(script).replace("id:N", "id:B"))
     assert "id:N for a number" in demo(tmp_path, "my.yaml")[2]
+    (tmp_path / "my.yaml").write_text(json.dumps(script | {"tables": ["data.json"]}))
+    assert "no indexes; write a table as {name" in demo(tmp_path, "my.yaml")[2]
 
 
 def test_a_wrong_expectation_stops_the_demo(tmp_path):

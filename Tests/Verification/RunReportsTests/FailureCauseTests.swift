@@ -117,7 +117,7 @@ extension CauseExample {
         Self(
             kind: "checks-passed",
             metric: "rto",
-            sentence: "health checks in $A passed while all 90 writes failed for 9 s",
+            sentence: "health checks in $A passed while all 90 write attempts failed for 9 s",
             traffic: #""calls":[<\#(failures(in: "$A"))>],"requests":[\#(writes)]"#
         ),
         Self(
@@ -168,14 +168,14 @@ extension CauseExample {
         Self(
             kind: "cross-region-dependency",
             metric: "rto",
-            sentence: "$S@$B uses the table $T in $A, where all 90 writes failed in 9 s",
+            sentence: "$S@$B uses the table $T in $A, where all 90 write attempts failed in 9 s",
             traffic: calls + #","requests":[\#(failures(in: "$A", by: "$B"))]"#,
             report: router("<\(unhealthy("$B", at: 5))>")
         ),
         Self(
             kind: "cross-region-dependency",
             metric: "rto",
-            sentence: "$S@$A uses the table $T in $B, where all 90 writes failed in 9 s",
+            sentence: "$S@$A uses the table $T in $B, where all 90 write attempts failed in 9 s",
             traffic: calls + #","requests":[<\#(failures(in: "$B", by: "$A"))>]"#
         ),
         Self(
@@ -187,7 +187,7 @@ extension CauseExample {
         Self(
             kind: "no-failover",
             metric: "rto",
-            sentence: "the program kept using $A, where all 90 writes failed in 9 s",
+            sentence: "the program kept using $A, where all 90 write attempts failed in 9 s",
             traffic: #""requests":[<\#(failures(in: "$A"))>]"#
         ),
         Self(

@@ -13,9 +13,11 @@
 
     var mostlyFailed: Bool { 2 * self.failed > self.count }
 
-    /// `all 90 writes failed`, or `12 of 15 reads got no response`.
+    /// `all 90 write attempts failed`, or `12 of 15 calls got no response`.
     var failures: String {
-        let total = CauseText.count(self.count, of: self.kind.rawValue)
+        // Each retry of an SDK is a DynamoDB request, so one call can make several attempts.
+        let noun = self.kind.rawValue + (self.kind == .call ? "" : " attempt")
+        let total = CauseText.count(self.count, of: noun)
         let share = self.failed < self.count ? "\(self.failed) of " : self.count > 1 ? "all " : ""
         let outcome =
             switch self.failed {
