@@ -15,7 +15,7 @@ import pytest
 from conftest import BINARY, ROOT, port_offset, wait_until
 
 # Commands without a noun: the cluster is meant.
-DAILY = ["up", "down", "status", "local", "run", "exec", "explore", "demo", "fault", "heal", "lag"]
+DAILY = ["up", "down", "status", "local", "init", "run", "exec", "explore", "demo", "fault", "heal"]
 INTERNAL = ["gateway", "dax-node", "job", "terminal-guardian", "complete", "manual"]
 
 
