@@ -94,6 +94,11 @@ def test_a_procfile_gives_the_services_and_tables_give_the_regions(tmp_path):
     [
         ("src/api/web.py", "app = FastAPI(", ["uvicorn api.web:app --port", "directory: src"]),
         ("shop.py", "site = Flask(__name__)", ["flask --app shop:site run --port"]),
+        ("shop.py", "app=flask.Flask(__name__)", ["flask --app shop:app run --port"]),
+        ("shop.py", "api: FastAPI\t= FastAPI(title='a=b')", ["uvicorn shop:api --port"]),
+        ("shop.py", "try: app = Flask(__name__)", ["No server was found"]),
+        ("shop.py", "# app = Flask(__name__)", ["No server was found"]),
+        ("shop.py", "docs = FlaskSwagger(app)", ["No server was found"]),
         ("shop.py", "    app = Flask(__name__)", ["No server was found"]),
         ("a;b.py", "app = Flask(__name__)", ["No server was found"]),
     ],

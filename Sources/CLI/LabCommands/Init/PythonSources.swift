@@ -5,8 +5,8 @@ struct PythonSources {
 
     private static let filesMax = 500
     private static let servers = [
-        (mark: "FastAPI(", start: "python3 -m uvicorn ", end: " --port $PORT"),
-        (mark: "Flask(", start: "python3 -m flask --app ", end: " run --port $PORT"),
+        (type: "FastAPI", start: "python3 -m uvicorn ", end: " --port $PORT"),
+        (type: "Flask", start: "python3 -m flask --app ", end: " run --port $PORT"),
     ]
 
     init(_ paths: [String], read: (String) -> [UInt8]) {
@@ -23,7 +23,24 @@ struct PythonSources {
         !text.isEmpty && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
     }
 
-    /// Looks for a line such as `app = FastAPI(` outside any function.
+    /// Returns the variable to which an unindented line assigns a new instance of `type`.
+    ///
+    /// The line may have the form `app = Flask(` or `app: Flask = flask.Flask(`.
+    private static func findVariable(ofType type: String, in line: Substring) -> Substring? {
+        guard line.first?.isWhitespace == false, let end = line.firstIndex(of: "(") else {
+            return nil
+        }
+        let isType = { (name: Substring) in name == type || name == "\(type.lowercased()).\(type)" }
+        let sides = line[..<end].filter { !$0.isWhitespace }.split(separator: "=")
+        guard sides.count == 2, isType(sides[1]) else { return nil }
+        let target = sides[0].split(separator: ":")
+        guard let variable = target.first, line.hasPrefix(variable), self.isName(variable),
+            target.dropFirst().allSatisfy(isType)
+        else { return nil }
+        return variable
+    }
+
+    /// Looks for a server that the module creates outside any function.
     private static func findServer(in text: [UInt8], at path: String) -> ProjectSurvey.Service? {
         // A folder named src is no package, and its modules import each other without it.
         let directory = path.hasPrefix("src/") ? "src" : nil
@@ -32,18 +49,19 @@ struct PythonSources {
         )
         guard module.allSatisfy(self.isName) else { return nil }
         for line in String(decoding: text, as: UTF8.self).split(whereSeparator: \.isNewline) {
-            let words = line.split(separator: " ", maxSplits: 2, omittingEmptySubsequences: false)
-            guard words.count == 3, self.isName(words[0]), words[1] == "=",
-                let server = self.servers.first(where: { words[2].hasPrefix($0.mark) })
-            else { continue }
-            let target = "\(module.joined(separator: ".")):\(words[0])"
-            return ProjectSurvey.Service(
-                name: "api",
-                source: .command(server.start + target + server.end),
-                origin: path,
-                isStated: false,
-                directory: directory
-            )
+            for server in self.servers {
+                guard let variable = self.findVariable(ofType: server.type, in: line) else {
+                    continue
+                }
+                let target = "\(module.joined(separator: ".")):\(variable)"
+                return ProjectSurvey.Service(
+                    name: "api",
+                    source: .command(server.start + target + server.end),
+                    origin: path,
+                    isStated: false,
+                    directory: directory
+                )
+            }
         }
         return nil
     }
