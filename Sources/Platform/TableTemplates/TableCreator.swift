@@ -21,8 +21,9 @@ import UserText
     public private(set) var notes: [String] = []
     /// The sentence that names the undeclared replicas of all tables so far, if there are any.
     public var addedReplicasNote: String? { ReplicaPolicy.describeAddedReplicas(of: self.tables) }
+    /// The tables that were requested so far.
+    public private(set) var tables: [TableCreationPlan] = []
 
-    private var tables: [TableCreationPlan] = []
     private let cluster: ClusterState
     private let loop: EventLoop
     private let client: TableClient

@@ -69,6 +69,29 @@ def test_two_regions_sell_one_seat_twice(tmp_path, policy, status):
     assert ("a partition causes no conflict" in str(report["assumptions"])) == (status == 0)
 
 
+def strong_shop(**api):
+    steps = [{"at": "3s", "fault": f"partition {EU} {US} --for 4s"}]
+    table = {"topology": "three-regions", "consistency": "strong", "witness": "ap-northeast-1"}
+    plan = shop(steps=steps, **table, **playing(ORDER))
+    plan["services"]["api"] |= api
+    return plan
+
+
+def test_a_copy_in_the_witness_region_is_named_with_its_remedy(tmp_path):
+    plan, remedy = strong_shop(**{"start-timeout": "2s"}), f"regions: [{US}, {EU}]"
+    status, outline = rehearse(tmp_path, plan, "--check")
+    assert status == 0 and remedy in str(outline["notes"])
+    status, printed = rehearse(tmp_path, plan)
+    assert status == 2 and remedy in printed
+
+
+def test_a_strong_table_gets_no_advice_on_conflicts(tmp_path):
+    status, report = rehearse(tmp_path, strong_shop(regions=[US, EU]))
+    assert (status, report["writingRegions"]) == (0, [US])
+    assert "a partition causes no conflict" not in str(report["assumptions"])
+    assert "witness" not in str(report["warnings"])
+
+
 def test_each_journey_has_a_valid_uuid_of_its_own(tmp_path):
     status, report = rehearse(tmp_path, shop(**playing("POST /users/{uuid}")), *NO_FAULT)
     assert (status, report["journeys"]["failed"]) == (0, 0)

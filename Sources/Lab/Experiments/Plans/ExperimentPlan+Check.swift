@@ -33,6 +33,7 @@ extension ExperimentPlan {
             steps: self.steps.map(\.text),
             expectations: self.expectationsOfAllModes.map(\.text),
             notes: TableNotes.formatNotes(file?.notes ?? [], tables: tables)
+                + self.describeCopiesAtWitnesses(of: tables)
         )
     }
 }

@@ -1,5 +1,6 @@
 import CommandKit
 import ExperimentMetrics
+import Services
 public import TableTemplates
 import Topology
 
@@ -47,5 +48,20 @@ extension ExperimentPlan {
                 + "is never",
             hint: "Declare the replica in the table's file, or pass --add-replicas auto."
         )
+    }
+
+    /// Returns a sentence for each service that has a copy in a witness region of these tables.
+    ///
+    /// Such a copy is no error, because it may use other tables or call another region.
+    func describeCopiesAtWitnesses(of tables: [TableCreationPlan]) -> [String] {
+        let services = self.services.filter { self.servicesThatUseTables.contains($0.name) }
+        return services.compactMap { service in
+            let table = tables.first { $0.witness.map(service.regions.contains) == true }
+            guard let table, let witness = table.witness else { return nil }
+            return "The service \(service.name) has a copy in \(witness), which is only the "
+                + "witness of the table \(table.name) and serves none of its items. If the copy "
+                + "needs the table there, give the service regions: "
+                + "[\(table.regions.joined(separator: ", "))]."
+        }
     }
 }

@@ -50,6 +50,11 @@ extension ExperimentRun {
             for line in lines { self.progress.log(line) }
         }
         if let note = maker.addedReplicasNote { self.events.notes.append(note) }
+        // A copy that cannot become ready ends the run without a report, so this is also logged.
+        for warning in self.plan.describeCopiesAtWitnesses(of: maker.tables) {
+            self.progress.log(warning)
+            self.events.warnings.append(warning)
+        }
         guard let setup = self.plan.setup else { return }
         self.progress.log("setup: \(setup)")
         try await self.runSetupCommand(setup)
