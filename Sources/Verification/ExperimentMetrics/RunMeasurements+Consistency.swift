@@ -26,7 +26,7 @@ extension RunMeasurements {
         self.history.evidence.operations.count(where: self.isStrongRead)
     }
 
-    /// Whether the run used an MREC table. Writes to an MRSC table cannot conflict.
+    /// Whether the run used an MREC table, the only kind whose writes can conflict.
     public var usesEventualTable: Bool {
         (0..<self.history.keyCount).contains { !self.history.isInMRSCTable(key: $0) }
     }
