@@ -54,9 +54,11 @@ class Tiers:
     ) -> None:
         workers = WORKERS if self.is_optimized else UNOPTIMIZED_WORKERS
         search_path = [str(ROOT / "Tests" / "Tiers"), os.environ.get("PYTHONPATH", "")]
+        # SwiftPM replaces the folder's symbolic link after it builds the Swift tests.
+        binary = self.swift.folder.resolve() / "atoll"
         variables = {
             "PYTHONPATH": os.pathsep.join(filter(None, search_path)),
-            "ATOLL_BINARY": os.environ.get("ATOLL_BINARY") or str(self.swift.folder / "atoll"),
+            "ATOLL_BINARY": os.environ.get("ATOLL_BINARY") or str(binary),
             **(variables or {}),
         }
         if not self.is_optimized:

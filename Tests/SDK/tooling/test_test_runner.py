@@ -83,6 +83,15 @@ def project(tmp_path: Path) -> Project:
     return project
 
 
+def test_sdk_tests_find_the_binary_while_a_build_replaces_its_link(project: Project) -> None:
+    link = project.root / ".build/release"
+    link.symlink_to(link.rename(link.with_name("triple")))
+    project.write(".build/triple/atoll", "echo atoll >>.build/ran")
+    project.write(".venv/bin/python", 'rm .build/release; "$ATOLL_BINARY"')
+    project.run("sdk")
+    assert project.recorded() == ["atoll"]
+
+
 def test_recent_commits_select_the_most_specific_group_first(project: Project) -> None:
     project.add_group("broad")
     project.add_group("slow", minutes=5, paths="src/ shared/")
