@@ -95,6 +95,11 @@ final class TableChurnWorkload {
     }
 
     /// Runs an operator's next step, and schedules another after the response.
+    ///
+    /// The optimizer of Swift 6.2 crashes on this function.
+    #if compiler(<6.3)
+        @_optimize(none)
+    #endif
     private func runNextTableOperation(_ number: Int) {
         guard !self.isStopped else { return }
         let region = self.operators[number].region
