@@ -62,11 +62,13 @@ struct EncryptionTests {
             try store.commit(turn: UInt64(turn + 1))
             try store.flush(waits: true)
         }
+        #expect(try store.texts(.item) == ["a=1", "b=2"])
+        // While the store is open, the newest file may be a compaction's output without a header.
+        store.close()
         let before = KeyFile()
         let earlier = try Keychain(path: before.path)
         let header = try Array(self.newestTable()[..<FileCipher.headerBytes])
         #expect(throws: KeyError.self) { try FileCipher(header: header, earlier) }
-        #expect(try store.texts(.item) == ["a=1", "b=2"])
     }
 
     @Test("a wrong or missing key is reported as an encryption error, not as corruption")
