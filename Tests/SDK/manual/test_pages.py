@@ -141,9 +141,8 @@ def shape(text):
     text = re.sub(r"\d+\.[a-z][a-z0-9-]+ #[0-9a-f]+", "VERSION", text)
     text = re.sub(r"\b([0-9a-f]{8}){1,2}\b", "0", text)
     text = re.sub(r"[+–-]?\d[\d.,:]*( ?(ns|µs|ms|s|B|kB|MB)\b)?", "N", text)
-    # Races of some milliseconds, which a busy machine decides otherwise.
-    text = re.sub(r"while N of N (\w+) failed", r"while all N \1 failed", text)
-    text = re.sub(r"(visible immediately:|nothing pending; max N from) \S+", r"\1 EITHER", text)
+    # A call at the edge of a fault can fall on either side of it.
+    text = text.replace("while N of N ", "while all N ")
     return [" ".join(line.split()) for line in text.splitlines()]
 
 
@@ -219,6 +218,15 @@ def test_events_match_in_any_order_but_none_may_differ():
     assert is_alike(healed + lost, lost + healed)
     assert not is_alike(healed + healed, lost + healed)
     assert not is_alike(f"{healed}end\n{lost}", f"{lost}end\n{healed}")
+
+
+def test_a_cause_matches_when_one_attempt_succeeded():
+    """The line comes from the tutorial, so a new wording cannot make the rule in `shape` stale."""
+    (cause,) = re.findall(r".* passed while .*", NAMED["first-experiment"].read_text())
+    all_but_one, count = re.subn(r"\ball (\d+)", r"59 of \1", cause)
+    assert count == 1
+    assert is_alike(all_but_one, cause)
+    assert not is_alike(all_but_one.replace("failed", "got no response"), cause)
 
 
 # The README and the tour
