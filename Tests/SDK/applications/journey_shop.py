@@ -59,6 +59,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_POST = do_GET
 
     def health(self):
+        if FLAW == "writing-health":
+            put("health#" + os.environ["AWS_REGION"], "ok")
         return 200, FLAW == "static-health" or get("health")
 
     def login(self):

@@ -69,6 +69,18 @@ def test_two_regions_sell_one_seat_twice(tmp_path, policy, status):
     assert ("a partition causes no conflict" in str(report["assumptions"])) == (status == 0)
 
 
+def test_a_health_check_that_writes_does_not_hide_an_untested_partition(tmp_path):
+    plan, advice = shop("writing-health", **playing(ORDER)), "failover-in-partition"
+    status, report = rehearse(tmp_path, plan, "--scenario", "partition")
+    assert (status, report["servingRegions"], report["writingRegions"]) == (0, [US], [US, EU])
+    assert f"--scenario {advice}" in str(report["assumptions"])
+    assert "causes no conflict" not in str(report["assumptions"])
+
+    status, report = rehearse(tmp_path, plan, "--scenario", advice)
+    assert (status, report["servingRegions"]) == (0, [US, EU])
+    assert advice not in str(report["assumptions"])
+
+
 def strong_shop(**api):
     steps = [{"at": "3s", "fault": f"partition {EU} {US} --for 4s"}]
     table = {"topology": "three-regions", "consistency": "strong", "witness": "ap-northeast-1"}
@@ -88,7 +100,7 @@ def test_a_copy_in_the_witness_region_is_named_with_its_remedy(tmp_path):
 def test_a_strong_table_gets_no_advice_on_conflicts(tmp_path):
     status, report = rehearse(tmp_path, strong_shop(regions=[US, EU]))
     assert (status, report["writingRegions"]) == (0, [US])
-    assert "a partition causes no conflict" not in str(report["assumptions"])
+    assert "failover-in-partition" not in str(report["assumptions"])
     assert "witness" not in str(report["warnings"])
 
 
