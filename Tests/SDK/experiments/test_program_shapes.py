@@ -82,8 +82,8 @@ UNAUDITED = [
 Shape = tuple[str, str, str, int]
 
 
-def stop_program(folder: pathlib.Path, shape: Shape, is_late: bool = False) -> tuple[str, str]:
-    """Starts and stops a program. With `is_late`, the first step was long before its start."""
+def stop_program(folder: pathlib.Path, shape: Shape, delay: float | None = None) -> tuple[str, str]:
+    """Starts and stops a program. A `delay` is the time from the first step to its start."""
     wrapper, line, load, audit = shape
     line = line.replace("LOAD", f"python3 -S load.py {load}").replace("AUDIT", "sh audit.sh")
     command, script = (text.replace("LINE", line) for text in WRAPPERS[wrapper])
@@ -94,6 +94,7 @@ def stop_program(folder: pathlib.Path, shape: Shape, is_late: bool = False) -> t
     (folder / "package.json").write_text(json.dumps({"scripts": {"start": line}}))
     channel, other = socket.socketpair(type=socket.SOCK_SEQPACKET)
     words = ["sh", "-c", 'exec "$@" 3<&0 </dev/null', "sh", BINARY, "program-supervisor"]
+    started = time.monotonic()
     with other:
         process = subprocess.Popen(
             [*words, "sh", "-c", command], stdin=other.fileno(), cwd=folder, env=environment(folder)
@@ -105,7 +106,8 @@ def stop_program(folder: pathlib.Path, shape: Shape, is_late: bool = False) -> t
         # This is the length of the experiment.
         time.sleep(1)
         channel.settimeout(120)
-        channel.send(b"stop 1000" if is_late else b"stop 1")
+        age = 1 if delay is None else time.monotonic() - started + delay
+        channel.send(f"stop {age}".encode())
         reports = dict(
             text.decode().split(" ", 1) for text in iter(lambda: channel.recv(4096), b"")
         )
@@ -150,7 +152,28 @@ def test_a_command_that_began_late_needs_its_own_status(
     tmp_path: pathlib.Path, line: str, load: str, result: str
 ) -> None:
     shape = ("line", line, load, 0)
-    assert stop_program(tmp_path / "late", shape, is_late=True)[0] == result
+    assert stop_program(tmp_path / "late", shape, delay=1000)[0] == result
+
+
+@pytest.mark.parametrize("wrapper", ["line", "timeout"])
+def test_a_command_that_began_late_is_unknown_behind_a_wrapper(tmp_path, wrapper):
+    shape = (wrapper, "sleep 3; LOAD && AUDIT", "dies", 1)
+    assert stop_program(tmp_path / "late", shape, delay=0)[0] == INCONCLUSIVE
+
+
+def test_an_audit_that_another_process_stops_is_no_pass(tmp_path):
+    # The command before the audit signals its own process group, as a slow `timeout` would.
+    expected = {
+        ("timeout", f"LOAD; sh -c 'kill 0; sleep 5' && AUDIT{rest}", "dies", 1): INCONCLUSIVE
+        for rest in ("", "; true")
+    }
+    expected["line", "LOAD; sh -c 'kill $$' && AUDIT", "dies", 1] = INCONCLUSIVE
+    # A script may stop a helper of its own, and a forwarded signal may end one turn of a loop.
+    for wrapper, audit in itertools.product(("line", "timeout", "npm"), (0, 1)):
+        line = "LOAD; sleep 300 & sleep 0.2; kill $!; wait; AUDIT"
+        expected[wrapper, line, "dies", audit] = FAIL if audit else PASS
+    expected["timeout", "echo $$ > load.pid; while :; do sleep 0.1; done", "dies", 0] = PASS
+    assert_results(tmp_path, expected)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,8 @@ import OperatingSystem
 /// Stops a program's workload, and lets the commands that follow it run and decide.
 ///
 /// 1. Every process with children is traced briefly. One that only waits for them is a wrapper.
-/// 2. A wrapper gets SIGTERM only if it has a handler of its own.
+/// 2. A wrapper gets SIGTERM only if it has a handler of its own. It then has a moment to forward
+///    the signal, which could otherwise hit an audit that has just started.
 /// 3. A wrapper's workloads get SIGTERM, newest first, so a server outlives the load and its audit.
 ///    If one dies from the signal, the wrapper sees exit status 0 and continues.
 /// 4. Whatever still runs after the grace period is stopped too. The result is then unknown, unless
@@ -26,6 +27,10 @@ final class ProgramShutdown {
     private var interrupted: [ObservedProcess] = []
     /// The latest failed command of each wrapper, other than its workloads.
     private var failedCommands: [Int32: ObservedProcess] = [:]
+    /// A possible audit of each wrapper that died from a SIGTERM which Atoll did not send.
+    private var terminatedCommands: [Int32: (command: ObservedProcess, isForwarded: Bool)] = [:]
+    /// The time at which each wrapper with a handler got SIGTERM.
+    private var handlerStarts: [Int32: Double] = [:]
     /// The later commands of pipelines, which end when their input does.
     private var readers: Set<Int32> = []
     private var isTracingDenied = false
@@ -89,7 +94,10 @@ final class ProgramShutdown {
             process.wasSignalled
             || self.isWorkload(process)
                 && sequence(first: process, next: \.parent).contains(where: \.wasSignalled)
-        if end.isTermination { return isStopped && !self.interrupted.contains { $0 === process } }
+        if end.isTermination {
+            if !isStopped { self.recordTermination(of: process) }
+            return isStopped && !self.interrupted.contains { $0 === process }
+        }
         // A program that is not a wrapper judges its own children for as long as it runs.
         if end == .signal(SIGPIPE)
             || process.parent.map({ ProcessTable.isAlive($0.pid) && !$0.isWrapper }) == true
@@ -102,6 +110,19 @@ final class ProgramShutdown {
             self.outcome.failure = self.outcome.failure ?? end
         }
         return false
+    }
+
+    private func recordTermination(of command: ObservedProcess) {
+        guard let wrapper = command.parent, !self.isWorkload(command),
+            self.runs(of: command).count < Self.loopRuns
+        else { return }
+        // A script may stop a helper that it started itself.
+        let isOwnSignal = wrapper.hasSignalledOrExecuted && !wrapper.wasSignalled
+        let isForwarded =
+            !isOwnSignal && sequence(first: wrapper, next: \.parent).contains(where: \.wasSignalled)
+        if self.terminatedCommands[wrapper.pid]?.isForwarded != true {
+            self.terminatedCommands[wrapper.pid] = (command, isForwarded)
+        }
     }
 
     // MARK: Roles
@@ -157,9 +178,11 @@ final class ProgramShutdown {
         guard process.isWrapper else { return self.stop(process, at: now) }
         if !process.wasSignalled, process.hasShutdownHandler {
             process.wasSignalled = true
+            self.handlerStarts[process.pid] = now
             kill(process.pid, SIGTERM)
             return
         }
+        if let start = self.handlerStarts[process.pid], now < start + Self.reaction { return }
         let children = process.runningChildren
         guard !isForced else {
             for child in children where self.isWorkload(child) {
@@ -241,7 +264,7 @@ final class ProgramShutdown {
         }
     }
 
-    /// Describes a wrapper that may have skipped an audit, or has discarded the status of one.
+    /// Describes a wrapper that may have skipped an audit, or has lost the status of one.
     private func findUnreliableWrapper() -> String? {
         for wrapper in self.wrappers where wrapper.isWrapper {
             if let command = self.failedCommands[wrapper.pid], let end = command.end,
@@ -249,6 +272,14 @@ final class ProgramShutdown {
             {
                 return "\(command.name) failed (\(end.text)) during the shutdown, but the program "
                     + "ignored that; pass the status on with && or pipefail"
+            }
+            if let (command, isForwarded) = self.terminatedCommands[wrapper.pid],
+                isForwarded || wrapper.end?.isTermination == true,
+                !(wrapper.wasSignalled && self.isLoop(wrapper))
+            {
+                return "another process stopped \(command.name) with SIGTERM, so its result is "
+                    + "unknown; remove a wrapper that forwards the signal, such as timeout, or "
+                    + "use --wait"
             }
             guard wrapper.wasSignalled, !wrapper.hasSignalledOrExecuted,
                 !wrapper.children.contains(where: { $0.startedAt > self.begunAt }),
