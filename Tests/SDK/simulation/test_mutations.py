@@ -62,4 +62,7 @@ def test_a_check_finds_the_bug(bug):
     assert done.returncode == 0 and row, done.stdout + done.stderr
     assert re.search(CHECKS.get(bug, ""), row["check"]), done.stdout
     if row["tried"] != "1":
-        report_retry(f"the known seed misses {bug}; update InjectedBug+KnownSeed.swift: {row[0]}")
+        report_retry(
+            f"the known seed misses {bug}; update InjectedBug+KnownSeed.swift with the seed that "
+            f"'atoll sim --zoo --bug {bug} --for 10s' prints"
+        )

@@ -7,7 +7,7 @@ extension InjectedBug {
     /// The seed that last exposed this bug.
     ///
     /// A change of the core or the simulation can invalidate it. `atoll sim --zoo` then searches
-    /// for another seed, which belongs here.
+    /// with longer runs. Add `--for 10s` to find a seed that belongs here.
     public var knownSeed: UInt64 {
         switch self {
         case .tieByArrival: 6
@@ -18,7 +18,7 @@ extension InjectedBug {
         case .clockKeepsAhead: 20
         case .backfillOverwrites: 6
         case .snapshotWithoutStamps: 6
-        case .replicatorSkips: 1
+        case .replicatorSkips: 6
         case .gapIgnored: 1
         case .cursorBeforeCommit: 17
         case .logDroppedBeforeCursor: 1
@@ -27,7 +27,7 @@ extension InjectedBug {
         case .conditionOnStaleCopy: 2
         case .readWithoutLease: 2
         case .leaseFromArrival: 146
-        case .readAfterDemotion: 8
+        case .readAfterDemotion: 53
         case .readWhileFilled: 4
         case .retryAppliedTwice: 6
         case .acknowledgedBeforeCommit: 2
@@ -46,7 +46,7 @@ extension InjectedBug {
         case .segmentDroppedUnflushed: 6
         case .factsLeftBehind: 1
         case .movedEntriesLost: 2
-        case .newSegmentUnsynced: 4
+        case .newSegmentUnsynced: 20
         case .lostTailIgnored: 1
         case .repairIgnoresOtherRegions: 1
         case .votesBeforeLearning: 7
@@ -64,7 +64,7 @@ extension InjectedBug {
         case .namesakeConfirmed: 48
         case .namesakeFed: 15
         case .replicaUnasked: 16
-        case .endUnheard: 14
+        case .endUnheard: 26
         case .scanEndsWithTable: 2
         case .changeHalfMade: 115
         case .decisionDeletedWithTable: 4
@@ -81,7 +81,7 @@ extension InjectedBug {
         case .decisionUnsaved: 1
         case .decidedTwice: 74
         case .recoveryDecides: 218
-        case .successBeforeCommits: 1
+        case .successBeforeCommits: 2
         case .absentKeyUnprotected: 4
         case .snapshotWithoutMarks: 1
         case .tokenForgotten: 1
@@ -117,17 +117,17 @@ extension InjectedBug {
         case .partsCountApart: 1
         case .watermarkPassesMarks: 56
         case .cacheFillOverwritesWrite: 2
-        case .cacheLastAnswerWins: 2
+        case .cacheLastAnswerWins: 5
         case .cacheStoresRefusedWrite: 1
         case .cacheHitRenews: 2
         case .cacheAnswersStrongReads: 2
         case .cacheMissesGap: 6
         case .strongReadStaysLocal: 1
-        case .readJoinsSentFence: 3
+        case .readJoinsSentFence: 41
         case .voteLeavesUnrecorded: 2
-        case .resubmittedTooSoon: 2
+        case .resubmittedTooSoon: 38
         case .sharedEntryAppliedTwice: 1
-        case .stampFromLeadersClock: 4
+        case .stampFromLeadersClock: 2
         case .catalogDissolvesAlone: 12
         case .leaderCountedTwice: 1
         }
