@@ -345,9 +345,9 @@ let verification = folder(
     ]
 )
 
-/// I/O, libraries and the control API.
-let platform = folder(
-    "Platform",
+/// Wrappers of the operating system and of libraries.
+let system = folder(
+    "System",
     [
         module("Compression", ["CZlib", "CZstd", "HTTP"]),
         module("UserText", ["Compression", "JSON", "OperatingSystem", "Primitives"]),
@@ -355,6 +355,37 @@ let platform = folder(
         module("EventLoop", ["CUV", "OperatingSystem"]),
         module("HTTPClient", ["EventLoop", "HTTP", "JSON"]),
         module("YAML", ["CYAML"]),
+        module(
+            "RocksStore",
+            [
+                "CRocksCipher", "CRocksDB", "CRocksRecovery", "Ciphers", "Journaling",
+                "OperatingSystem", "PartitionStore", "Primitives",
+            ]
+        ),
+        module("TLS", ["CTLS", "EventLoop", "OperatingSystem"]),
+        module("OperatingSystem", ["CLinux", "CUV"]),
+        tests("CiphersTests", ["Ciphers", "TestSupport"]),
+        tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
+        tests("EventLoopTests", ["EventLoop", "OperatingSystem", "TestSupport"]),
+        tests("HTTPClientTests", ["EventLoop", "HTTP", "HTTPClient", "TestSupport"]),
+        tests("OperatingSystemTests", ["OperatingSystem"]),
+        tests(
+            "RocksStoreTests",
+            [
+                "Ciphers", "EventLoop", "Journaling", "PartitionStore", "Primitives", "Raft",
+                "RocksStore", "TestSupport",
+            ]
+        ),
+        tests("TLSTests", ["EventLoop", "TLS"]),
+        tests("UserTextTests", ["Compression", "Primitives", "UserText"]),
+        tests("YAMLTests", ["YAML"]),
+    ]
+)
+
+/// What the supervisor and the commands share.
+let controlPlane = folder(
+    "ControlPlane",
+    [
         module(
             "Topology",
             [
@@ -407,50 +438,15 @@ let platform = folder(
             ]
         ),
         module(
-            "RocksStore",
-            [
-                "CRocksCipher", "CRocksDB", "CRocksRecovery", "Ciphers", "Journaling",
-                "OperatingSystem", "PartitionStore", "Primitives",
-            ]
-        ),
-        module(
-            "Migration",
-            [
-                "Catalog", "Ciphers", "CommandKit", "DataModel", "DynamoAPI", "EventLoop",
-                "GlobalReplication", "Journaling", "OperatingSystem", "PartitionStore", "Placement",
-                "Primitives", "Raft", "RocksStore", "Salvage", "Topology",
-            ]
-        ),
-        module(
             "ObjectStore",
             [
                 "CCrypto", "CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON",
                 "OperatingSystem", "Primitives", "UserText",
             ]
         ),
-        module("TLS", ["CTLS", "EventLoop", "OperatingSystem"]),
-        module(
-            "TableTemplates",
-            [
-                "CommandKit", "DynamoAPI", "EventLoop", "ImportExportFormats", "JSON",
-                "OperatingSystem", "Primitives", "Topology", "UserText", "YAML",
-            ]
-        ),
-        module("FaultSyntax", ["CommandKit", "ControlAPI", "JSON", "Topology"]),
-        module(
-            "ImportSources",
-            [
-                "CSQLite", "CommandKit", "DataModel", "DynamoAPI", "ImportExportFormats", "JSON",
-                "ObjectStore", "OperatingSystem", "Primitives", "Topology", "UserText", "YAML",
-            ]
-        ),
         module("LoadEngine", ["CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON"]),
-        module("VerdictViews", ["CommandKit", "OperatingSystem", "RunReports", "UserText"]),
-        module("OperatingSystem", ["CLinux", "CUV"]),
-        tests("CiphersTests", ["Ciphers", "TestSupport"]),
         tests("ClusterFilesTests", ["ClusterFiles", "CommandKit", "Topology"]),
         tests("ClusterReportsTests", ["ClusterReports", "ControlAPI", "Primitives"]),
-        tests("CompressionTests", ["Compression", "HTTP", "Primitives"]),
         tests("ControlAPITests", ["ControlAPI", "HTTP", "JSON"]),
         tests(
             "ControlServerTests",
@@ -461,37 +457,12 @@ let platform = folder(
         ),
         tests("DashboardTests", ["Dashboard", "JSON"]),
         tests("DemoCatalogTests", ["CommandKit", "DemoCatalog", "EventLoop", "JSON"]),
-        tests("EventLoopTests", ["EventLoop", "OperatingSystem", "TestSupport"]),
         tests(
             "FaultModelTests",
             ["ClusterFiles", "ControlAPI", "FaultModel", "HTTP", "JSON", "Primitives", "Topology"]
         ),
-        tests("HTTPClientTests", ["EventLoop", "HTTP", "HTTPClient", "TestSupport"]),
-        tests(
-            "ImportSourcesTests",
-            [
-                "CommandKit", "DataCommands", "DataModel", "ImportSources", "JSON", "ObjectStore",
-                "Primitives", "UserText",
-            ],
-            fixtures: ["Dumps"]
-        ),
-        tests("OperatingSystemTests", ["OperatingSystem"]),
-        tests(
-            "RocksStoreTests",
-            [
-                "Ciphers", "EventLoop", "Journaling", "PartitionStore", "Primitives", "Raft",
-                "RocksStore", "TestSupport",
-            ]
-        ),
-        tests("TLSTests", ["EventLoop", "TLS"]),
-        tests(
-            "TableTemplatesTests",
-            ["CommandKit", "JSON", "Primitives", "TableTemplates", "UserText"]
-        ),
         tests("TopologyTests", ["Placement", "Primitives", "Topology"]),
         tests("TracingTests", ["Tracing"]),
-        tests("UserTextTests", ["Compression", "Primitives", "UserText"]),
-        tests("YAMLTests", ["YAML"]),
     ]
 )
 
@@ -669,6 +640,15 @@ let lab = folder(
     "Lab",
     [
         module(
+            "TableTemplates",
+            [
+                "CommandKit", "DynamoAPI", "EventLoop", "ImportExportFormats", "JSON",
+                "OperatingSystem", "Primitives", "Topology", "UserText", "YAML",
+            ]
+        ),
+        module("FaultSyntax", ["CommandKit", "ControlAPI", "JSON", "Topology"]),
+        module("VerdictViews", ["CommandKit", "OperatingSystem", "RunReports", "UserText"]),
+        module(
             "TemporaryClusters",
             [
                 "ClusterFiles", "CommandKit", "ControlAPI", "Emulators", "EventLoop", "HTTP",
@@ -771,6 +751,10 @@ let lab = folder(
             ]
         ),
         tests(
+            "TableTemplatesTests",
+            ["CommandKit", "JSON", "Primitives", "TableTemplates", "UserText"]
+        ),
+        tests(
             "ExperimentsTests",
             [
                 "Checkers", "ClusterCommands", "CommandKit", "ControlAPI", "DNSFailover",
@@ -794,6 +778,21 @@ let lab = folder(
 let cli = folder(
     "CLI",
     [
+        module(
+            "Migration",
+            [
+                "Catalog", "Ciphers", "CommandKit", "DataModel", "DynamoAPI", "EventLoop",
+                "GlobalReplication", "Journaling", "OperatingSystem", "PartitionStore", "Placement",
+                "Primitives", "Raft", "RocksStore", "Salvage", "Topology",
+            ]
+        ),
+        module(
+            "ImportSources",
+            [
+                "CSQLite", "CommandKit", "DataModel", "DynamoAPI", "ImportExportFormats", "JSON",
+                "ObjectStore", "OperatingSystem", "Primitives", "Topology", "UserText", "YAML",
+            ]
+        ),
         module(
             "ClusterCommands",
             [
@@ -894,6 +893,14 @@ let cli = folder(
             ]
         ),
         tests(
+            "ImportSourcesTests",
+            [
+                "CommandKit", "DataCommands", "DataModel", "ImportSources", "JSON", "ObjectStore",
+                "Primitives", "UserText",
+            ],
+            fixtures: ["Dumps"]
+        ),
+        tests(
             "ClusterCommandsTests",
             [
                 "ClusterCommands", "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI",
@@ -952,8 +959,10 @@ let package = Package(
     name: "atoll",
     products: [.executable(name: "atoll", targets: ["atoll"])],
     targets: Array(
-        [shims, base, database, aws, verification, platform, processes, lab, cli, sharedTests]
-            .joined()
+        [
+            shims, base, database, aws, verification, system, controlPlane, processes, lab, cli,
+            sharedTests,
+        ].joined()
     ),
     cxxLanguageStandard: .cxx17
 )

@@ -28,7 +28,7 @@ extension Harness {
             }
         },
         // `ENCODING content`; any other word leaves the encoding to be detected.
-        Harness("text", "Platform/UserText") { input in
+        Harness("text", "System/UserText") { input in
             let (name, content) = word(of: input)
             try Self.withFile(content) { path in
                 let limit = FileSizeLimit("a sample", mebibytes: 1)
@@ -48,27 +48,27 @@ extension Harness {
             }
         },
         // `FORMAT content`; any other word leaves the format to be detected.
-        Harness("dump", "Platform/ImportSources") { input in
+        Harness("dump", "CLI/ImportSources") { input in
             let (name, content) = word(of: input)
             try Self.importFile(content) { try FileFormat(rawValue: name) ?? FileFormat(of: $0) }
         },
         // Most mutations turn a dump into CSV, so each parser also has a harness of its own.
-        Harness("file-csv", "Platform/ImportSources/CSV") { input in
+        Harness("file-csv", "CLI/ImportSources/CSV") { input in
             try Self.importFile(input) { _ in .csv }
         },
-        Harness("file-json", "Platform/ImportSources") { input in
+        Harness("file-json", "CLI/ImportSources") { input in
             try Self.importFile(input) {
                 try FileFormat(of: $0) == .dynamoDBJSON ? .dynamoDBJSON : .json
             }
         },
         // `DIALECT content`
-        Harness("file-sql", "Platform/ImportSources") { input in
+        Harness("file-sql", "CLI/ImportSources") { input in
             let (name, content) = word(of: input)
             try Self.importFile(content) { _ in
                 ["postgres": .postgres, "mysql": .mysql][name] ?? .sql
             }
         },
-        Harness("mapping", "Platform/ImportSources") { input in
+        Harness("mapping", "CLI/ImportSources") { input in
             try Self.withFile(bytes(Self.shop)) { path in
                 let source = try FileFormat.postgres.openSource(ImportInput(path))
                 try Self.convert(
@@ -77,25 +77,25 @@ extension Harness {
                 )
             }
         },
-        Harness("table-file", "Platform/TableTemplates") { input in
+        Harness("table-file", "Lab/TableTemplates") { input in
             try Self.withFile(input) {
                 _ = try TableDefinitionFile.read($0, .init(regions: ["us-east-1", "eu-west-1"]))
             }
         },
         Harness(
             "experiment",
-            "Lab/Experiments/Plans Platform/FaultModel Verification/ExperimentMetrics"
+            "Lab/Experiments/Plans ControlPlane/FaultModel Verification/ExperimentMetrics"
         ) { input in
             _ = try ExperimentReader.parsePlan(input, path: "/nowhere/some.yaml")
         },
-        Harness("s3-answer", "Platform/ObjectStore") { input in
+        Harness("s3-answer", "ControlPlane/ObjectStore") { input in
             let page = XMLFragment(input)
             let keys = page.elements(named: "Contents").compactMap { $0.elementText(named: "Key") }
             let text = try need(keys.first ?? page.elementText(named: "Message"))
             hold("no text is longer than its answer") { text.unicodeScalars.count <= input.count }
         },
         // Bodies of `POST /v1/faults`, a line each: they are in force together.
-        Harness("fault", "Platform/FaultModel") { input in
+        Harness("fault", "ControlPlane/FaultModel") { input in
             let topology = try need(Self.cluster)
             var plan = FaultPlan(topology)
             for (id, line) in zip(1...8, input.split(separator: 0x0A)) {

@@ -19,7 +19,7 @@ extension Harness {
             }
             try Self.records($0, .csv(delimiter: 0x2C, header: nil, keys: keys))
         },
-        Harness("topology", "Platform/Topology Platform/YAML") { input in
+        Harness("topology", "ControlPlane/Topology System/YAML") { input in
             _ = try? YAMLParser.parseDocument(in: input, rules: .template)
             _ = try Topology(yaml: input, path: "some.yaml", defaultName: "some")
         },

@@ -78,7 +78,7 @@ extension Harness {
                 }
             }
         },
-        Harness("trace-header", "Platform/Tracing") { input in
+        Harness("trace-header", "ControlPlane/Tracing") { input in
             _ = OTLP.rejectedCount(in: input)
             let parent = try need(TraceHeader(among: input[...])).parent
             let passed = bytes("traceparent: " + parent.traceparent)
@@ -98,7 +98,7 @@ extension Harness {
                 hold("it is read as it was written") { try JSONValue(parsing: text) == value }
             }
         },
-        Harness("compression", "Platform/Compression") { input in
+        Harness("compression", "System/Compression") { input in
             let limit = 1 << 18
             let body =
                 (try? Inflater.decompressGzip(input[...], limit: limit))

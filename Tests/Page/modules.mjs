@@ -2,7 +2,7 @@
 
 import { register } from "node:module";
 
-const page = new URL("../../Sources/Platform/Dashboard/Page/", import.meta.url);
+const page = new URL("../../Sources/ControlPlane/Dashboard/Page/", import.meta.url);
 register(`data:text/javascript,${encodeURIComponent(`
   export const resolve = (name, context, next) =>
     next(name.startsWith("atoll/") ? name.replace("atoll/", "${page}") : name, context);

@@ -5,7 +5,8 @@ import Testing
 @Suite("Layers") struct LayerTests {
     /// A target imports only from its own folder and from earlier ones.
     static let folders = [
-        "CShims", "Base", "Database", "AWS", "Verification", "Platform", "Processes", "Lab", "CLI",
+        "CShims", "Base", "Database", "AWS", "Verification", "System", "ControlPlane", "Processes",
+        "Lab", "CLI",
     ]
 
     /// The targets that use no I/O, clock, threads or randomness.
@@ -14,7 +15,7 @@ import Testing
     static let folderOfModule: [String: String] = Dictionary(
         uniqueKeysWithValues: folders.flatMap { folder in
             SourceTree.entries(of: "Sources/\(folder)").map { ($0, folder) }
-        } + [("Glibc", "Platform"), ("Synchronization", "Platform")]
+        } + [("Glibc", "System"), ("Synchronization", "System")]
     )
 
     /// The C libraries that only compute, which pure targets may use.
@@ -155,7 +156,7 @@ import Testing
     @Test("only HTTPClient and the gateway's hot path parse HTTP responses")
     func oneHTTPClient() throws {
         let allowed = [
-            "Base/HTTP/", "Platform/HTTPClient/", "Processes/Gateway/ClientConnection.swift",
+            "Base/HTTP/", "System/HTTPClient/", "Processes/Gateway/ClientConnection.swift",
             "Processes/Gateway/ClientConnection+Channel.swift",
             "Processes/Gateway/NodeConnectionPool.swift",
             // The node pool's other caller shares its connections and relays its responses.

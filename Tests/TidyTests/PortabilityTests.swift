@@ -46,13 +46,13 @@ import Testing
 
     @Test func onlyOperatingSystemNeedsLinux() throws {
         // The layer tests keep the C library out of the other folders.
-        let swift = try ["Platform", "Processes", "Lab", "CLI"].flatMap {
+        let swift = try ["System", "ControlPlane", "Processes", "Lab", "CLI"].flatMap {
             try SourceTree.files(below: "Sources/\($0)", ending: ".swift")
         }
         let shims = try [".h", ".c", ".cc"].flatMap {
             try SourceTree.files(below: "Sources/CShims", ending: $0)
         }
-        let owners = ["Sources/Platform/OperatingSystem/", "Sources/CShims/CLinux/"]
+        let owners = ["Sources/System/OperatingSystem/", "Sources/CShims/CLinux/"]
         var ownersFound: Set<String> = []
         for file in swift + shims {
             for number in try Self.linuxLines(in: file.lines) {

@@ -12,232 +12,232 @@ static const struct {
     const unsigned char *text;
 } files[] = {
 BEGIN("page/active.js")
-#embed "../../Platform/Dashboard/Page/active.js"
+#embed "../../ControlPlane/Dashboard/Page/active.js"
 END
 BEGIN("page/application.js")
-#embed "../../Platform/Dashboard/Page/application.js"
+#embed "../../ControlPlane/Dashboard/Page/application.js"
 END
 BEGIN("page/beginning.js")
-#embed "../../Platform/Dashboard/Page/beginning.js"
+#embed "../../ControlPlane/Dashboard/Page/beginning.js"
 END
 BEGIN("page/caches.js")
-#embed "../../Platform/Dashboard/Page/caches.js"
+#embed "../../ControlPlane/Dashboard/Page/caches.js"
 END
 BEGIN("page/chart.js")
-#embed "../../Platform/Dashboard/Page/chart.js"
+#embed "../../ControlPlane/Dashboard/Page/chart.js"
 END
 BEGIN("page/client-chart.js")
-#embed "../../Platform/Dashboard/Page/client-chart.js"
+#embed "../../ControlPlane/Dashboard/Page/client-chart.js"
 END
 BEGIN("page/client-outcomes.js")
-#embed "../../Platform/Dashboard/Page/client-outcomes.js"
+#embed "../../ControlPlane/Dashboard/Page/client-outcomes.js"
 END
 BEGIN("page/compare.js")
-#embed "../../Platform/Dashboard/Page/compare.js"
+#embed "../../ControlPlane/Dashboard/Page/compare.js"
 END
 BEGIN("page/connect.js")
-#embed "../../Platform/Dashboard/Page/connect.js"
+#embed "../../ControlPlane/Dashboard/Page/connect.js"
 END
 BEGIN("page/data.css")
-#embed "../../Platform/Dashboard/Page/data.css"
+#embed "../../ControlPlane/Dashboard/Page/data.css"
 END
 BEGIN("page/demo-figure.js")
-#embed "../../Platform/Dashboard/Page/demo-figure.js"
+#embed "../../ControlPlane/Dashboard/Page/demo-figure.js"
 END
 BEGIN("page/demo-player.js")
-#embed "../../Platform/Dashboard/Page/demo-player.js"
+#embed "../../ControlPlane/Dashboard/Page/demo-player.js"
 END
 BEGIN("page/demo-run.js")
-#embed "../../Platform/Dashboard/Page/demo-run.js"
+#embed "../../ControlPlane/Dashboard/Page/demo-run.js"
 END
 BEGIN("page/demos.js")
-#embed "../../Platform/Dashboard/Page/demos.js"
+#embed "../../ControlPlane/Dashboard/Page/demos.js"
 END
 BEGIN("page/dots.js")
-#embed "../../Platform/Dashboard/Page/dots.js"
+#embed "../../ControlPlane/Dashboard/Page/dots.js"
 END
 BEGIN("page/elements.js")
-#embed "../../Platform/Dashboard/Page/elements.js"
+#embed "../../ControlPlane/Dashboard/Page/elements.js"
 END
 BEGIN("page/events.js")
-#embed "../../Platform/Dashboard/Page/events.js"
+#embed "../../ControlPlane/Dashboard/Page/events.js"
 END
 BEGIN("page/experiment.js")
-#embed "../../Platform/Dashboard/Page/experiment.js"
+#embed "../../ControlPlane/Dashboard/Page/experiment.js"
 END
 BEGIN("page/faults.js")
-#embed "../../Platform/Dashboard/Page/faults.js"
+#embed "../../ControlPlane/Dashboard/Page/faults.js"
 END
 BEGIN("page/film.js")
-#embed "../../Platform/Dashboard/Page/film.js"
+#embed "../../ControlPlane/Dashboard/Page/film.js"
 END
 BEGIN("page/header.js")
-#embed "../../Platform/Dashboard/Page/header.js"
+#embed "../../ControlPlane/Dashboard/Page/header.js"
 END
 BEGIN("page/help.js")
-#embed "../../Platform/Dashboard/Page/help.js"
+#embed "../../ControlPlane/Dashboard/Page/help.js"
 END
 BEGIN("page/holdings.js")
-#embed "../../Platform/Dashboard/Page/holdings.js"
+#embed "../../ControlPlane/Dashboard/Page/holdings.js"
 END
 BEGIN("page/index.html")
-#embed "../../Platform/Dashboard/Page/index.html"
+#embed "../../ControlPlane/Dashboard/Page/index.html"
 END
 BEGIN("page/item-browser.js")
-#embed "../../Platform/Dashboard/Page/item-browser.js"
+#embed "../../ControlPlane/Dashboard/Page/item-browser.js"
 END
 BEGIN("page/item-comparison.js")
-#embed "../../Platform/Dashboard/Page/item-comparison.js"
+#embed "../../ControlPlane/Dashboard/Page/item-comparison.js"
 END
 BEGIN("page/item-editor.js")
-#embed "../../Platform/Dashboard/Page/item-editor.js"
+#embed "../../ControlPlane/Dashboard/Page/item-editor.js"
 END
 BEGIN("page/item-json.js")
-#embed "../../Platform/Dashboard/Page/item-json.js"
+#embed "../../ControlPlane/Dashboard/Page/item-json.js"
 END
 BEGIN("page/item-requests.js")
-#embed "../../Platform/Dashboard/Page/item-requests.js"
+#embed "../../ControlPlane/Dashboard/Page/item-requests.js"
 END
 BEGIN("page/layout.js")
-#embed "../../Platform/Dashboard/Page/layout.js"
+#embed "../../ControlPlane/Dashboard/Page/layout.js"
 END
 BEGIN("page/line.js")
-#embed "../../Platform/Dashboard/Page/line.js"
+#embed "../../ControlPlane/Dashboard/Page/line.js"
 END
 BEGIN("page/live.js")
-#embed "../../Platform/Dashboard/Page/live.js"
+#embed "../../ControlPlane/Dashboard/Page/live.js"
 END
 BEGIN("page/main.js")
-#embed "../../Platform/Dashboard/Page/main.js"
+#embed "../../ControlPlane/Dashboard/Page/main.js"
 END
 BEGIN("page/map.js")
-#embed "../../Platform/Dashboard/Page/map.js"
+#embed "../../ControlPlane/Dashboard/Page/map.js"
 END
 BEGIN("page/menu.js")
-#embed "../../Platform/Dashboard/Page/menu.js"
+#embed "../../ControlPlane/Dashboard/Page/menu.js"
 END
 BEGIN("page/messages.js")
-#embed "../../Platform/Dashboard/Page/messages.js"
+#embed "../../ControlPlane/Dashboard/Page/messages.js"
 END
 BEGIN("page/pace.js")
-#embed "../../Platform/Dashboard/Page/pace.js"
+#embed "../../ControlPlane/Dashboard/Page/pace.js"
 END
 BEGIN("page/page.css")
-#embed "../../Platform/Dashboard/Page/page.css"
+#embed "../../ControlPlane/Dashboard/Page/page.css"
 END
 BEGIN("page/path.js")
-#embed "../../Platform/Dashboard/Page/path.js"
+#embed "../../ControlPlane/Dashboard/Page/path.js"
 END
 BEGIN("page/pending.js")
-#embed "../../Platform/Dashboard/Page/pending.js"
+#embed "../../ControlPlane/Dashboard/Page/pending.js"
 END
 BEGIN("page/places.js")
-#embed "../../Platform/Dashboard/Page/places.js"
+#embed "../../ControlPlane/Dashboard/Page/places.js"
 END
 BEGIN("page/player.js")
-#embed "../../Platform/Dashboard/Page/player.js"
+#embed "../../ControlPlane/Dashboard/Page/player.js"
 END
 BEGIN("page/plot.js")
-#embed "../../Platform/Dashboard/Page/plot.js"
+#embed "../../ControlPlane/Dashboard/Page/plot.js"
 END
 BEGIN("page/region.js")
-#embed "../../Platform/Dashboard/Page/region.js"
+#embed "../../ControlPlane/Dashboard/Page/region.js"
 END
 BEGIN("page/replay.css")
-#embed "../../Platform/Dashboard/Page/replay.css"
+#embed "../../ControlPlane/Dashboard/Page/replay.css"
 END
 BEGIN("page/request-charts.js")
-#embed "../../Platform/Dashboard/Page/request-charts.js"
+#embed "../../ControlPlane/Dashboard/Page/request-charts.js"
 END
 BEGIN("page/request-effects.js")
-#embed "../../Platform/Dashboard/Page/request-effects.js"
+#embed "../../ControlPlane/Dashboard/Page/request-effects.js"
 END
 BEGIN("page/request-fault.js")
-#embed "../../Platform/Dashboard/Page/request-fault.js"
+#embed "../../ControlPlane/Dashboard/Page/request-fault.js"
 END
 BEGIN("page/requests.js")
-#embed "../../Platform/Dashboard/Page/requests.js"
+#embed "../../ControlPlane/Dashboard/Page/requests.js"
 END
 BEGIN("page/ring-drawing.js")
-#embed "../../Platform/Dashboard/Page/ring-drawing.js"
+#embed "../../ControlPlane/Dashboard/Page/ring-drawing.js"
 END
 BEGIN("page/ring-load.js")
-#embed "../../Platform/Dashboard/Page/ring-load.js"
+#embed "../../ControlPlane/Dashboard/Page/ring-load.js"
 END
 BEGIN("page/ring-nodes.js")
-#embed "../../Platform/Dashboard/Page/ring-nodes.js"
+#embed "../../ControlPlane/Dashboard/Page/ring-nodes.js"
 END
 BEGIN("page/ring.css")
-#embed "../../Platform/Dashboard/Page/ring.css"
+#embed "../../ControlPlane/Dashboard/Page/ring.css"
 END
 BEGIN("page/ring.js")
-#embed "../../Platform/Dashboard/Page/ring.js"
+#embed "../../ControlPlane/Dashboard/Page/ring.js"
 END
 BEGIN("page/sample.js")
-#embed "../../Platform/Dashboard/Page/sample.js"
+#embed "../../ControlPlane/Dashboard/Page/sample.js"
 END
 BEGIN("page/scales.js")
-#embed "../../Platform/Dashboard/Page/scales.js"
+#embed "../../ControlPlane/Dashboard/Page/scales.js"
 END
 BEGIN("page/sentence.js")
-#embed "../../Platform/Dashboard/Page/sentence.js"
+#embed "../../ControlPlane/Dashboard/Page/sentence.js"
 END
 BEGIN("page/simulation.js")
-#embed "../../Platform/Dashboard/Page/simulation.js"
+#embed "../../ControlPlane/Dashboard/Page/simulation.js"
 END
 BEGIN("page/space-time.js")
-#embed "../../Platform/Dashboard/Page/space-time.js"
+#embed "../../ControlPlane/Dashboard/Page/space-time.js"
 END
 BEGIN("page/stage.js")
-#embed "../../Platform/Dashboard/Page/stage.js"
+#embed "../../ControlPlane/Dashboard/Page/stage.js"
 END
 BEGIN("page/standings.js")
-#embed "../../Platform/Dashboard/Page/standings.js"
+#embed "../../ControlPlane/Dashboard/Page/standings.js"
 END
 BEGIN("page/state.js")
-#embed "../../Platform/Dashboard/Page/state.js"
+#embed "../../ControlPlane/Dashboard/Page/state.js"
 END
 BEGIN("page/steps.css")
-#embed "../../Platform/Dashboard/Page/steps.css"
+#embed "../../ControlPlane/Dashboard/Page/steps.css"
 END
 BEGIN("page/stranded.js")
-#embed "../../Platform/Dashboard/Page/stranded.js"
+#embed "../../ControlPlane/Dashboard/Page/stranded.js"
 END
 BEGIN("page/strip.js")
-#embed "../../Platform/Dashboard/Page/strip.js"
+#embed "../../ControlPlane/Dashboard/Page/strip.js"
 END
 BEGIN("page/tables.js")
-#embed "../../Platform/Dashboard/Page/tables.js"
+#embed "../../ControlPlane/Dashboard/Page/tables.js"
 END
 BEGIN("page/tips.js")
-#embed "../../Platform/Dashboard/Page/tips.js"
+#embed "../../ControlPlane/Dashboard/Page/tips.js"
 END
 BEGIN("page/triggers.js")
-#embed "../../Platform/Dashboard/Page/triggers.js"
+#embed "../../ControlPlane/Dashboard/Page/triggers.js"
 END
 BEGIN("page/underway.js")
-#embed "../../Platform/Dashboard/Page/underway.js"
+#embed "../../ControlPlane/Dashboard/Page/underway.js"
 END
 BEGIN("page/views.js")
-#embed "../../Platform/Dashboard/Page/views.js"
+#embed "../../ControlPlane/Dashboard/Page/views.js"
 END
 BEGIN("page/ways.js")
-#embed "../../Platform/Dashboard/Page/ways.js"
+#embed "../../ControlPlane/Dashboard/Page/ways.js"
 END
 BEGIN("page/widgets.js")
-#embed "../../Platform/Dashboard/Page/widgets.js"
+#embed "../../ControlPlane/Dashboard/Page/widgets.js"
 END
 BEGIN("page/words.js")
-#embed "../../Platform/Dashboard/Page/words.js"
+#embed "../../ControlPlane/Dashboard/Page/words.js"
 END
 BEGIN("page/demos.css")
-#embed "../../Platform/Dashboard/Page/demos.css"
+#embed "../../ControlPlane/Dashboard/Page/demos.css"
 END
 BEGIN("prices.json")
 #embed "../../AWS/Pricing/Data/prices.json"
 END
 BEGIN("aws-rtt.csv")
-#embed "../../Platform/Topology/Data/aws-rtt.csv"
+#embed "../../ControlPlane/Topology/Data/aws-rtt.csv"
 END
 BEGIN("report/application.js")
 #embed "../../Lab/Experiments/Reports/Data/application.js"

@@ -47,7 +47,7 @@ ELSEWHERE = {
     "SDK/change_streams/test_streams.py": {"streams": ["import boto3, sys"]},
     "SDK/client_libraries/test_terraform.py": {"terraform": ["terraform {"]},
     "SDK/change_streams/test_triggers.py": {"streams": ["import boto3\n"]},
-    "Platform/TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
+    "ControlPlane/TopologyTests/TopologyDocumentTests.swift": {"topology": ["mine.yaml:3"]},
 }
 # These files say what tests expect, and the block is a part of it.
 QUOTED = {

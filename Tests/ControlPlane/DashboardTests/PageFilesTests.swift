@@ -5,7 +5,7 @@ import Testing
 @Suite("The page's files") struct PageFilesTests {
     private static let folder = URL(fileURLWithPath: #filePath)
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appendingPathComponent("Sources/Platform/Dashboard/Page")
+        .deletingLastPathComponent().appendingPathComponent("Sources/ControlPlane/Dashboard/Page")
 
     @Test("every file of the folder is served, and every import leads to one")
     func complete() throws {
