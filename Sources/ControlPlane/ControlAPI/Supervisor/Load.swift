@@ -26,6 +26,8 @@ extension SupervisorAPI {
         /// The share of the requests that go to one key.
         @OmitIfNil public var hotPercent: Int?
         @OmitIfNil public var table: String?
+        /// Whether clients leave a failed region, and return when it recovers.
+        @OmitIfNil public var failover: Bool?
         public init() {}
     }
 
@@ -36,6 +38,10 @@ extension SupervisorAPI {
         public var settings: LoadGeneratorRequest?
         public var hotKey: String?
         public var regions: [Region] = []
+        /// The latest outages under generated traffic, the oldest first.
+        ///
+        /// Nil if the supervisor is of a release that measures none.
+        @OmitIfNil public var outages: [OutageResult]?
         public init() {}
 
         public struct Region: ControlAPIMessage {
@@ -47,6 +53,8 @@ extension SupervisorAPI {
             /// The requests that were due while too many others were waiting for a response.
             public var skipped = 0
             public var lastError: String?
+            /// The region to which this region's clients now send their requests; nil if unknown.
+            @OmitIfNil public var servedBy: String?
             public init() {}
         }
     }
