@@ -19,6 +19,8 @@ public struct NodeSettings: Sendable {
     public var seed: UInt64
     /// Whether every version that a partition applies leaves an ``AppliedWriteRecord``.
     public var recordsApplies = false
+    /// The table whose leaders keep ``AppliedWriteRecord``s, even without ``recordsApplies``.
+    public var tracedTable: String?
     /// Whether every deletion by a sweep leaves a ``TTLDeletionRecord``.
     public var recordsSweeps = false
     /// Whether requests that wait for a log entry produce ``CommitWaitEvent``s.

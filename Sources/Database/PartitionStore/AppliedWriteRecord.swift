@@ -250,6 +250,9 @@ extension Partition {
         )
     }
 
+    /// Stops the recording, and drops the records that were not taken.
+    public mutating func stopRecordingWrites() { self.recorder = nil }
+
     /// The records made since the last call, in order.
     public mutating func takeAppliedWriteRecords() -> [AppliedWriteRecord] {
         self.recorder?.takeRecords() ?? []

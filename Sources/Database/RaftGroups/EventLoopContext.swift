@@ -41,6 +41,8 @@ public struct EventLoopContext {
     /// The TTL deletions, if history recording is on.
     var ttlDeletions: [TTLDeletionRecord] = []
     var expiredCount = 0
+    /// How often a local replica has become the ready leader of a partition.
+    public internal(set) var leadershipCount: UInt64 = 0
 
     public init(
         _ settings: RaftGroupSettings,

@@ -38,6 +38,8 @@ extension PartitionReplica {
     /// diverge.
     func applyEntriesToItems(_ entries: [Entry], _ turn: inout EventLoopContext) {
         if self.feed.needsEntries { self.feed.cacheEntries(entries) }
+        let isTraced = turn.settings.tracedTable != nil && self.startTracing(turn.settings)
+        defer { if isTraced { self.partition.stopRecordingWrites() } }
         for entry in entries {
             if self.entryBytes == 0 { self.entryBytes = entry.size }
             // Exponential moving average.
@@ -62,6 +64,20 @@ extension PartitionReplica {
         turn.clocks.hybrid.advance(past: self.partition.newestTimestamp)
         let records = self.partition.takeAppliedWriteRecords()
         if !records.isEmpty { turn.applied += records }
+    }
+
+    /// Starts to record if this replica leads a partition of the traced table.
+    ///
+    /// A leader applies each entry before it tells a follower that the entry is committed, so the
+    /// leaders' records cover every version. Returns whether the caller must stop the recording.
+    @inline(never) private func startTracing(_ settings: borrowing RaftGroupSettings) -> Bool {
+        guard !settings.recordsApplies, self.raft.isLeader,
+            self.partition.descriptor.entriesOf == nil,
+            self.partition.descriptor.name == settings.tracedTable
+        else { return false }
+        let id = self.partition.id
+        self.partition.startRecordingWrites(initialPartitions: id...id, isHybrid: false)
+        return true
     }
 
     /// Updates the replication lag and backlog meters.
@@ -99,6 +115,7 @@ extension PartitionReplica {
     /// Starts evaluating writes and feeding readers once this replica is a ready leader.
     public func beginLeading(_ turn: inout EventLoopContext) {
         self.partition.becameLeader()
+        turn.leadershipCount &+= 1
         self.openChangeFeedReaders(&turn)
         if self.isRepartitioning { turn.scheduler.markDirty(self) }
     }

@@ -33,6 +33,10 @@ public struct RaftGroupSettings: Sendable {
     public var unarchivedBytesMax = RaftGroupLimits.unarchivedBytesMax
     /// Whether every deletion by a sweep leaves a ``TTLDeletionRecord``.
     public var recordsSweeps = false
+    /// Whether all replicas keep an ``AppliedWriteRecord`` of every version that they apply.
+    public var recordsApplies = false
+    /// The table whose leaders keep those records, even without ``recordsApplies``.
+    public var tracedTable: String?
     /// The injected bug; only simulations set it.
     public var bug: InjectedBug?
 

@@ -233,13 +233,13 @@ final class AppliedWriteLog {
 }
 
 extension HistoryTimestamp {
-    fileprivate init(_ timestamp: HybridTimestamp) {
+    init(_ timestamp: HybridTimestamp) {
         self.init(timestamp.time, timestamp.region.rank)
     }
 }
 
 extension ApplyDecision {
-    fileprivate init(_ decision: AppliedWriteRecord.ApplyOutcome) {
+    init(_ decision: AppliedWriteRecord.ApplyOutcome) {
         switch decision {
         case .applied: self = .applied
         case .older: self = .older

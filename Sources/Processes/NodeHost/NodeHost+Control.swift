@@ -53,6 +53,10 @@ extension NodeHost {
         routes.serve(NodeAPI.archive, self.advancePITRArchive)
         routes.serveAsync(NodeAPI.copy, self.checkpointStore)
         routes.serve(NodeAPI.reloadKeys, self.reloadKMSKeys)
+        routes.serve(NodeAPI.reloadTrace) { _ in
+            self.reloadReplicaTrace()
+            return Acknowledgment()
+        }
         routes.serve(NodeAPI.logFinalStates, self.logFinalItemStates)
         routes.serve(NodeAPI.setLinks, self.setLinkFaults)
         routes.serve(NodeAPI.setClock, self.setClockSkew(_:))

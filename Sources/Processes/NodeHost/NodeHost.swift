@@ -1,6 +1,7 @@
 import Ciphers
 import DynamoAPI
 import EventLoop
+import History
 import Journaling
 import NodeCore
 import OperatingSystem
@@ -34,6 +35,7 @@ public final class NodeHost {
     @exclusivity(unchecked) var core: NodeEventLoop
     private(set) var disk: NodeDisk
     private(set) var applyLog: AppliedWriteLog?
+    @exclusivity(unchecked) var replicaTrace: ReplicaTraceWriter?
     @exclusivity(unchecked) private(set) var tracer: NodeTracer?
     /// A reusable buffer for a turn's effects.
     @exclusivity(unchecked) private var effects: [NodeSideEffect] = []
@@ -144,6 +146,7 @@ public final class NodeHost {
                     self.member
                 )
             }
+            self.reloadReplicaTrace()
             try self.prepareForKills()
             self.tracer = self.makeTracer()
             self.server.spans = self.tracer?.requests
@@ -263,8 +266,16 @@ public final class NodeHost {
         )
     }
 
-    private func makeNodeSettings(incarnation: UInt32) -> NodeSettings {
-        NodeSettings(self.options, self.membership, self.topology, self.member, incarnation)
+    func makeNodeSettings(incarnation: UInt32) -> NodeSettings {
+        var settings = NodeSettings(
+            self.options,
+            self.membership,
+            self.topology,
+            self.member,
+            incarnation
+        )
+        settings.tracedTable = self.replicaTrace?.subject.table
+        return settings
     }
 
     private var peerPorts: [UInt16] {
@@ -424,12 +435,7 @@ public final class NodeHost {
         } catch {
             return self.handleCommitFailure(error)
         }
-        if let applyLog = self.applyLog {
-            let records = self.core.node.takeAppliedWriteRecords()
-            if !records.isEmpty {
-                applyLog.appendAppliedWrites(records, now: self.loop.now, node: self.core.node)
-            }
-        }
+        if self.applyLog != nil || self.replicaTrace != nil { self.logAppliedWrites() }
         var effects: [NodeSideEffect] = []
         swap(&effects, &self.effects)
         let sentAt = self.now
