@@ -331,6 +331,7 @@ let verification = folder(
         ),
         module("ExploreAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RequestFaults"]),
         module("RunReports", ["DNSFailover", "ExperimentMetrics", "History", "JSON"]),
+        module("OutageAnalysis", ["Checkers", "ExperimentMetrics", "History"]),
         module("RunSetAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RunReports"]),
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
         tests(
@@ -339,6 +340,10 @@ let verification = folder(
         ),
         tests("ExploreAnalysisTests", ["ExploreAnalysis", "JSON", "RequestFaults"]),
         tests("HistoryTests", ["History", "Primitives"]),
+        tests(
+            "OutageAnalysisTests",
+            ["ExperimentMetrics", "History", "OutageAnalysis", "Primitives"]
+        ),
         tests("RunReportsTests", ["ExperimentMetrics", "JSON", "Primitives", "RunReports"]),
         tests("RunSetAnalysisTests", ["JSON", "Primitives", "RunReports", "RunSetAnalysis"]),
         tests("SimulationTests", ["History", "JSON", "Primitives", "Simulation"]),
@@ -572,8 +577,9 @@ let processes = folder(
             [
                 "AWSServiceHosts", "ClusterFiles", "ClusterProcesses", "ClusterReports",
                 "CommandKit", "ControlAPI", "ControlServer", "Dashboard", "DemoCatalog",
-                "EventLoop", "FaultModel", "Faults", "HTTP", "HTTPClient", "JSON", "LoadEngine",
-                "OperatingSystem", "Placement", "Primitives", "Telemetry", "Timeline", "Topology",
+                "DNSFailover", "EventLoop", "ExperimentMetrics", "FaultModel", "Faults", "HTTP",
+                "HTTPClient", "History", "JSON", "LoadEngine", "OperatingSystem", "OutageAnalysis",
+                "Placement", "Primitives", "RunReports", "Telemetry", "Timeline", "Topology",
                 "Tracing", "UserText",
             ]
         ),
@@ -615,7 +621,7 @@ let processes = folder(
             "SupervisorTests",
             [
                 "ClusterCommands", "ClusterFiles", "ClusterProcesses", "ClusterReports",
-                "CommandKit", "ControlAPI", "JSON", "Primitives", "Supervisor",
+                "CommandKit", "ControlAPI", "JSON", "LoadEngine", "Primitives", "Supervisor",
             ]
         ),
         tests(

@@ -19,14 +19,14 @@ public import JSON
         (self.loop, self.pool) = (loop, KeepAlivePool(loop))
     }
 
-    /// Sends a GetItem or a PutItem; `done` receives nil if no response arrives by the deadline.
+    /// Sends a GetItem or a PutItem; `done` receives a failure if no response arrives in time.
     public func send(
         _ body: JSONValue,
         isRead: Bool,
         until deadline: UInt64,
         namesRegion: Bool = false,
         usesOwnConnection: Bool = false,
-        done: @escaping (ReceivedResponse?) -> Void
+        done: @escaping (Result<ReceivedResponse, HTTPFailure>) -> Void
     ) {
         let operation = isRead ? "GetItem" : "PutItem"
         var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(self.port)")
@@ -43,7 +43,7 @@ public import JSON
         let timeout = deadline - min(deadline, self.loop.now)
         pool.startRequest(request, port: self.port, timeout: timeout) { result, _ in
             if case .failure(let failure) = result, failure.isUnreachable { self.countUnsent() }
-            done(try? result.get())
+            done(result)
             if usesOwnConnection || self.isClosed { pool.closeIdleConnections() }
         }
     }

@@ -36,7 +36,7 @@ extension FaultController: FaultExecutor {
     }
 
     public func updateTimeline(_ occurrence: FaultOccurrence, of fault: ActiveFault) {
-        self.observer(occurrence, fault)
+        for observer in self.observers { observer(occurrence, fault) }
     }
 
     func collectProcessMetrics(before fault: Fault) async {

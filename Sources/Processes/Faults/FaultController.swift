@@ -15,8 +15,8 @@ public import Telemetry
         wipeLock: self.cluster.changeLock,
         on: self.cluster.loop
     )
-    /// Receives every change in the state of an occurrence.
-    public var observer: (FaultOccurrence, ActiveFault) -> Void = { _, _ in }
+    /// Each receives every change in the state of an occurrence.
+    public var observers: [(FaultOccurrence, ActiveFault) -> Void] = []
     /// The latest faults that selected requests and have ended, kept for their hits.
     var endedRules: [ActiveFault] = []
 

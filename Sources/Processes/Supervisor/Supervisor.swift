@@ -20,6 +20,7 @@ import Timeline
     let faults: FaultController
     let timeline: Timeline
     let changes: ClusterChangeController
+    let traffic: TrafficGenerator
     /// Lazy, because the hosts read the cluster's directory, which the start must prepare first.
     private(set) lazy var services = AWSServiceRouter.make(self.faults)
     private(set) var server: HTTPServer?
@@ -36,6 +37,7 @@ import Timeline
         self.telemetry = Telemetry(self.processes)
         self.faults = FaultController(self.telemetry)
         self.timeline = Timeline(self.faults)
+        self.traffic = TrafficGenerator(self.faults)
         let editor = MembershipEditor(faults: self.faults, timeline: self.timeline)
         self.changes = ClusterChangeController(of: editor)
     }
@@ -87,6 +89,7 @@ import Timeline
         try await processes.attacher?.contactAgents()
         try cluster.store.prepareDirectory()
         self.telemetry.clockSkews.load()
+        self.traffic.outages.resumeAfterRestart()
         try cluster.options.recording?.createFiles()
         try processes.writeStateFile()
         try processes.gateway.start()

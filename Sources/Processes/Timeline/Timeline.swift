@@ -23,7 +23,7 @@ import Topology
 
     public init(_ faults: FaultController) {
         self.faults = faults
-        faults.observer = { [unowned self] in
+        faults.observers.append { [unowned self] in
             self.telemetry.recordConfiguredLag()
             self.publishFault($0, of: $1)
         }

@@ -11,23 +11,29 @@ extension SupervisorCommands {
         --reads PERCENT: the share of reads (default 50)
         --hot-key PERCENT: the share of the requests that go to one key (default 0)
         --table NAME: add items to this table instead of atoll-load; none of yours is replaced
+        --failover: move each region's clients to the nearest healthy region, and back
         --stop: stop the traffic, and keep its table and items
         \(CommonOptions.clusterAndJSON)
         $ atoll load # then watch atoll top, atoll lag or the dashboard
+        $ atoll load --failover # then inject a fault, and read its RTO and RPO in atoll status
         $ atoll load --rate 500 --reads 0 --hot-key 80 # one hot partition, and conflicts
         $ atoll load --stop # prints the final counts
 
-        load status: count the generated requests that have succeeded and failed
+        load status: count the generated requests, and show the result of each outage
         \(CommonOptions.clusterAndJSON)
         $ atoll load status # by region
         """
+
+    private static let failoverUnsupported =
+        "The clients will not fail over, because an earlier release started this cluster.\n"
+        + "Restart it first: atoll down, then atoll up\n"
 
     func runLoadCommand() throws(ClusterError) -> Int32 {
         if self.command.spec.name == "load status" {
             return try self.callSupervisorAndPrint(SupervisorAPI.load, text: Self.renderLoadStatus)
         }
         guard self.command.hasOption("--stop") else { return try self.startLoadGenerator() }
-        let settings = ["--rate", "--region", "--reads", "--hot-key", "--table"]
+        let settings = ["--rate", "--region", "--reads", "--hot-key", "--table", "--failover"]
         if let option = settings.first(where: self.command.hasOption) {
             throw ClusterError("--stop ends all generated traffic", hint: "Omit \(option).")
         }
@@ -40,11 +46,14 @@ extension SupervisorCommands {
         request.readPercent = try self.parseIntegerOption("--reads", unit: "%")
         request.hotPercent = try self.parseIntegerOption("--hot-key", unit: "%")
         request.table = self.command.optionValue("--table")
+        if self.command.hasOption("--failover") { request.failover = true }
         if self.command.hasOption("--region") {
             request.regions = self.command.optionValues("--region")
         }
         return try self.callSupervisorAndPrint(SupervisorAPI.startLoad, request) { status, _ in
-            Self.renderLoadSummary(status)
+            let isIgnored = request.failover == true && status.settings?.failover != true
+            return Self.renderLoadSummary(status)
+                + (isIgnored ? Self.failoverUnsupported : "")
                 + "Stop it: atoll load --stop\(self.command.clusterOption)\n"
         }
     }
@@ -76,7 +85,8 @@ extension SupervisorCommands {
             + " \(settings.rate ?? 0) requests/s to \(settings.table ?? "") in "
             + "\(DisplayFormat.pluralize(status.regions.count, "region")): "
             + "\(settings.readPercent ?? 0)% reads"
-            + (hot > 0 ? ", \(hot)% on \(status.hotKey ?? "one key")\n" : "\n")
+            + (hot > 0 ? ", \(hot)% on \(status.hotKey ?? "one key")" : "")
+            + (settings.failover == true ? ", with failover\n" : "\n")
     }
 
     private func parseIntegerOption(_ option: String, unit: Character? = nil) throws(ClusterError)

@@ -54,6 +54,7 @@ public struct ClusterDirectory: Equatable, Sendable {
     public var conflictNumbers: String { self.path + "/conflicts" }
     public var clockSkewFile: String { self.path + "/clocks" }
     public var totalsFile: String { self.path + "/totals.json" }
+    public var outagesFile: String { self.path + "/outages.json" }
     public var supervisorLog: String { self.path + "/supervisor.log" }
     public var gatewayLog: String { self.path + "/gateway.log" }
 
@@ -111,6 +112,7 @@ public struct ClusterDirectory: Equatable, Sendable {
         try Files.remove(self.conflictNumbers)
         try Files.remove(self.clockSkewFile)
         try Files.remove(self.totalsFile)
+        try Files.remove(self.outagesFile)
         // Triggers are deleted with their tables, so delete their functions too.
         try Files.remove(self.functions)
         if keepingBackups {

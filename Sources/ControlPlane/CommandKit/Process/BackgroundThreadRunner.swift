@@ -1,4 +1,3 @@
-import CommandKit
 public import EventLoop
 import Synchronization
 

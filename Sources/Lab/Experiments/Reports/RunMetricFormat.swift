@@ -33,32 +33,11 @@ enum RunMetricFormat {
 
     /// Returns seconds, a count, or a share of one.
     static func number(_ value: UInt64, unit: ExperimentMetric.Unit) -> Double {
-        switch unit {
-        case .time, .longTime: self.seconds(value)
-        case .count: Double(value)
-        case .share: Double(value) / 1e6
-        }
+        MetricUnit(unit).number(value)
     }
 
     /// Converts a duration, with the precision of one microsecond.
-    static func seconds(_ nanoseconds: UInt64) -> Seconds { Double(nanoseconds / 1_000) / 1e6 }
-}
-
-extension MetricBounds {
-    /// Returns nil if the value is unknown.
-    init?(_ reading: MetricReading, unit: ExperimentMetric.Unit) {
-        let number = { RunMetricFormat.number($0, unit: unit) }
-        let reported = MetricUnit(unit)
-        switch reading {
-        case .known(let value): self.init(unit: reported, low: number(value), high: number(value))
-        case .between(let low, let high, _):
-            self.init(unit: reported, low: number(low), high: number(high))
-        case .atLeast(let low, _): self.init(unit: reported, low: number(low), high: nil)
-        case .never(let low, _):
-            self.init(unit: reported, low: number(low), high: nil, isNever: true)
-        case .unknown: return nil
-        }
-    }
+    static func seconds(_ nanoseconds: UInt64) -> Seconds { MetricUnit.seconds.number(nanoseconds) }
 }
 
 extension RunReport.Cell {

@@ -230,7 +230,8 @@ private struct LoadGeneratorEndpoint {
                 until: start + ClientAttempt.timeout,
                 namesRegion: true,
                 usesOwnConnection: isOwn
-            ) { reply in
+            ) { result in
+                let reply = try? result.get()
                 self.busyCount -= 1
                 let response: ClientAttempt.Outcome =
                     reply.map { $0.status == 200 || $0.isConflict ? .served : .failed } ?? .none

@@ -37,6 +37,8 @@ public import Topology
     public private(set) var lastExit: String?
     /// When the last process exited, which also reset its counters.
     public private(set) var endedAt: UInt64?
+    /// When a local process last exited although nothing had stopped it.
+    public private(set) var crashedAt: UInt64?
     /// Whether the last process exited because its data is corrupt.
     public private(set) var hasCorruptData = false
     /// When the crashed node is due for an automatic restart; nil if none is scheduled.
@@ -121,6 +123,7 @@ public import Topology
             let end = ChildProcess.exitDescription(status: status, signal: signal)
             self.lastExit = self.hasCorruptData ? "its data is corrupt" : end
             let wasExpected = self.condition == .stopping
+            if !wasExpected { self.crashedAt = loop.now }
             self.condition = .dead
             let waiters = self.exitWaiters
             self.exitWaiters = []

@@ -1,29 +1,30 @@
 import ClusterProcesses
 import CommandKit
 import ControlAPI
-import EventLoop
+import Faults
 import JSON
-import LoadEngine
 import UserText
 
-/// Starts and stops the traffic of `atoll load`, which keeps its rate regardless of response times.
+/// Starts and stops the traffic of `atoll load`.
 @MainLoop final class TrafficGenerator {
     private static let rateMax = 5_000
-    private static let tickNanoseconds: UInt64 = 5_000_000
 
+    let outages: OutageMonitor
     private let processes: ClusterProcessManager
     private var cluster: ClusterContext { self.processes.cluster }
     /// Serializes starts and stops.
     private let startStopLock = AsyncMutex()
-    private var regions: [RegionTrafficSender] = []
-    private var latest = SupervisorAPI.LoadGeneratorStatus()
-    private var timer: LoopTimer?
+    /// The running traffic, or else the latest.
+    private var traffic: GeneratedTraffic?
 
-    init(_ processes: ClusterProcessManager) { self.processes = processes }
+    init(_ faults: FaultController) {
+        self.processes = faults.processes
+        self.outages = OutageMonitor(faults)
+    }
 
     var status: SupervisorAPI.LoadGeneratorStatus {
-        var status = self.latest
-        status.regions = self.regions.map(\.counts)
+        var status = self.traffic?.status ?? .init()
+        status.outages = self.outages.results
         return status
     }
 
@@ -49,20 +50,21 @@ import UserText
         }
         await self.stopAndDrain()
         let workload = Workload(found.description, readPercent: reads, hotPercent: hot)
-        self.regions = self.processes.state.regions.filter { found.regions.contains($0.name) }.map {
-            RegionTrafficSender(
-                $0.name,
-                port: $0.port,
-                gatewayPort: self.processes.state.gatewayPort,
-                on: self.cluster.loop
-            )
-        }
-        (self.latest.isRunning, self.latest.hotKey) = (true, workload.hotKey)
-        self.latest.settings = .init {
+        let settings = SupervisorAPI.LoadGeneratorRequest {
             ($0.rate, $0.readPercent, $0.hotPercent) = (rate, reads, hot)
             ($0.table, $0.regions) = (workload.table, found.regions)
+            $0.failover = request.failover ?? false
         }
-        if !self.regions.isEmpty { self.startSending(workload, rate: rate) }
+        let traffic = GeneratedTraffic(
+            workload,
+            settings: settings,
+            table: found.description,
+            usesNewRegions: request.failover == true && request.regions == nil,
+            in: self.processes
+        )
+        self.traffic = traffic
+        await self.outages.startWatching(traffic)
+        traffic.start()
         return self.status
     }
 
@@ -74,22 +76,8 @@ import UserText
     }
 
     private func stopAndDrain() async {
-        self.timer.take()?.cancel()
-        self.latest.isRunning = false
-        for region in self.regions { await region.close() }
-    }
-
-    private func startSending(_ workload: Workload, rate: Int) {
-        let (loop, tick) = (self.cluster.loop, Self.tickNanoseconds)
-        var number = 0
-        self.timer = OpenLoopSchedule.start(ratesPerSecond: [rate], tick: tick, on: loop) { _, _ in
-            guard !self.cluster.isStopping else {
-                self.timer.take()?.cancel()
-                return
-            }
-            self.regions[number].send(workload.makeRandomRequest(inRegion: number))
-            number = (number + 1) % self.regions.count
-        }
+        await self.traffic?.stop()
+        await self.outages.stopWatching()
     }
 
     /// Finds the table and its regions; only the load's own table is created or extended.
@@ -142,7 +130,7 @@ import UserText
             try await client.waitUntilActive(name, in: home, replicas: [region])
             try await client.waitUntilActive(name, in: region, replicas: [])
         }
-        return (description, wanted)
+        return (try await client.findTable(name, in: home) ?? description, wanted)
     }
 
     private static let definition: JSONValue = [

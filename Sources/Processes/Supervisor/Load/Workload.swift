@@ -7,7 +7,12 @@ struct Workload {
     private static let marker = "atollLoad"
     private static let keysPerRegion = 1_000
 
+    /// The attribute by which replicas identify a write.
+    private static let writeName = "w"
+
     let table: String
+    /// False if the table's keys or indexes use ``writeName`` for something else.
+    let namesWrites: Bool
     private let keys: [(name: String, type: String)]
     private let readPercent: Int
     private let hotPercent: Int
@@ -21,6 +26,9 @@ struct Workload {
             }
             return (key["AttributeName"]?.string ?? "", definition?["AttributeType"]?.string ?? "S")
         }
+        self.namesWrites = !description.arrayMember("AttributeDefinitions").contains {
+            $0["AttributeName"]?.string == Self.writeName
+        }
         (self.readPercent, self.hotPercent) = (readPercent, hotPercent)
     }
 
@@ -31,22 +39,17 @@ struct Workload {
     }
 
     /// Generates a request; each region has its own keys, so only the hot key causes conflicts.
-    func makeRandomRequest(inRegion number: Int) -> (isRead: Bool, body: JSONValue) {
+    ///
+    /// `write` is the number that the request gets if it is a write.
+    func makeRandomRequest(inRegion number: Int, write: UInt64) -> (isRead: Bool, body: JSONValue) {
         let isHot = Int.random(in: 0..<100) < self.hotPercent
-        let id = isHot ? 0 : number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)
-        var item = JSONValue.object(
-            self.keys.map {
-                .init(
-                    $0.name,
-                    .object([.init($0.type, .string(Self.makeKeyValue(id: id, type: $0.type)))])
-                )
-            }
-        )
+        var item = self.makeKey(id: isHot ? 0 : Self.randomID(inRegion: number))
         var body: JSONValue = ["TableName": .string(self.table)]
         if Int.random(in: 0..<100) < self.readPercent {
             return (true, body.addingMembers(["Key": item]))
         }
         item[Self.marker] = ["N": .string("\(Int.random(in: 0..<1_000_000))")]
+        if self.namesWrites { item[Self.writeName] = ["S": .string("\(write)")] }
         if self.table != Self.ownTable {
             body["ConditionExpression"] = .string(
                 "attribute_not_exists(#key) OR attribute_exists(\(Self.marker))"
@@ -54,6 +57,29 @@ struct Workload {
             body["ExpressionAttributeNames"] = ["#key": .string(self.keys[0].name)]
         }
         return (false, body.addingMembers(["Item": item]))
+    }
+
+    /// Generates a read that only a partition's leader can serve.
+    func makeHealthCheck() -> JSONValue {
+        [
+            "TableName": .string(self.table), "ConsistentRead": true,
+            "Key": self.makeKey(id: Self.randomID(inRegion: 0)),
+        ]
+    }
+
+    private static func randomID(inRegion number: Int) -> Int {
+        number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)
+    }
+
+    private func makeKey(id: Int) -> JSONValue {
+        .object(
+            self.keys.map {
+                .init(
+                    $0.name,
+                    .object([.init($0.type, .string(Self.makeKeyValue(id: id, type: $0.type)))])
+                )
+            }
+        )
     }
 
     private static func makeKeyValue(id: Int, type: String) -> String {

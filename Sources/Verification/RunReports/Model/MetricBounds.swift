@@ -1,3 +1,4 @@
+public import ExperimentMetrics
 import JSON
 
 /// The bounds of a measured value, which are equal if it is exact.
@@ -60,6 +61,23 @@ public struct MetricBounds: Equatable, Sendable {
             high: [self.high, other.high].compactMap { $0 }.min(),
             isNever: self.isNever && other.isNever
         )
+    }
+}
+
+extension MetricBounds {
+    /// Returns nil if the value is unknown.
+    public init?(_ reading: MetricReading, unit: ExperimentMetric.Unit) {
+        let reported = MetricUnit(unit)
+        let number = reported.number
+        switch reading {
+        case .known(let value): self.init(unit: reported, low: number(value), high: number(value))
+        case .between(let low, let high, _):
+            self.init(unit: reported, low: number(low), high: number(high))
+        case .atLeast(let low, _): self.init(unit: reported, low: number(low), high: nil)
+        case .never(let low, _):
+            self.init(unit: reported, low: number(low), high: nil, isNever: true)
+        case .unknown: return nil
+        }
     }
 }
 

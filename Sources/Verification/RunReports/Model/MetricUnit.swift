@@ -12,6 +12,15 @@ public enum MetricUnit: String, ReportEnum {
         }
     }
 
+    /// Converts a meter's value to seconds (to the microsecond), a count, or a share of one.
+    public func number(_ value: UInt64) -> Double {
+        switch self {
+        case .seconds: Double(value / 1_000) / 1e6
+        case .count: Double(value)
+        case .share: Double(value) / 1e6
+        }
+    }
+
     /// Formats a value; a share is rounded down, so that only a full one shows as 100 %.
     public func format(_ value: Double) -> String {
         let tenths = { (count: Double) in "\(Int(count) / 10).\(Int(count) % 10)" }
