@@ -72,7 +72,7 @@ public struct TrafficWindow: Sendable {
         at time: HistoryTime
     ) {
         let index = id - self.trimmedRequests
-        guard index >= 0 else { return }
+        guard self.requests.indices.contains(index) else { return }
         precondition(time >= self.requests[index].attempt.start, "a request ends after its start")
         self.requests[index].attempt.end = time
         self.requests[index].attempt.outcome = outcome

@@ -113,12 +113,11 @@ import Topology
     }
 
     private func sendRequest(of clients: RegionClients, at start: UInt64) {
-        let topology = self.cluster.topology
-        guard let home = topology.region(named: clients.home)?.id.rank else { return }
-        let target = topology.region(named: clients.target)?.id.rank ?? home
+        let name = clients.target
+        let target = RegionRank(self.cluster.topology.regions.lastIndex { $0.name == name } ?? 0)
         self.nextWrite += 1
         let (isRead, body) = self.workload.makeRandomRequest(
-            inRegion: Int(home),
+            inRegion: clients.number,
             write: self.nextWrite
         )
         let id = self.window.startRequest(at: start, in: target, write: isRead ? 0 : self.nextWrite)
@@ -140,6 +139,7 @@ import Topology
         let state = self.processes.state
         let clients = RegionClients(
             endpoint,
+            number: (self.clients.last?.number ?? -1) + 1,
             routing: self.settings.failover != true
                 ? .fixed : state.globalPort.map { .global(port: $0) } ?? .failover,
             gatewayPort: state.gatewayPort,

@@ -46,6 +46,8 @@ import Primitives
     private static let incidentGap: Nanoseconds = .seconds(3)
 
     let home: String
+    /// Selects the clients' own keys.
+    let number: Int
     var onMove: (Move) -> Void = { _ in }
     private(set) var counts = SupervisorAPI.LoadGeneratorStatus.Region()
     /// Nil until the global endpoint has reported its choice.
@@ -59,8 +61,9 @@ import Primitives
     private var failures: (first: UInt64, last: UInt64)?
     private var inFlight = 0
 
-    init(_ home: Endpoint, routing: Routing, gatewayPort: UInt16, on loop: EventLoop) {
+    init(_ home: Endpoint, number: Int, routing: Routing, gatewayPort: UInt16, on loop: EventLoop) {
         self.home = home.region
+        self.number = number
         self.routing = routing
         self.loop = loop
         self.unsent = UnsentRequestReporter(gatewayPort: gatewayPort, on: loop)

@@ -20,6 +20,8 @@ import Topology
     private let processes: ClusterProcessManager
     private let folder: String
     private var positions: [Int: Position] = [:]
+    /// The time of each node's latest list of led partitions, which every process writes first.
+    private var lastLeaderships: [Int: UInt64] = [:]
     /// The reason why the nodes record nothing.
     private var failure: String?
     private var isRequesting = false
@@ -32,6 +34,7 @@ import Topology
     /// Returns when the nodes that respond have begun to record.
     func start(_ workload: Workload) async {
         self.positions = [:]
+        self.lastLeaderships = [:]
         self.gap = nil
         self.failure = nil
         guard self.processes.hosts == nil else {
@@ -77,14 +80,16 @@ import Topology
             guard self.processes.nodes.last(where: { $0.name == node.name }) === node else {
                 continue
             }
-            if segments.isEmpty, node.condition == .ready, !node.isFrozen {
-                self.gap = ("\(node.name) did not record its writes", now)
-                self.requestAgain()
-            }
             for segment in segments {
                 let isRead = self.read(segment, of: node, into: &window)
                 if !isRead { self.gap = ("some records of \(node.name) are missing", now) }
                 if segment != segments.last { try? Files.remove(self.path(segment, of: node)) }
+            }
+            let isRecording =
+                !segments.isEmpty && self.lastLeaderships[node.index] ?? 0 >= node.startedAt
+            if !isRecording, node.condition == .ready, !node.isFrozen {
+                self.gap = ("\(node.name) did not record its writes", now)
+                self.requestAgain()
             }
         }
     }
@@ -110,7 +115,10 @@ import Topology
             return false
         }
         let source = TrafficWindow.Node(index: UInt16(node.index), region: node.node.region.rank)
-        let count = ReplicaTraceRecord.read(bytes) { window.add($0, of: source) }
+        let count = ReplicaTraceRecord.read(bytes) { record in
+            if case .leads(_, let time) = record { self.lastLeaderships[node.index] = time }
+            window.add(record, of: source)
+        }
         position.offset += count ?? bytes.count
         return isNext && count != nil
     }
