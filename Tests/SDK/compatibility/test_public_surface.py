@@ -12,6 +12,7 @@ RELEASES = {
     "1d7b5777": "43ee040144d9f1b0b706e817b1315bb53d12b74823620837a36ae48019da88fc",
     "b521cd32": "ac912edddb2ff5cfecd39a4f96c424c5eea469338946caf64ae793c531e4eb15",
     "60046176": "4fa58dd7d238a84a664914ba4f3e2b8bc3316239091ca1ad551e56b9b58706ea",
+    "15a87f462": "2ec662b6a2b284f72d6f724a6854d91a32a356e394bc15b33cccd09954a72b72",
 }
 PROBES = {
     ("command", "option", "arguments", "documented exit"): lambda: names.commands(
@@ -42,7 +43,7 @@ def test_no_entry_has_disappeared(kinds):
 
 
 def test_every_entry_has_a_probe():
-    # test_released_runs.py probes the entries of runs, which takes too long for the quick tier.
+    # test_released_runs.py probes the entries of runs.
     assert promised() == promised(*runs.KINDS, *(kind for kinds in PROBES for kind in kinds))
 
 

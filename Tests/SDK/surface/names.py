@@ -50,6 +50,8 @@ probe: {?: 1}
 services: {api: {command: x, ?: 1}}
 verify: {command: x, ?: 1}
 expect: [? = 0]
+tables: [{name: shop, key: id, ?: 1}]
+services: {api: {handler: app.main, payload: ?}}
 """.splitlines()
 SCALING_PLACES = """\
 ?: 1
@@ -59,18 +61,32 @@ load: [{?: 1}]
 expect: [? = 0]
 """.splitlines()
 ROUTER_PLACES = ["router: {service: api, ?: 1}", "router: {service: api, policy: ?}"]
+CUSTOMER_PLACES = """\
+customers: {?: 1}
+customers: {journey: [{call: GET /, ?: 1}]}
+operator: {after: 1s, ?: 1}
+operator: {after: 1s, failback: {after: 1s, ?: 1}}
+""".splitlines()
+DEMO_PLACES = """\
+?: 1
+tables: [{name: shop, key: id, ?: 1}]
+steps: [{?: 1}]
+steps: [{deliver: {?: 1}}]
+""".splitlines()
 SCENARIO_PLACES = ["?: 1", "requires: [?]", "steps: [{at: 1s, ?: 1}]"]
 REGIONS = "regions: [us-east-1, eu-west-1]"
+ROUTED = REGIONS + "\nservices: {api: x}\nrouter: {service: api}"
 FILES = [
     ("topology", "topology check", REGIONS, TOPOLOGY_PLACES),
     ("experiment", "run", REGIONS, EXPERIMENT_PLACES),
-    ("experiment", "run", REGIONS + "\nservices: {api: x}", ROUTER_PLACES),
+    ("experiment", "run", ROUTED, ROUTER_PLACES + CUSTOMER_PLACES),
+    ("demo", "demo", "tables: [{name: shop, key: id}]\nsteps: [{say: x}]", DEMO_PLACES),
     ("scenario", "run lose-a-region --scenario", "steps: []", SCENARIO_PLACES),
     ("scaling experiment", "run", "scaling: {min: 1, max: 2, target: 70%}", SCALING_PLACES),
 ]
 ARGUMENT_PLACES = ["topology show", "run", "sim --faults", "sim --bug", "sim --situation", "agree"]
 ARGUMENT_PLACES += ["explore --effect", "explore --scope", "explore --consistency"]
-ARGUMENT_PLACES += ["run lose-a-region --scenario"]
+ARGUMENT_PLACES += ["run lose-a-region --scenario", "demo"]
 # Released names of metrics, which errors no longer list, each with a valid limit.
 METRIC_ALIASES = {"fracture window": "1s", "global again": "1s"}
 METRIC_ALIASES |= {"old reads": "1", "refused writes": "1", "spoilt": "1"}
@@ -141,8 +157,8 @@ def keys():
     with tempfile.TemporaryDirectory() as folder:
         for kind, command, base, places in FILES:
             for place in places:
-                lines = {line.split(":")[0]: line for line in (base, place)}.values()
-                text = "\n".join(lines).replace("?", UNKNOWN)
+                lines = {line.split(":")[0]: line for line in [*base.splitlines(), place]}
+                text = "\n".join(lines.values()).replace("?", UNKNOWN)
                 pathlib.Path(folder, "probe.yaml").write_text(text)
                 names = alternatives(atoll(*command.split(), "probe.yaml", cwd=folder))
                 found.update(entry("key", kind, place, name) for name in names)

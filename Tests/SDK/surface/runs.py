@@ -25,9 +25,12 @@ OPAQUE = ("key", "request", "finalItem", "proof")
 UNSTABLE = re.compile(
     r"\t(application|scenarios|search|vary|set-baseline|baseline\.json)\t.*\.("
     r"lagOverhead|lostWriteExport\.services\.|longestWait\.|expectations\[]\.requests\[]"
-    r"|(returns|losses|windows|changes)\[]|isPartial"
+    r"|(returns|losses|windows|changes)\[]|isPartial|warnings\[]|harm\.|sample\."
+    r"|(phases|routes)\[]\.\w+\.bounds\."
     r"|(runs\[]|before|after)\.(rto|rpo|lost|availability|latency|expectations\[]\.value))"
 )
+# The run with a journey records only these parts. The others repeat those of the application.
+JOURNEY = re.compile(r"\t\.(journeys|router\.customers|router\.operatorActions)\b")
 FILES = ("report.json", "report.html", "junit.xml", "baseline.json", "lost-writes.jsonl", "logs")
 
 # Each line has the exit status, the name of the entries, and the command.
@@ -41,6 +44,34 @@ SIMULATIONS = """
 0 run-baseline run load.yaml --simulate --baseline .atoll/runs/load-1/report.json
 1 simulation run load.yaml --simulate --no-shrink --set "fault=region-down us-east-1 --for 9s"
 1 comparison report load-1 load-5
+"""
+CHECKS = """
+0 check run app.yaml --check
+0 check run journey.yaml --check
+0 check run settings.yaml --check
+0 check run app.yaml --check --scenarios extended
+"""
+DEMOS = """
+0 demo demo demo.yaml
+0 all-orders demo demo.yaml --all-orders
+0 all-orders demo lost-update --all-orders --consistency one-region
+0 all-orders demo lost-update --all-orders --consistency eventual
+0 all-orders demo two-winners --all-orders --consistency strong
+0 demo demo lost-update --outcome 1
+"""
+# These commands print no JSON. Each line has the exit status and the command.
+STATUSES = """
+0 demo write-skew --copy copy.yaml
+1 demo write-skew --copy copy.yaml
+0 demo copy.yaml --all-orders --consistency eventual --output lesson.html
+2 demo copy.yaml --all-orders --consistency strong
+2 demo copy.yaml --outcome 99
+2 demo app.yaml
+0 init
+1 init
+0 init draft.yaml
+2 init folder/draft.yaml
+2 run demo.yaml --check
 """
 VARY = "run audit.yaml --vary AUDIT=true,false --jobs 2"
 SEARCH = "run search.yaml --scenarios random --seed 1 --jobs 1 --output search"
@@ -98,10 +129,22 @@ def files(name, folder):
     return {entry("run file", name, file) for file in FILES if (folder / file).exists()}
 
 
-def simulations(project):
-    for line in SIMULATIONS.strip().splitlines():
+def stable_steps(project, script):
+    for line in script.strip().splitlines():
         status, name, command = line.split(" ", 2)
         yield from step(project, int(status), name, command, has_stable_values=True)
+
+
+def variables(folder):
+    """The variables that the commands of a run have written to their .env files."""
+    for path in folder.rglob("*.env"):
+        pattern = r"^(PORT|AUDIT|AWS_\w+|ATOLL_\w+_(?:URL|DIR|REGION)|ATOLL_REGIONS)="
+        names = re.findall(pattern, path.read_text(), re.MULTILINE)
+        yield from (entry("run variable", path.stem, name) for name in names)
+
+
+def simulations(project):
+    yield from stable_steps(project, SIMULATIONS)
     project.atoll("example", "shop", check=True)
     yield from (entry("run file", "example", path.name) for path in project.folder.glob("shop/*"))
 
@@ -112,10 +155,30 @@ def application(project):
     yield from files("application", folder)
     for line in (folder / "lost-writes.jsonl").read_text().splitlines():
         yield from fields("lost-writes.jsonl", json.loads(line))
-    for path in folder.rglob("*.env"):
-        pattern = r"^(PORT|AUDIT|AWS_\w+|ATOLL_\w+_(?:URL|DIR))="
-        names = re.findall(pattern, path.read_text(), re.MULTILINE)
-        yield from (entry("run variable", path.stem, name) for name in names)
+    yield from variables(folder)
+
+
+def journey(project):
+    line = "run journey.yaml"
+    yield from filter(JOURNEY.search, fields("journey", run(project, line, 1)))
+    yield entry("run exit", line, 1)
+    yield from variables(max(project.folder.glob(".atoll/runs/journey-?")))
+
+
+def demos_and_drafts(project):
+    yield from stable_steps(project, CHECKS)
+    yield from stable_steps(project, DEMOS)
+    before = set(project.folder.glob("*.*ml"))
+    for line in STATUSES.strip().splitlines():
+        status, command = line.split(" ", 1)
+        done = project.atoll(*command.split())
+        assert done.returncode == int(status), f"{command}\n{done.stderr}"
+        yield entry("run exit", command, status)
+    for path in set(project.folder.glob("*.*ml")) - before:
+        yield entry("run file", "demo and init", path.name)
+    project.atoll("example", "write-modes", check=True)
+    for path in project.folder.glob("write-modes/*"):
+        yield entry("run file", "example write-modes", path.name)
 
 
 def scenarios(project):
@@ -154,7 +217,7 @@ def search(project):
     yield from (entry("run file", "search", path.name) for path in project.folder.glob("*-seed-*"))
 
 
-PARTS = (search, application, scenarios, settings, simulations)
+PARTS = (search, application, scenarios, journey, settings, simulations, demos_and_drafts)
 
 
 def observe_part(part):
