@@ -10,6 +10,8 @@ import pathlib
 import sys
 
 import released_clusters
+import released_demos
+import released_drafts
 import released_explore
 import released_format_17
 import released_histories
@@ -28,11 +30,9 @@ MAKERS = {
         for release in released_format_17.RELEASES
     },
 }
-for release in released_runs.RELEASES:
-    MAKERS[release] += [
-        functools.partial(module.make_fixture, release)
-        for module in (released_runs, released_histories)
-    ]
+for module in (released_runs, released_histories, released_demos, released_drafts):
+    for release in module.RELEASES:
+        MAKERS[release].append(functools.partial(module.make_fixture, release))
 
 if __name__ == "__main__":
     if len(sys.argv) != 3 or sys.argv[1] not in MAKERS:

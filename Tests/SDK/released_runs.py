@@ -12,7 +12,7 @@ from released_archives import create, pack, pack_expected
 from surface import runs
 from surface.programs import Project
 
-RELEASES = ("60046176",)
+RELEASES = ("60046176", "15a87f462")
 UNFINISHED = "run audit.yaml --vary AUDIT=true,false --jobs 1 --output unfinished"
 # These add regressions, repetitions, and metrics that are unknown or have only bounds.
 MORE_RUNS = [
@@ -35,6 +35,8 @@ COMPARABLE = [
 ]
 RUNS = [*SINGLE_RUNS, "modes-1", "cache-1"]
 REPORTS = [*RUNS, *SETS, "scenarios/runs/errors", "scenarios/baseline.json"]
+# The release 60046176 has no journeys. In this set an audit fails beside another cause.
+JOURNEY_SET = "run journey.yaml --vary AUDIT=true,false --jobs 2 --output journeys"
 # The fields that hold text for people.
 PROSE = {"text", "title", "reason", "summary", "lossSummary", "sentence", "definition", "why"}
 PROSE |= {"failure", "measured", "limit", "worst", "previous", "detail", "warning", "note"}
@@ -69,16 +71,18 @@ def junit_results(path):
     }
 
 
-def standard_rows(project):
-    line = "run app.yaml --scenarios standard --jobs 1 --output standard"
-    report = runs.interrupt(project, line, "standard/report.json", lambda report: report["rows"])
+def scenario_rows(project, name):
+    line = f"run app.yaml --scenarios {name} --jobs 1 --output {name}"
+    report = runs.interrupt(project, line, f"{name}/report.json", lambda report: report["rows"])
     return sorted(row["name"] for row in report["rows"])
 
 
 def make_portable(project):
     """Replaces the project's path, and removes the pages, which are large and never read."""
     binary = (project.folder / ".bin" / "atoll").resolve()
-    shutil.rmtree(project.folder / ".bin")
+    # The launch files of functions contain this machine's PATH, and only their own run reads them.
+    for path in [project.folder / ".bin", *project.folder.rglob("*.functions")]:
+        shutil.rmtree(path)
     for path in list(project.folder.rglob("*")):
         if path.suffix in (".html", ".env"):
             path.unlink()
@@ -93,7 +97,7 @@ def unfinished(project):
     )
 
 
-def fill(folder, binary):
+def fill(folder, binary, has_journeys):
     """Runs each part in a project of its own, because a set watches its folder; merges them."""
 
     def add(part):
@@ -107,27 +111,34 @@ def fill(folder, binary):
             make_portable(project)
             shutil.copytree(name, folder, dirs_exist_ok=True)
 
+    parts = [runs.search, runs.application, runs.scenarios, runs.settings, runs.simulations]
+    parts += [unfinished, *MORE_RUNS, *([runs.journey, JOURNEY_SET] if has_journeys else [])]
     with ThreadPoolExecutor(4) as pool:
-        list(pool.map(add, [*runs.PARTS, unfinished, *MORE_RUNS]))
+        list(pool.map(add, parts))
 
 
-def save(release, project):
-    pairs = [pair for names in COMPARABLE for pair in itertools.product(names, repeat=2)]
-    sources = [path.name for path in runs.SOURCES.iterdir()]
+def save(release, project, has_journeys):
+    more_runs, more_sets = (["journey-1"], ["journeys"]) if has_journeys else ([], [])
+    groups = [*COMPARABLE, more_runs, [*more_sets, *(f"{s}/baseline.json" for s in more_sets)]]
+    pairs = [pair for names in groups for pair in itertools.product(names, repeat=2)]
+    sources = [path.name for path in runs.SOURCES.iterdir() if path.is_file()]
+    scenario_sets = ["standard", "extended"] if has_journeys else ["standard"]
     with create(f"{release}-runs") as archive:
-        folders = [f".atoll/runs/{name}" for name in RUNS]
-        pack(archive, project.folder, *sources, *folders, *SETS)
+        folders = [f".atoll/runs/{name}" for name in RUNS + more_runs]
+        pack(archive, project.folder, *sources, *folders, *SETS, *more_sets)
+        names = REPORTS + more_runs + more_sets
         pack_expected(
             archive,
             project.folder,
-            reports={name: read(project, "report", name) for name in REPORTS},
+            reports={name: read(project, "report", name) for name in names},
             comparisons={" ".join(pair): read(project, "report", *pair) for pair in pairs},
-            standard=standard_rows(project),
             cost=read(project, "cost", "app-1"),
+            **{name: scenario_rows(project, name) for name in scenario_sets},
         )
 
 
 def make_fixture(release, binary):
+    has_journeys = release != "60046176"
     with tempfile.TemporaryDirectory() as name:
-        fill(name, binary)
-        save(release, Project(name, binary))
+        fill(name, binary, has_journeys)
+        save(release, Project(name, binary), has_journeys)

@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 from released_archives import unpack
-from released_histories import FAULTS, measure, recording_cluster
-from released_runs import RELEASES, read
+from released_histories import FAULTS, RELEASES, measure, recording_cluster
+from released_runs import read
 from surface.programs import Project
 
 from compatibility.test_released_runs import assert_same_facts

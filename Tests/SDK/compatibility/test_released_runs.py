@@ -4,16 +4,7 @@ import json
 
 import pytest
 from released_archives import unpack
-from released_runs import (
-    RELEASES,
-    REPORTS,
-    RUNS,
-    UNFINISHED,
-    facts,
-    junit_results,
-    read,
-    standard_rows,
-)
+from released_runs import RELEASES, UNFINISHED, facts, junit_results, read, scenario_rows
 from surface import missing, promised, runs, tour
 from surface.programs import Project
 
@@ -54,8 +45,8 @@ def test_new_runs_and_sets_have_every_released_entry():
 
 def test_reports_read_as_before(project):
     then = project.expected["reports"]
-    assert_same_facts({name: read(project, "report", name) for name in REPORTS}, then)
-    for name in REPORTS:
+    assert_same_facts({name: read(project, "report", name) for name in then}, then)
+    for name in then:
         shown, status = project.atoll("report", name), then[name]["status"]
         assert shown.returncode == status, shown.stderr
         assert ("PASS", "FAIL", "INCONCLUSIVE")[status] in shown.stdout
@@ -68,8 +59,10 @@ def test_reports_and_baselines_compare_as_before(project):
 
 
 def test_a_run_gets_its_page_and_junit_results_again(project):
-    for name in RUNS:
-        folder = project.folder / ".atoll" / "runs" / name
+    folders = sorted((project.folder / ".atoll" / "runs").iterdir())
+    assert folders
+    for folder in folders:
+        name = folder.name
         then, report = junit_results(folder / "junit.xml"), (folder / "report.json").read_text()
         (folder / "junit.xml").unlink()
         project.atoll("report", name)
@@ -113,9 +106,11 @@ def test_an_unfinished_set_starts_over_and_meets_its_baseline(project):
     assert json.loads(first.read_text())["startedAt"] != started
 
 
-def test_the_standard_set_keeps_its_rows(project):
+@pytest.mark.parametrize(("name", "release"), [("standard", "60046176"), ("extended", "15a87f462")])
+def test_a_set_of_scenarios_keeps_its_rows(tmp_path, name, release):
     """A row more or less would change the result of every committed baseline."""
-    assert standard_rows(project) == project.expected["standard"]
+    project = ReleasedProject(tmp_path, release)
+    assert scenario_rows(project, name) == project.expected[name]
 
 
 def test_only_prose_may_change_and_only_members_may_be_added():
