@@ -492,9 +492,6 @@ final class SimulationRun: SimulationObserver {
         if let text = self.churn?.checkInvariants(on: machine) {
             return self.recordFailure(.tables, text)
         }
-        if let text = self.strong?.quorum.checkCommitsDurable(on: machine, in: self.world) {
-            return self.recordFailure(.invariant, text)
-        }
         self.turnsChecked += 1
         guard let process = machine.process, !machine.disk.isCorrupt else { return }
         let isSample = self.turnsChecked % 512 == 0
@@ -530,6 +527,11 @@ final class SimulationRun: SimulationObserver {
     /// Records applied versions once they are durable, as the real host does.
     func didCommitWrites(_ machine: SimulatedMachine) {
         if self.options.keepsHistory { self.recordAppliedVersions(on: machine) }
+        if self.options.checksInvariants,
+            let text = self.strong?.quorum.checkCommitsDurable(on: machine, in: self.world)
+        {
+            self.recordFailure(.invariant, text)
+        }
     }
 
     func processDied(_ machine: SimulatedMachine) {

@@ -73,6 +73,11 @@ final class RegionVoterSession {
     }
 
     /// Makes new messages wait for all commands so far; call it after flushing the voter.
+    ///
+    /// This also holds the leader's appends, which plain Raft may send before it has stored them.
+    /// A follower commits an entry as soon as it has stored it (`Replica.commitWithLeader`), and
+    /// counts the leader as the second copy. That commit is unsafe without this wait: the leader's
+    /// region could lose the entry, and then elect a leader that lacks it with the third region.
     func holdMessagesUntilDurable(_ bug: InjectedBug?) {
         for index in self.heldMessages.indices.reversed() {
             guard self.heldMessages[index].commands == .max else { break }

@@ -9,7 +9,10 @@ struct QuorumDurabilityMonitor {
     /// For each partition and region, the highest entry of the shared log that was ever durable.
     private var logs: [(keys: KeyRange, lasts: [UInt64])] = []
 
-    /// Checks a machine after its turn, and returns any violation.
+    /// Checks a machine whose turn is durable, and returns any violation.
+    ///
+    /// Call it before the turn's messages are sent. A node that cannot read its store still sends
+    /// them, and then stops without finishing the turn.
     mutating func checkCommitsDurable(on machine: SimulatedMachine, in world: SimulatedCluster)
         -> String?
     {

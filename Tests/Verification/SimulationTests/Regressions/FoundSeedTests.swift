@@ -125,6 +125,18 @@ struct FoundSeedTests {
         #expect(report.failures.isEmpty, "seed \(found.seed): \(report.failures)")
     }
 
+    @Test("the quorum monitor counts the turn in which a node's store fails")
+    func lastTurnOfNode() {
+        var given = ScenarioGenerator.Overrides()
+        given.duration = .seconds(15)
+        given.rate = 30
+        given.isStrong = true
+        var options = SimulationOptions()
+        options.checksInvariants = true
+        let scenario = ScenarioGenerator.makeScenario(seed: 773_007, overrides: given)
+        #expect(Simulator.run(scenario, options).failures.isEmpty)
+    }
+
     /// A wrong run must not be shrunk into another one that is wrong for another reason.
     @Test("failure signatures depend on the message, not on the regions")
     func signatures() {
