@@ -13,7 +13,10 @@ package struct Harness: Sendable {
     private let golden: [String]
 
     package static let all = Array(
-        [Self.wire, Self.requests, Self.doors, Self.services, Self.files, Self.commands].joined()
+        [
+            Self.wire, Self.router, Self.requests, Self.doors, Self.services, Self.files,
+            Self.commands,
+        ].joined()
     )
 
     /// The samples of the `golden` files of `Tests/Formats` are seeds too.

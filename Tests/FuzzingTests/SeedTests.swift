@@ -1,5 +1,6 @@
 import DynamoAPI
 import Fuzzing
+import Primitives
 import Testing
 
 /// Keeps the harnesses of `scripts/fuzz` alive between its runs.
@@ -23,6 +24,31 @@ import Testing
             }
         }
         for find in harness.finds { try? harness.run(find) }
+    }
+
+    /// The router's parser frames every customer's call, so each test run fuzzes it briefly.
+    @Test(arguments: ["router-request", "router-response"], [1, 2] as [UInt64])
+    func mutatedSeeds(name: String, seed: UInt64) throws {
+        let harness = try #require(Harness.all.first { $0.name == name })
+        let seeds = harness.seeds
+        var random = SplitMix64(seed: seed)
+        let inputs = 5_000
+        let accepted = (0..<inputs).count { _ in
+            var input = seeds.randomElement(using: &random)!
+            for _ in 0...Int.random(in: 0...2, using: &random) {
+                let other = seeds.randomElement(using: &random)!
+                let start = Int.random(in: 0...input.count, using: &random)
+                let end = min(input.count, start + Int.random(in: 0...3, using: &random))
+                let piece = other.dropFirst(Int.random(in: other.indices, using: &random))
+                    .prefix(
+                        Int.random(in: 0...(Bool.random(using: &random) ? 2 : 40), using: &random)
+                    )
+                input.replaceSubrange(start..<end, with: piece)
+            }
+            return (try? harness.run(input)) != nil
+        }
+        // The harness traps on a wrong result. These bounds show that both paths were exercised.
+        #expect((inputs / 10..<inputs * 9 / 10).contains(accepted))
     }
 
     @Test func everyOperationHasASeed() {

@@ -1,7 +1,7 @@
 import HTTP
 
 /// The start line and the headers of a request or a response.
-struct MessageHead {
+package struct MessageHead {
     private struct Field {
         /// The name in lowercase.
         var name: String
@@ -16,7 +16,7 @@ struct MessageHead {
     private(set) var status = 0
     private(set) var isHTTP10 = false
     private(set) var contentLength: Int?
-    private(set) var isChunked = false
+    package private(set) var isChunked = false
     private(set) var wantsWebSocket = false
     private(set) var isProbe = false
     private(set) var journey: JourneyTag?
@@ -121,7 +121,7 @@ struct MessageHead {
 
     // MARK: Writing
 
-    func appendRequest(to output: inout [UInt8]) {
+    package func appendRequest(to output: inout [UInt8]) {
         output += "\(self.method) ".utf8
         output += self.target
         output += " HTTP/1.1\r\n".utf8
@@ -131,7 +131,7 @@ struct MessageHead {
         self.appendHeaders(to: &output, isChunked: self.isChunked, keepsAlive: self.keepsAlive)
     }
 
-    func appendResponse(
+    package func appendResponse(
         to output: inout [UInt8],
         region: String,
         isChunked: Bool,
@@ -144,7 +144,7 @@ struct MessageHead {
     }
 
     private func appendHeaders(to output: inout [UInt8], isChunked: Bool, keepsAlive: Bool) {
-        for field in self.fields where !self.options.contains(field.name) {
+        for field in self.fields where field.name == "host" || !self.options.contains(field.name) {
             output += field.line
             output += "\r\n".utf8
         }

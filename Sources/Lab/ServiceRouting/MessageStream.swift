@@ -1,12 +1,12 @@
-import HTTP
+package import HTTP
 
 /// Reads one direction of an HTTP/1 connection, and returns bodies in pieces as they arrive.
-struct MessageStream {
-    enum BodyPart {
+package struct MessageStream {
+    package enum BodyPart {
         case data(ArraySlice<UInt8>)
         case end(trailers: [[UInt8]])
 
-        func append(to output: inout [UInt8], isChunked: Bool) {
+        package func append(to output: inout [UInt8], isChunked: Bool) {
             switch self {
             case .data(let bytes):
                 if isChunked { output += "\(String(bytes.count, radix: 16))\r\n".utf8 }
@@ -35,7 +35,7 @@ struct MessageStream {
     private static let headersMax = 500
 
     /// Whether the peer has closed the connection without an error.
-    var hasEnded = false
+    package var hasEnded = false
     private var bytes: [UInt8] = []
     private var cursor = 0
     /// The number of bytes after the cursor that are known to hold no line feed.
@@ -46,12 +46,14 @@ struct MessageStream {
     private var head: MessageHead?
     private var headerLines: [[UInt8]] = []
 
-    var unreadBytes: Int { self.bytes.count - self.cursor }
-    var isInBody: Bool { self.phase != .head }
+    package var unreadBytes: Int { self.bytes.count - self.cursor }
+    package var isInBody: Bool { self.phase != .head }
     /// Whether the head that was just read determines the length of its body.
-    var hasKnownLength: Bool { if case .length = self.phase { true } else { false } }
+    package var hasKnownLength: Bool { if case .length = self.phase { true } else { false } }
 
-    mutating func append(_ new: UnsafeRawBufferPointer) {
+    package init() {}
+
+    package mutating func append(_ new: UnsafeRawBufferPointer) {
         self.bytes.removeFirst(self.cursor)
         self.cursor = 0
         self.bytes.append(contentsOf: new)
@@ -59,7 +61,7 @@ struct MessageStream {
 
     // MARK: Heads
 
-    mutating func readRequestHead() throws(HTTPError) -> MessageHead? {
+    package mutating func readRequestHead() throws(HTTPError) -> MessageHead? {
         guard let head = try self.readHead(MessageHead.init(requestLine:)) else { return nil }
         guard !head.isChunked || head.contentLength == nil else { throw .ambiguousLength }
         self.phase = head.isChunked ? .chunkSize : .length(left: head.contentLength ?? 0)
@@ -67,7 +69,7 @@ struct MessageStream {
     }
 
     /// Returns the next head; another head follows an interim (1xx) one.
-    mutating func readResponseHead(isForHEAD: Bool) throws(HTTPError) -> MessageHead? {
+    package mutating func readResponseHead(isForHEAD: Bool) throws(HTTPError) -> MessageHead? {
         guard let head = try self.readHead(MessageHead.init(statusLine:)) else { return nil }
         if head.status < 200 {
             self.phase = .head
@@ -126,7 +128,7 @@ struct MessageStream {
     // MARK: Bodies
 
     /// Returns the next part of the body, or nil if it has ended or more bytes are needed.
-    mutating func readBody() throws(HTTPError) -> BodyPart? {
+    package mutating func readBody() throws(HTTPError) -> BodyPart? {
         while true {
             switch self.phase {
             case .head: return nil
