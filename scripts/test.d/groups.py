@@ -27,6 +27,7 @@ class Group:
     about: str
     minutes: float
     ci: bool = True
+    guards_verdicts: bool = False
     prepare: tuple[str, ...] = ()
     sdk: tuple[str, ...] = ()
     pytest: tuple[str, ...] = ()
@@ -62,12 +63,14 @@ def read() -> list[Group]:
         about = fields.pop("about")
         minutes = float(fields.pop("minutes"))
         ci = parser.getboolean(name, "ci", fallback=True)
-        fields.pop("ci", None)
+        guards_verdicts = parser.getboolean(name, "verdicts", fallback=False)
+        for key in ("ci", "verdicts"):
+            fields.pop(key, None)
         lists = {
             key: tuple(text.splitlines() if key in ("prepare", "run") else text.split())
             for key, text in fields.items()
         }
-        groups.append(Group(name, about, minutes, ci, **lists))
+        groups.append(Group(name, about, minutes, ci, guards_verdicts, **lists))
     return groups
 
 

@@ -51,8 +51,10 @@ def select(base: str | None) -> list[Group]:
     paths = groups.changed_paths(base) if base else recent_paths()
     if paths is None:
         print("This checkout has no history, so every slow group counts as touched.")
-        return candidates
-    return rank(candidates, paths)
+    else:
+        candidates = rank(candidates, paths)
+    # A false PASS is the worst bug, so the groups that guard against it get the time first.
+    return sorted(candidates, key=lambda group: not group.guards_verdicts)
 
 
 def reason_to_leave_out(group: Group, seconds_left: float) -> str | None:

@@ -107,6 +107,19 @@ def test_recent_commits_select_the_most_specific_group_first(project: Project) -
     assert "old" in results(project.run("recent HEAD~3"))
 
 
+def test_touched_groups_that_guard_verdicts_get_the_time_first(project: Project) -> None:
+    project.add_group("specific", minutes=4, paths="own/")
+    project.add_group("broad", minutes=4)
+    project.add_group("meters", minutes=8, verdicts="yes")
+    project.add_group("untouched", verdicts="yes", paths="other/")
+    project.commit("other/a")
+    project.commit("src/a", "own/a", hour=10)
+    planned = re.findall(r"(\S+) +\S+ min  would run", project.run("recent --dry-run --minutes 12"))
+    assert planned == ["meters", "specific"]
+    project.clone(depth=1).run("recent")
+    assert set(Project(project.root / ".build/1").recorded()[:2]) == {"meters", "untouched"}
+
+
 def test_groups_that_cannot_run_are_listed(project: Project) -> None:
     project.add_group("long", minutes=30, paths="own/")
     project.add_group("excluded", ci="no")
