@@ -2,33 +2,36 @@
 import PackageDescription
 
 /// How a release build optimizes a target; `scripts/swiftpm` has the other build variants.
+///
+/// Every module emits the small helpers that it needs, and the linker keeps the first copy in the
+/// order of the targets' names. Run `scripts/bench optimization` after changing a level.
 enum Optimization {
-    /// For the data path.
+    /// For the data path, the simulator and the checkers.
     case full
-    /// For code that no request passes: optimizing for size halves its build time.
+    /// For code that processes many records, but that no DynamoDB request passes.
     case compact
-    /// For code that does little work per call: skipping Swift's optimizer halves the rest.
-    ///
-    /// Not `-Onone`: the linker keeps the first copy of the helpers that every module emits, also
-    /// for the data path, so LLVM must still optimize them.
+    /// For code that runs all the time and does little: LLVM optimizes it, but Swift does not.
     case cold
-    /// For tests, which spend their time in other targets.
+    /// For commands, control planes and tests: this takes half the build time of `cold`.
     case off
 
     init(module: String, folder: String) {
         switch module {
-        case "AWSProtocols", "Audit", "CommandKit", "ControlServer", "DNSFailover", "DataCommands",
-            "Emulators", "EmulatorRules", "ExperimentMetrics", "ImportSources", "LoadEngine",
-            "ObjectStore", "ServiceRouting", "Telemetry", "Timeline", "UserText", "YAML":
+        case "AWSProtocols", "Audit", "DNSFailover", "ExperimentMetrics", "LoadEngine",
+            "ServiceRouting":
             self = .compact
-        case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
-            "ClusterFiles", "ClusterProcesses", "ClusterReports", "ControlAPI", "Dashboard",
-            "DaxControl", "DemoCatalog", "ExploreAnalysis", "FISService", "FaultModel",
-            "FaultSyntax", "Faults", "KMSService", "Migration", "Pricing", "RunReports",
-            "RunSetAnalysis", "Salvage", "Supervisor", "TableTemplates", "Topology", "VerdictViews":
+        case "CommandKit", "DataCommands", "EmulatorRules", "Emulators", "ImportSources",
+            "ObjectStore", "Telemetry", "Timeline", "UserText":
             self = .cold
+        case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
+            "ClusterProcesses", "DaxControl", "ExploreAnalysis", "FISService", "Faults",
+            "KMSService", "Pricing", "RunReports", "RunSetAnalysis", "Salvage", "Supervisor",
+            "YAML":
+            self = .off
+        case "Tracing":
+            self = .full
         default:
-            self = ["Lab", "CLI"].contains(folder) ? .cold : .full
+            self = ["ControlPlane", "Lab", "CLI"].contains(folder) ? .off : .full
         }
     }
 
@@ -44,9 +47,10 @@ enum Optimization {
 }
 
 func settings(_ optimization: Optimization) -> [SwiftSetting] {
+    let hasLineTables = Context.environment["ATOLL_LINE_TABLES"] != nil
     let frontend = [
-        // Backtraces and profiles need no more. This overrides SwiftPM's own `-g`.
-        "-gline-tables-only",
+        // This overrides SwiftPM's own `-g`. Backtraces and profiles still name their functions.
+        hasLineTables ? "-gline-tables-only" : "-gnone",
         // These verify the compiler's own intermediate code, not the program.
         "-disable-llvm-verify", "-sil-verify-none",
     ].flatMap { ["-Xfrontend", $0] }
@@ -932,14 +936,15 @@ let sharedTests: [Target] = [
             "DaxControl", "DaxCore", "DaxWire", "DynamoAPI", "Experiments", "Expressions",
             "FISService", "FaultModel", "Gateway", "HTTP", "History", "IAMPolicy",
             "ImportExportFormats", "ImportSources", "JSON", "Journaling", "KMSService", "NodeCore",
-            "ObjectStore", "PartiQL", "PartitionStore", "Placement", "Primitives", "Raft", "SigV4",
-            "SnapshotCommands", "TableTemplates", "Topology", "Tracing", "UserText", "YAML",
+            "ObjectStore", "PartiQL", "PartitionStore", "Placement", "Primitives", "Raft",
+            "ServiceRouting", "SigV4", "SnapshotCommands", "TableTemplates", "Topology", "Tracing",
+            "UserText", "YAML",
         ],
         path: "Tests/Fuzzing",
         exclude: ["Seeds", "Finds"],
         swiftSettings: settings(.off)
     ),
-    tests("FuzzingTests", ["DynamoAPI", "Fuzzing"]),
+    tests("FuzzingTests", ["DynamoAPI", "Fuzzing", "Primitives"]),
     .target(
         name: "GeneratedApplications",
         dependencies: ["ExperimentMetrics", "History", "Primitives"],
@@ -966,34 +971,6 @@ let package = Package(
     ),
     cxxLanguageStandard: .cxx17
 )
-
-// For `scripts/fuzz`: `Fuzzer` links only with libFuzzer. The sanitizers' checks make optimizing
-// slow, so the smaller a parser's share of its target, the less the target is optimized.
-if Context.environment["ATOLL_FUZZ"] != nil {
-    for target in package.targets where target.swiftSettings != nil {
-        switch target.name {
-        case "BackupService", "Checkers", "ClusterCommands", "ClusterFiles", "ClusterReports",
-            "CommandKit", "ControlAPI", "Dashboard", "EventLoop", "ExperimentMetrics",
-            "Experiments", "Pricing", "SimCommands", "Simulation", "TableTemplates":
-            target.swiftSettings = settings(.off)
-        case "Catalog", "DaxCore", "Fuzzing", "GlobalConsensus", "NodeCore", "PartitionStore",
-            "Placement", "Raft", "RaftGroups", "Throttling":
-            target.swiftSettings = settings(.cold)
-        default:
-            let folder = String(target.path?.split(separator: "/")[1] ?? "")
-            let isCold = Optimization(module: target.name, folder: folder) == .cold
-            target.swiftSettings = settings(isCold && target.name != "Topology" ? .cold : .compact)
-        }
-    }
-    package.targets.append(
-        .executableTarget(
-            name: "Fuzzer",
-            dependencies: ["Fuzzing", "JSON", "Primitives"],
-            path: "Tests/Fuzzer",
-            swiftSettings: settings(.cold) + [.enableExperimentalFeature("Extern")]
-        )
-    )
-}
 
 // SwiftPM links all test targets into one program, and has no flag to build only some.
 if let names = Context.environment["ATOLL_TEST_TARGETS"]?.split(separator: " ") {

@@ -115,10 +115,10 @@ def measure_scenario(binary: pathlib.Path, folder: pathlib.Path) -> float:
     return sum(seconds.values())
 
 
-def find_release(settings: SimpleNamespace) -> pathlib.Path:
+def find_release(settings: SimpleNamespace, release: str = RELEASE) -> pathlib.Path:
     if settings.baseline:
         return pathlib.Path(settings.baseline).resolve()
-    command = [str(HOME / "scripts/earlier"), "--optimised", RELEASE]
+    command = [str(HOME / "scripts/earlier"), "--optimised", release]
     built = subprocess.run(command, stdout=subprocess.PIPE, text=True)
     if built.returncode:
         raise BenchError("there is no binary to compare with; name one: --baseline FILE")

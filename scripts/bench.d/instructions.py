@@ -173,16 +173,17 @@ def run(settings):
         for way, costs in ways.items()}
     print("Items of 1 KB, one copy; both nodes together.")
     print(table(["a request", "instructions", "files"], [
-        [way, text(sum(costs.values()), digits=0), len(files[way])]
+        [way, text(sum(costs.values()), digits=0), len(files[way]) or "?"]
         for way, costs in ways.items()]))
     forwarded = files["PutItem, forwarded"]
-    if not forwarded:
-        raise BenchError("the binary does not say what its files are: build it with debug information")
-    targets = collections.Counter(file.split("/")[1] for file in forwarded)
-    print("  files of a forwarded PutItem: "
-          + ", ".join(f"{target} {count}" for target, count in targets.most_common()))
     verdict = Targets()
-    verdict.at_most("files that a forwarded PutItem passes", len(forwarded), 55, "", 0)
+    if forwarded:
+        targets = collections.Counter(file.split("/")[1] for file in forwarded)
+        print("  files of a forwarded PutItem: "
+              + ", ".join(f"{target} {count}" for target, count in targets.most_common()))
+        verdict.at_most("files that a forwarded PutItem passes", len(forwarded), 55, "", 0)
+    else:
+        print("  The files are unknown; build with ATOLL_LINE_TABLES=1 to count them.")
     instructions = {way: sum(costs.values()) for way, costs in ways.items()}
     verdict.at_most(
         "a read by PartiQL, as a ratio to GetItem",

@@ -4,6 +4,7 @@ import DemoCommands
 import Experiments
 import JSON
 import LabCommands
+import Primitives
 import RequestFaults
 import Topology
 

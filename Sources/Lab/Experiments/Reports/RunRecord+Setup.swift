@@ -2,6 +2,7 @@ import ControlAPI
 import ExperimentMetrics
 import History
 import JSON
+import Primitives
 import RunReports
 import Topology
 
