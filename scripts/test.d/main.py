@@ -26,8 +26,8 @@ WORKERS = 4
 UNOPTIMIZED_WORKERS = 2
 
 LEFT_OUT_OF_QUICK = """\
-The quick tier leaves out the largest Swift targets, and the SDK tests of browsers, other SDKs and
-the manual. 'scripts/test ci' adds them. 'scripts/test groups' lists the slow groups."""
+The quick tier covers the core of the database, and one cluster, experiment and demo.
+'scripts/test ci' adds the other features. 'scripts/test groups' lists the slow groups."""
 
 
 class Tiers:

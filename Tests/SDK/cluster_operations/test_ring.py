@@ -7,7 +7,7 @@ import urllib.parse
 
 import pytest
 from conftest import regions_text, wait_until
-from endpoints.test_http_api import request
+from surface.tour import request
 
 US, EU = "us-east-1", "eu-west-1"
 

@@ -23,6 +23,7 @@ from manual.test_pages_commands import BLOCK
 # Blocks are known by their page and their first words.
 UNTRIED = {
     "builds, tests or measures Atoll itself": {
+        "README": ["scripts/atoll up"],
         "install": ["docker build"],
         "development": ["scripts/build", "scripts/test", "scripts/fuzz", "scripts/bench",
                         "scripts/release", "scripts/atoll operations", "PYTHONPATH=Tests/SDK"]},

@@ -25,6 +25,9 @@ def problem(page, link):
     target = (page.parent / path if path else page).resolve()
     if not target.exists():
         return "no such file"
+    # The README says that this link needs a clone.
+    if (page, link) == (README, "Sources/README.md"):
+        return None
     if target != README.resolve() and not target.is_relative_to(DOCS.resolve()):
         return "not in the package"
     if anchor and anchor not in anchors(target):
