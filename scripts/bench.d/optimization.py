@@ -1,5 +1,7 @@
-# mypy: allow-untyped-calls
 """What the build's optimization levels cost at run time, as ratios to a release."""
+
+# The shared benchmark modules have no type annotations.
+# mypy: allow-untyped-calls
 
 import contextlib
 import pathlib
