@@ -43,7 +43,9 @@ class Tiers:
         self.steps.run("build atoll", command, is_shown=True)
 
     def install(self, what: str) -> None:
-        self.steps.run(f"install the packages for '{what}'", ["scripts/prepare", what])
+        # scripts/prepare uses sudo only on a terminal.
+        name = f"install the packages for '{what}'"
+        self.steps.run(name, ["scripts/prepare", what], is_shown=True)
 
     def pytest(
         self,
