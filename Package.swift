@@ -17,10 +17,10 @@ enum Optimization {
 
     init(module: String, folder: String) {
         switch module {
-        case "AWSProtocols", "Audit", "DNSFailover", "ExperimentMetrics", "LoadEngine",
-            "ServiceRouting":
+        case "AWSProtocols", "Audit", "DNSFailover", "ExperimentMetrics", "ImportSources",
+            "LoadEngine", "ServiceRouting":
             self = .compact
-        case "CommandKit", "DataCommands", "EmulatorRules", "Emulators", "ImportSources",
+        case "CommandKit", "DataCommands", "DemoScripts", "EmulatorRules", "Emulators",
             "ObjectStore", "Telemetry", "Timeline", "UserText":
             self = .cold
         case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
