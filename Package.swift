@@ -18,7 +18,7 @@ enum Optimization {
     init(module: String, folder: String) {
         switch module {
         case "AWSProtocols", "Audit", "DNSFailover", "ExperimentMetrics", "ImportSources",
-            "LoadEngine", "ServiceRouting":
+            "LoadEngine", "OutageAnalysis", "ServiceRouting":
             self = .compact
         case "CommandKit", "DataCommands", "DemoScripts", "EmulatorRules", "Emulators",
             "ObjectStore", "Telemetry", "Timeline", "UserText":

@@ -120,7 +120,7 @@ extension NodeHost {
         guard let trace = self.replicaTrace, trace.leadershipCount != self.core.node.leadershipCount
         else { return }
         trace.leadershipCount = self.core.node.leadershipCount
-        let led = self.core.node.ledPartitions(ofTable: trace.subject.table)
+        let led = self.core.node.reporter.ledPartitions(ofTable: trace.subject.table)
         trace.updateLedPartitions(
             led.map { .init(id: $0.id.number, number: $0.number) },
             now: self.loop.now

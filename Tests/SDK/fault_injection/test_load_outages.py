@@ -33,7 +33,9 @@ def status(cluster):
 
 
 def served_by(cluster):
-    return {one["region"]: one["servedBy"] for one in status(cluster)["regions"] if "servedBy" in one}
+    return {
+        one["region"]: one["servedBy"] for one in status(cluster)["regions"] if "servedBy" in one
+    }
 
 
 def wait_for_writes(cluster, count):
@@ -119,7 +121,9 @@ class RecipeClient:
 
     def recovery_point(self, survivor_keys, fault_time):
         """The age of the oldest confirmed write that the surviving region lacked."""
-        ends = [call.get("end", fault_time) for call in self.calls if call["key"] not in survivor_keys]
+        ends = [
+            call.get("end", fault_time) for call in self.calls if call["key"] not in survivor_keys
+        ]
         return fault_time - min([*ends, fault_time])
 
 
@@ -128,7 +132,10 @@ def recorded_writes(cluster):
     writes, fault_time = {}, None
     for line in (cluster.directory / "history" / "clients.jsonl").read_text().splitlines()[:-1]:
         event = json.loads(line)
-        if event["type"] == "invoke" and (event["table"], event["operation"]) == ("atoll-load", "put"):
+        if event["type"] == "invoke" and (event["table"], event["operation"]) == (
+            "atoll-load",
+            "put",
+        ):
             writes[event["id"]] = event
         elif event["type"] == "fault":
             fault_time = fault_time or event["monotonic"]
@@ -142,7 +149,9 @@ def is_confirmed(write):
 
 
 def scan(cluster, table, region, attribute):
-    pages = cluster.client(region).get_paginator("scan").paginate(TableName=table, ConsistentRead=True)
+    pages = (
+        cluster.client(region).get_paginator("scan").paginate(TableName=table, ConsistentRead=True)
+    )
     return {item[attribute]["S"] for page in pages for item in page["Items"]}
 
 
@@ -201,7 +210,9 @@ def test_a_regional_outage_agrees_with_the_ledgers(monkeypatch, fault, moves_cli
     assert figure(outage, "rto")["value"] == pytest.approx(client.downtime(start), abs=TOLERANCE)
     assert (figure(outage, "rto")["value"] > 0.8) == ("silent" in fault)
     rpo = exact(outage, "rpo", "by time")
-    assert rpo > 1 and rpo == pytest.approx(client.recovery_point(survivor_keys, start), abs=TOLERANCE)
+    assert rpo > 1 and rpo == pytest.approx(
+        client.recovery_point(survivor_keys, start), abs=TOLERANCE
+    )
     # Writes that were on the wire at the fault count as stranded, but some still arrive.
     stranded = count_stranded(before_heal, fault_time, survivor_names)
     assert stranded > 50 and exact(outage, "rpo", "writes") == pytest.approx(stranded, rel=0.2)
@@ -243,7 +254,9 @@ def test_a_stopped_leader_is_replaced(cluster_factory, monkeypatch, is_crash):
         assert row["unavailable"] > 0
     downtime = client.downtime(outage["startedAt"])
     assert figure(outage, "rto")["value"] == pytest.approx(downtime, abs=TOLERANCE)
-    assert {call["key"] for call in client.calls if "end" in call} <= scan(cluster, "ledger", US, "pk")
+    assert {call["key"] for call in client.calls if "end" in call} <= scan(
+        cluster, "ledger", US, "pk"
+    )
     assert exact(outage, "lost") == 0 or moves(outage)
 
 

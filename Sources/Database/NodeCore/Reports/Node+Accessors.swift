@@ -55,16 +55,6 @@ extension Node {
     /// How often a local replica has become the ready leader of a partition.
     public var leadershipCount: UInt64 { self.context.turn.leadershipCount }
 
-    /// Returns the partitions of a table that have a ready leader here.
-    ///
-    /// A partition's number is its position in the table, from 1.
-    public func ledPartitions(ofTable name: String) -> [(id: PartitionID, number: Int)] {
-        guard let table = self.table(named: name) else { return [] }
-        return self.context.catalog.partitions(of: table.id).enumerated().compactMap {
-            self.context.groups[partition: $1.id]?.isReadyLeader == true ? ($1.id, $0 + 1) : nil
-        }
-    }
-
     /// Returns the records that trigger functions accepted since the last call.
     public mutating func takeTriggerDeliveries() -> [TriggerDeliveryRecord] {
         self.triggers.takeDeliveryRecords()
