@@ -1,7 +1,7 @@
 """The results of outages under `atoll load`, beside ledgers that share no code with the meters.
 
 Two ledgers check a result. A client of docs/recipes/failover.py runs beside the load, and gives the
-RTO and the RPO as times. The gateway's record of the load's own requests gives the counts of writes.
+RTO and the RPO as times. The gateway's record of the load's requests gives the counts of writes.
 """
 
 import contextlib
