@@ -203,8 +203,9 @@ public struct SupervisorCommands {
     private func showRing() throws(ClusterError) -> Int32 {
         guard let table = self.command.positional(at: 0), let key = self.command.positional(at: 1)
         else {
-            var filter = self.filter
-            filter.table = self.command.optionValue("--table")
+            let filter = SupervisorAPI.HashRingRequest {
+                ($0.region, $0.table) = (self.filter.region, self.command.optionValue("--table"))
+            }
             return try self.callSupervisorAndPrint(SupervisorAPI.ring, filter) {
                 RingView.renderRing($0, isOfOneTable: filter.table != nil, style: $1)
             }

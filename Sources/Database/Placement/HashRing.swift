@@ -16,6 +16,12 @@ public struct RingMember: Hashable, Sendable {
     }
 }
 
+/// One of the points that a node owns on the ring.
+public struct RingPoint: Equatable, Sendable {
+    public let token: HashToken
+    public let node: NodeID
+}
+
 /// The hash circle of one region's nodes: which nodes keep the replicas of what lies at a token.
 ///
 /// Each node owns many points of the circle (virtual nodes), derived from its name only. What lies
@@ -68,27 +74,43 @@ public struct HashRing: Equatable, Sendable {
     /// that were passed over, in the order in which it met them. Fewer than `count` nodes are
     /// returned only when the ring has fewer.
     public func replicas(for token: HashToken, count: Int) -> [NodeID] {
+        self.walk(from: token, count: count).map(\.node)
+    }
+
+    /// The points at which ``replicas(for:count:)`` finds its nodes, in the same order.
+    ///
+    /// The walk skips every other point before the farthest of them, because its zone is used.
+    public func walk(from token: HashToken, count: Int) -> [RingPoint] {
         precondition(count >= 1)
         let wanted = min(count, self.members.count)
         let zonesWanted = min(wanted, self.zoneCount)
-        var chosen: [UInt16] = []
-        var passedOver: [UInt16] = []
+        var chosen: [VirtualNode] = []
+        var passedOver: [VirtualNode] = []
         guard wanted > 0 else { return [] }
         let start = self.points.indices.binarySearchFirst { self.points[$0].token >= token }
         for step in 0..<self.points.count {
-            let member = self.points[(start + step) % self.points.count].member
-            guard !chosen.contains(member), !passedOver.contains(member) else { continue }
-            let zone = self.zones[Int(member)]
-            if chosen.contains(where: { self.zones[Int($0)] == zone }) {
-                passedOver.append(member)
+            let point = self.points[(start + step) % self.points.count]
+            guard !chosen.contains(where: { $0.member == point.member }),
+                !passedOver.contains(where: { $0.member == point.member })
+            else { continue }
+            let zone = self.zones[Int(point.member)]
+            if chosen.contains(where: { self.zones[Int($0.member)] == zone }) {
+                passedOver.append(point)
             } else {
-                chosen.append(member)
+                chosen.append(point)
             }
             let needsOthers = wanted - zonesWanted
             if chosen.count >= zonesWanted && passedOver.count >= needsOthers { break }
         }
         chosen.append(contentsOf: passedOver.prefix(wanted - min(wanted, chosen.count)))
-        return chosen.prefix(wanted).map { self.members[Int($0)].node }
+        return chosen.prefix(wanted).map(self.ringPoint)
+    }
+
+    /// The points of all nodes, in clockwise order.
+    public var allPoints: [RingPoint] { self.points.map(self.ringPoint) }
+
+    private func ringPoint(_ point: VirtualNode) -> RingPoint {
+        RingPoint(token: point.token, node: self.members[Int(point.member)].node)
     }
 
     /// The part of the circle that each node is first for, in parts per million, in node order.

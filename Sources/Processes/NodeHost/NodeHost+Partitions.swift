@@ -104,7 +104,7 @@ extension NodeHost {
                 Self.formatBoundaryAsHex(KeyBoundary(key: $0))
             }
             $0.partitions = report.serving.map {
-                self.encodePartition($0, hot: reporter.hotPartitionState($0.id), notation: notation)
+                self.encodePartition($0, hot: reporter.hotPartitionState($0.id), in: report)
             }
             $0.underWay = report.inFlight.map { Self.encodeRepartition($0, notation: notation) }
             $0.history = report.history.map { Self.encodeRepartition($0, notation: notation) }
@@ -118,9 +118,12 @@ extension NodeHost {
     private func encodePartition(
         _ partition: PlacedPartition,
         hot: SplitPolicy.HotPartition?,
-        notation: KeyTextCodec
+        in report: PartitioningReport
     ) -> NodeAPI.PartitionsResponse.Partition {
-        .init {
+        let notation = report.notation
+        let token = PartitionMap.placementToken(table: report.id, range: partition.range)
+        return .init {
+            $0.position = Self.formatBoundaryAsHex(KeyBoundary(token))
             ($0.from, $0.to) = Self.formatRangeAsHex(partition.range)
             ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: partition.range, notation: notation)
             $0.id = partition.id.number

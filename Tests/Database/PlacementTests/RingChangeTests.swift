@@ -41,6 +41,41 @@ import Testing
         #expect(change.replicas == 3_600 && change.loads.reduce(0) { $0 + $1.after } == 3_600)
     }
 
+    @Test(
+        "the comparison with hash mod N agrees with a sample of hashes",
+        arguments: [("abc", "abca"), ("abcabc", "abcab"), ("a", "abc"), ("abcab", "abcabcabcd")]
+    )
+    func modulo(before: String, after: String) {
+        let (old, new) = (HashRing(Self.members(before)), HashRing(Self.members(after)))
+        var random = SplitMix64(seed: 2)
+        let tokens = (0..<10_000).map { _ in random.next() }
+        let single = ModuloComparison(from: old, to: new, tokens: tokens, replicationFactor: 1)
+        let sizes = (UInt64(before.count), UInt64(after.count))
+        #expect(single.moduloMoves == tokens.count { $0 % sizes.0 != $0 % sizes.1 })
+        // One sampled hash stands for 100 parts per million.
+        #expect(abs(Int(single.moduloShare) - 100 * single.moduloMoves) < 15_000)
+        #expect(abs(Int(single.ringShare) - 100 * single.ringMoves) < 15_000)
+
+        let triple = ModuloComparison(from: old, to: new, tokens: tokens, replicationFactor: 3)
+        func holders(_ token: UInt64, _ size: UInt64) -> Set<UInt64> {
+            Set((0..<3).map { (token % size + $0) % size })
+        }
+        let gained = tokens.flatMap { holders($0, sizes.1).subtracting(holders($0, sizes.0)) }
+        #expect(triple.moduloMoves == gained.count && triple.replicas == 30_000)
+    }
+
+    @Test("a join or a replacement reassigns exactly the new node's share") func newNode() {
+        let old = HashRing(Self.members("abc"))
+        var replaced = Self.members("abc")
+        replaced[0].node = NodeID(3)
+        for (members, moduloShare) in [(Self.members("abca"), 750_000), (replaced, 333_333)] {
+            let new = HashRing(members)
+            let comparison = ModuloComparison(from: old, to: new, tokens: [], replicationFactor: 3)
+            #expect(comparison.ringShare == new.ownershipShares().last?.partsPerMillion)
+            #expect(Int(comparison.moduloShare) == moduloShare)
+        }
+    }
+
     @Test("a removal is refused that takes copies or zones away") func rejections() {
         func rejection(_ before: String, _ after: String, _ copies: Int) -> NodeRemovalRejection? {
             NodeRemovalRejection(

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import urllib.error
 import urllib.parse
 
@@ -108,6 +109,25 @@ def test_a_region_without_a_majority_shows_the_partitions_that_serve(cluster_fac
         )
     )
     wait_until(lambda: sum(node["leads"] or 0 for node in cluster.json("ring")["nodes"]) == serving)
+
+
+def test_no_view_calls_a_dead_node_a_follower_or_an_uneven_ring_balanced(cluster_factory):
+    region = "ap-northeast-1"
+    cluster = cluster_factory(text=f"regions: [{region}]\npartitions-per-table: 8\n")
+    cluster.create_table("shop", region=region)
+    assert "balanced" not in cluster.atoll("node", "add", region).stdout
+    cluster.fault("kill", f"{region}-b")
+    wait_until(lambda: all(p["leader"] for p in cluster.json("ring")["tables"][0]["partitions"]))
+    ring, location = (
+        cluster.atoll("ring", *words).stdout for words in ([], ["locate", "shop", "k"])
+    )
+    for text, count in ((ring, 8), (location, 1)):
+        rows = [line for line in text.splitlines() if "% to " in line]
+        assert [re.findall(r" b\b\S*(?: \(\w+\))?", row) for row in rows] == [[" b (dead)"]] * count
+        assert max(map(len, text.splitlines())) <= 100
+    least = min(node["replicas"] for node in cluster.json("ring")["nodes"])
+    assert f"uneven, {least} to 8 per node" in ring
+    assert re.search(r"last change: added a2\n.*\n.*new first node +\d+\.\d% +75\.0%", ring)
 
 
 def test_a_large_cluster_lists_partitions_with_and_without_a_catalog_leader(cluster_factory):

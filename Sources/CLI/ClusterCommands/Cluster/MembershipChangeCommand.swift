@@ -87,7 +87,7 @@ struct MembershipChangeCommand {
         guard self.printsText, plan.refusals.isEmpty, !plan.differences.isEmpty else { return "" }
         var text = ""
         for moves in plan.moves where moves.replicas != 0 {
-            let filter = SupervisorAPI.TableFilter { $0.region = moves.region }
+            let filter = SupervisorAPI.HashRingRequest { $0.region = moves.region }
             guard let tables = try? self.client.callRoute(SupervisorAPI.ring, filter).value.tables
             else { continue }
             let serving = tables.flatMap(\.partitions).map(\.nodes.count).reduce(0, +)

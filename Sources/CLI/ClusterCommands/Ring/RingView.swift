@@ -5,6 +5,7 @@ import UserText
 /// Prints `atoll ring` and `atoll ring locate`.
 enum RingView {
     private typealias Partition = SupervisorAPI.PartitionsResponse.Partition
+    private typealias Node = SupervisorAPI.HashRingStatus.Node
 
     static let help = """
         ring: show a region's hash ring: nodes, partitions, replicas, leaders and load
@@ -24,12 +25,14 @@ enum RingView {
 
     /// The most partitions of a table in the list of all tables.
     private static let partitionsMax = 16
+    private static let widthMax = 100
 
     static func renderRing(
         _ ring: SupervisorAPI.HashRingStatus,
         isOfOneTable: Bool,
         style: TextStyle
     ) -> String {
+        let style = self.limitWidth(of: style)
         var nodes = ReportTable(
             indent: 2,
             headings: ["node", "zone", "state", "ring share", "replicas", "leads"]
@@ -51,7 +54,8 @@ enum RingView {
         let text =
             "\(style.bold(ring.region)): "
             + "\(DisplayFormat.pluralize(ring.nodes.count, "node")) in \(zones)\n"
-            + nodes.rendered(style)
+            + nodes.rendered(style) + self.renderParagraph(self.explainSpread(ring), style)
+            + self.renderChange(ring, style)
         guard let tables = ring.tables else {
             return text + "\nNo node responds, so the partitions are unknown.\n"
         }
@@ -62,6 +66,7 @@ enum RingView {
             + tables.map {
                 self.renderPartitions(
                     of: $0,
+                    nodes: ring.nodes,
                     limit: isOfOneTable ? .max : self.partitionsMax,
                     style: style
                 )
@@ -72,9 +77,17 @@ enum RingView {
     static func renderKeyLocation(_ location: SupervisorAPI.KeyLocationReport, _ style: TextStyle)
         -> String
     {
+        let style = self.limitWidth(of: style)
+        // An older supervisor does not report which of the other replicas are up.
+        let others = location.regions.contains { $0.nodes == nil } ? "other replicas" : "followers"
+        let hasDown = location.regions.contains {
+            self.hasReplicaDown($0.partitions, $0.nodes ?? [])
+        }
         var rows = ReportTable(
             indent: 2,
-            headings: ["region", "partition", "hashes", "leader", "followers"]
+            headings: ["region", "partition", "hashes", "on ring", "leader", others]
+                + (hasDown ? ["down"] : []),
+            shrinking: [.drop("on ring"), .drop("hashes")]
         )
         for region in location.regions {
             for partition in region.partitions {
@@ -82,27 +95,82 @@ enum RingView {
                     [
                         .plain(region.region),
                         .number("\(partition.place) of \(region.partitionCount)"),
-                    ] + self.partitionCells(partition)
+                    ]
+                        + self.partitionCells(
+                            partition,
+                            in: region.region,
+                            nodes: region.nodes ?? [],
+                            hasDown: hasDown
+                        )
                 )
             }
         }
-        return
-            "\(TextEscaper.escapeForTerminal(location.key, max: 60)) has the hash "
-            + "\(location.hash), at "
-            + "\(self.formatPercent(self.hashRingPosition(atBoundary: location.hash)))"
-            + " of all hashes\n"
-            + rows.rendered(style)
+        let share = self.formatPercent(self.hashRingPosition(atBoundary: location.hash))
+        let key = TextEscaper.escapeForTerminal(location.key, max: 60)
+        let hash = "has the hash \(location.hash), at \(share) of all hashes"
+        let fits = TerminalText.displayWidth(of: key) + hash.count < style.width ?? .max
+        return key + (fits ? " " : "\n") + hash + "\n" + rows.rendered(style)
             + location.silent.map { "No node in \($0) responds.\n" }.joined()
+    }
+
+    private static func limitWidth(of style: TextStyle) -> TextStyle {
+        TextStyle(isColored: style.isColored, width: min(style.width ?? .max, self.widthMax))
+    }
+
+    private static func renderParagraph(_ text: String?, _ style: TextStyle) -> String {
+        guard let text else { return "" }
+        return TerminalText.wrapped(text, at: (style.width ?? self.widthMax) - 2, lines: .max)
+            .map { "  \($0)\n" }.joined()
+    }
+
+    private static func explainSpread(_ ring: SupervisorAPI.HashRingStatus) -> String? {
+        let counts = ring.nodes.compactMap(\.replicas)
+        guard ring.nodes.allSatisfy({ $0.membership == "member" }),
+            let least = counts.min(), let most = counts.max(), most - least > 1
+        else { return nil }
+        return "Replicas are uneven, \(least) to \(most) per node. They even out with many "
+            + "partitions, and with the same number of nodes in each zone."
+    }
+
+    private static func renderChange(_ ring: SupervisorAPI.HashRingStatus, _ style: TextStyle)
+        -> String
+    {
+        guard let change = ring.change else { return "" }
+        let parts = [("added", change.joined), ("removed", change.left)].filter { !$1.isEmpty }
+            .map { verb, names in
+                let short = names.map { self.shorten($0, in: ring.region) }
+                return "\(verb) \(NameListFormatter.format(short, max: 4))"
+            }
+        var rows = ReportTable(indent: 2, headings: ["", "ring", "hash mod N"])
+        let methods = [change.ring, change.modulo]
+        rows.addRow(
+            [.plain("hashes with a new first node")]
+                + methods.map { .number(self.formatPercent(Double($0.partsPerMillion) / 1e6)) }
+        )
+        if change.replicas > 0 {
+            rows.addRow(
+                [.plain("replicas to copy")]
+                    + methods.map { .number("\($0.replicas) of \(change.replicas)") }
+            )
+        }
+        return "\n\(style.bold(change.isInProgress ? "change in progress" : "last change")): "
+            + parts.joined(separator: "; ") + "\n" + rows.rendered(style)
+            + (change.modulo.replicas < 2 * change.ring.replicas
+                ? "  The ring's advantage grows with nodes and partitions.\n" : "")
     }
 
     private static func renderPartitions(
         of table: SupervisorAPI.PartitionsResponse.Table,
+        nodes: [Node],
         limit: Int,
         style: TextStyle
     ) -> String {
+        let hasDown = self.hasReplicaDown(table.partitions, nodes)
         var rows = ReportTable(
             indent: 2,
-            headings: ["partition", "hashes", "leader", "followers", "units/s"]
+            headings: ["partition", "hashes", "on ring", "leader", "followers"]
+                + (hasDown ? ["down"] : []) + ["units/s"],
+            shrinking: [.drop("on ring"), .drop("hashes")]
         )
         for one in self.partitionsToDisplay(table.partitions, limit: limit) {
             let load =
@@ -116,8 +184,9 @@ enum RingView {
                     lowerBound: one.writeUnitsMin,
                     upperBound: one.writeUnitsMax
                 )
+            let cells = self.partitionCells(one, in: table.region, nodes: nodes, hasDown: hasDown)
             rows.addRow(
-                [.number("\(one.place)")] + self.partitionCells(one) + [
+                [.number("\(one.place)")] + cells + [
                     one.hotForNs == nil
                         ? .number(load.formatted()) : .warningNumber("hot " + load.formatted())
                 ]
@@ -127,10 +196,9 @@ enum RingView {
             table.table + (table.index.map { ", index " + $0 } ?? ""),
             table.partitions.dropFirst(limit).count
         )
-        return
-            "\n\(style.bold(name)): "
-            + "\(DisplayFormat.pluralize(table.partitions.count, "partition"))\n"
-            + rows.rendered(style)
+        let count = ": " + DisplayFormat.pluralize(table.partitions.count, "partition")
+        let title = TerminalText.truncated(name, to: max(8, (style.width ?? .max) - count.count))
+        return "\n\(style.bold(title))\(count)\n" + rows.rendered(style)
             + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
     }
 
@@ -145,7 +213,30 @@ enum RingView {
         }
     }
 
-    private static func partitionCells(_ partition: Partition) -> [TableCell] {
+    private static func hasReplicaDown(_ partitions: [Partition], _ nodes: [Node]) -> Bool {
+        nodes.contains { node in
+            node.state != "up" && partitions.contains { $0.nodes.contains(node.name) }
+        }
+    }
+
+    /// Returns a node's name without its region.
+    private static func shorten(_ node: String, in region: String) -> String {
+        node.hasPrefix(region + "-") ? String(node.dropFirst(region.count + 1)) : node
+    }
+
+    /// Returns the range, the position and the replicas; `hasDown` adds those that are down.
+    private static func partitionCells(
+        _ partition: Partition,
+        in region: String,
+        nodes: [Node],
+        hasDown: Bool
+    ) -> [TableCell] {
+        let down = nodes.filter { $0.state != "up" && partition.nodes.contains($0.name) }
+        let followers = partition.nodes.filter { name in
+            name != partition.leader && !down.contains { $0.name == name }
+        }
+        let states = down.map { "\(self.shorten($0.name, in: region)) (\($0.state))" }
+        let position = partition.position.map { self.hashRingPosition(atBoundary: $0) }
         let bounds = [
             self.hashRingPosition(atBoundary: partition.from),
             self.hashRingPosition(atBoundary: partition.to),
@@ -154,11 +245,10 @@ enum RingView {
         let steps: Double = bounds[1] - bounds[0] < 0.002 ? 100 : 10
         return [
             .plain(bounds.map { self.formatPercent($0, steps: steps) }.joined(separator: " to ")),
-            partition.leader.map(TableCell.plain) ?? .bad("none"),
-            .plain(
-                partition.nodes.filter { $0 != partition.leader }.sorted().joined(separator: " ")
-            ),
-        ]
+            .number(position.map { self.formatPercent($0) } ?? "–"),
+            partition.leader.map { .plain(self.shorten($0, in: region)) } ?? .bad("none"),
+            .plain(followers.sorted().map { self.shorten($0, in: region) }.joined(separator: " ")),
+        ] + (hasDown ? [.bad(states.joined(separator: " "))] : [])
     }
 
     /// A nil boundary is the end of the table.

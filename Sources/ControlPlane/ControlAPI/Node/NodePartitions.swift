@@ -73,6 +73,8 @@ extension NodeAPI {
             public var toKey: String?
             public var id: UInt64 = 0
             public var nodes: [String] = []
+            /// The position on the hash ring, in 16 hexadecimal digits.
+            @OmitIfNil public var position: String?
             @OmitIfNil public var hotForNs: UInt64?
             /// Why a hot partition does not split.
             @AbsentOrNullable public var obstacle: String??

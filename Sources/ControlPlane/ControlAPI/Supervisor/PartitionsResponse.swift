@@ -55,6 +55,8 @@ extension SupervisorAPI {
             public var toKey: String?
             public var id: UInt64 = 0
             public var nodes: [String] = []
+            /// The position on the hash ring in 16 hexadecimal digits, if the nodes report it.
+            @OmitIfNil public var position: String?
             /// The position in the table, from 1.
             public var place = 0
             public var leader: String?

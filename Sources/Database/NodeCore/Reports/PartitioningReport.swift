@@ -29,6 +29,8 @@ public struct PartitioningReport: Sendable {
 
     public var table: String
     public var index: String?
+    /// The ID of the table or index, which is part of each partition's position on the ring.
+    public var id: TableID
     public var notation: KeyTextCodec
     public var initialCount: Int
     public var serving: [PlacedPartition]
@@ -72,6 +74,7 @@ extension NodeReporter {
         return PartitioningReport(
             table: table.name,
             index: index?.name,
+            id: home,
             notation: KeyTextCodec(table.schema, index: index?.definition),
             initialCount: table.partitionCount,
             serving: self.context.catalog.partitions(of: home),

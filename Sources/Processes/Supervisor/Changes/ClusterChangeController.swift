@@ -36,6 +36,17 @@ import Topology
         throw APIError(404, "unknown change \(id): the cluster may have restarted since it began")
     }
 
+    /// Returns the latest change of a region's nodes that is still kept.
+    func latestRebalance(of region: String) -> (RegionRebalanceProgress, isInProgress: Bool)? {
+        for change in self.changes.reversed() {
+            guard let rebalance = change.rebalances.first(where: { $0.region == region }) else {
+                continue
+            }
+            return (rebalance, change.state == .inProgress)
+        }
+        return nil
+    }
+
     /// The title of the change in progress.
     var activeTitle: String? { self.change.flatMap { $0.isOver ? nil : $0.title } }
 

@@ -33,8 +33,8 @@ import Topology
                 after: formatCountRange(
                     nodes.compactMap { report.member(withID: $0.index)?.replicas }
                 )
-                    + (report.isBalanced ? ", balanced" : ", still rebalancing"),
-                expected: "balanced according to the hash ring",
+                    + (report.isBalanced ? ", as the ring places them" : ", still moving"),
+                expected: "each where the ring places it",
                 ok: report.isBalanced
             ),
             FaultEffectMeasurement(

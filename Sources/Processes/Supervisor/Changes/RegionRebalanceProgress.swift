@@ -1,5 +1,6 @@
 import ControlAPI
 import Placement
+import Primitives
 import Topology
 
 /// Tracks a region's actual and expected replica moves since a change began.
@@ -8,7 +9,9 @@ struct RegionRebalanceProgress {
     private let initialReport: HashRingReport
     private(set) var latestReport: HashRingReport
     /// The hash ring before the change.
-    private let ring: HashRing
+    let ring: HashRing
+    /// The members of the ring after the change.
+    private(set) var targetMembers: [RingMember] = []
     private(set) var expected: RingChangeImpact
     /// Bytes received, by process ID, because each process counts from its own start.
     private var received: [Int32: UInt64] = [:]
@@ -32,6 +35,7 @@ struct RegionRebalanceProgress {
     mutating func setTargetMembership(_ membership: ClusterMembership) {
         let members = membership.ringMembers(of: self.region, in: [.joining, .member])
         guard !members.isEmpty else { return }
+        self.targetMembers = members
         self.expected = RingChangeImpact(
             self.initialReport.groups,
             from: self.ring,
@@ -57,6 +61,9 @@ struct RegionRebalanceProgress {
         let before = Self.bytesReceived(in: self.initialReport)
         return self.received.reduce(0) { $0 + $1.value - min($1.value, before[$1.key] ?? 0) }
     }
+
+    /// The ring positions of the partitions that existed when the change began.
+    var initialTokens: Set<HashToken> { Set(self.initialReport.groups.map(\.token)) }
 
     func initialReplicaCount(of node: Int) -> Int? {
         self.initialReport.member(withID: node)?.replicas

@@ -14,45 +14,97 @@ import UserText
     private static let hashDigits = 16
 
     let partitions: PartitionAdminController
+    let changes: ClusterChangeController
     private var cluster: ClusterContext { self.partitions.processes.cluster }
 
-    func reportHashRing(_ filter: SupervisorAPI.TableFilter) async throws(APIError)
+    func reportHashRing(_ request: SupervisorAPI.HashRingRequest) async throws(APIError)
         -> SupervisorAPI.HashRingStatus
     {
-        let region = filter.region ?? self.cluster.regionNames[0]
+        let region = request.region ?? self.cluster.regionNames[0]
         try self.cluster.validateRegions([region])
-        let report = await self.partitions.pollPartitions(table: filter.table, region: region).first
+        let report = await self.partitions.pollPartitions(table: request.table, region: region)
+            .first
         let tables = report?.latest == nil ? nil : report?.listing
-        if let table = filter.table, tables?.isEmpty == true {
+        if let table = request.table, tables?.isEmpty == true {
             throw PartitionAdminController.tableNotFoundError(table, in: region)
         }
+        let listed = (tables ?? []).flatMap(\.partitions)
         var (replicas, leads) = ([String: Int](), [String?: Int]())
-        for partition in (tables ?? []).flatMap(\.partitions) {
+        for partition in listed {
             for node in partition.nodes { replicas[node, default: 0] += 1 }
             leads[partition.leader, default: 0] += 1
         }
+        let ring = PlacedRing(of: region, in: self.cluster.membershipRecord, partitions: listed)
+        var status = SupervisorAPI.HashRingStatus {
+            ($0.region, $0.tables, $0.limits) = (region, tables, report?.latest?.limits)
+        }
+        for var node in self.describeNodes(of: region, responders: report?.responders ?? []) {
+            if tables != nil {
+                (node.replicas, node.leads) = (replicas[node.name] ?? 0, leads[node.name] ?? 0)
+            }
+            status.nodes.append(node)
+        }
+        if request.layout == true { status.layout = ring.layout }
+        status.change = self.describeLatestChange(to: ring, in: region, request: request)
+        if request.nextJoin == true {
+            let next = try self.planJoin(to: region)
+            status.nextJoin = PlacedRing(of: region, in: next, partitions: listed)
+                .describeChange(from: ring.ring)
+        }
+        return status
+    }
+
+    private func describeNodes(of region: String, responders: Set<String>)
+        -> [SupervisorAPI.HashRingStatus.Node]
+    {
         let shares = HashRing(
             self.cluster.membershipRecord.ringMembers(of: region, in: [.joining, .member])
         )
         .ownershipShares()
-        var ring = SupervisorAPI.HashRingStatus {
-            ($0.region, $0.tables, $0.limits) = (region, tables, report?.latest?.limits)
-        }
-        for process in self.partitions.processes.members where process.region == region {
+        return self.partitions.processes.members.filter { $0.region == region }.map { process in
             var node = SupervisorAPI.HashRingStatus.Node()
             (node.name, node.zone) = (process.name, process.node.zone)
             node.state =
-                report?.responders.contains(process.name) == true
-                ? "up" : process.makeNodeState(report: nil).text
+                responders.contains(process.name) ? "up" : process.makeNodeState(report: nil).text
             node.membership = self.cluster.memberState(of: process).rawValue
             node.partsPerMillion =
                 shares.first { Int($0.node.index) == process.index }?.partsPerMillion ?? 0
-            if tables != nil {
-                (node.replicas, node.leads) = (replicas[node.name] ?? 0, leads[node.name] ?? 0)
-            }
-            ring.nodes.append(node)
+            return node
         }
-        return ring
+    }
+
+    private func describeLatestChange(
+        to current: PlacedRing,
+        in region: String,
+        request: SupervisorAPI.HashRingRequest
+    ) -> SupervisorAPI.RingChange? {
+        // A change that was rolled back has not led to the current ring.
+        guard let (rebalance, isInProgress) = self.changes.latestRebalance(of: region),
+            rebalance.targetMembers == current.ring.members,
+            rebalance.ring.members != current.ring.members
+        else { return nil }
+        let tokens = rebalance.initialTokens
+        var placed = current
+        placed.partitions.removeAll { !tokens.contains($0.token) }
+        var change = placed.describeChange(from: rebalance.ring)
+        change?.isInProgress = isInProgress
+        placed.ring = rebalance.ring
+        if request.layout == true { change?.formerLayout = placed.layout }
+        return change
+    }
+
+    /// Returns the membership that `atoll node add` would create.
+    private func planJoin(to region: String) throws(APIError) -> ClusterMembership {
+        let plan = TopologyChangePlan(
+            adding: 1,
+            to: region,
+            zone: nil,
+            self.cluster.topology,
+            self.cluster.membershipRecord
+        )
+        guard let rejection = plan.rejections.first else { return plan.membership }
+        let hint = rejection.formatHint(file: self.cluster.declaredTopology.path)
+        throw APIError(409, rejection.reason, hint: hint)
     }
 
     func locateKey(_ request: SupervisorAPI.LocateKeyRequest) async throws(APIError)
@@ -94,8 +146,10 @@ import UserText
                 return startsInCollection
                     || partition.from <= position && partition.to.map { position < $0 } != false
             }
+            let nodes = self.describeNodes(of: report.region, responders: report.responders)
             location.regions.append(
                 .init {
+                    $0.nodes = nodes
                     ($0.region, $0.partitionCount, $0.partitions) = (
                         report.region, listing.partitions.count, holders
                     )

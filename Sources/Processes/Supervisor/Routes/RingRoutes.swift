@@ -4,7 +4,7 @@ import Telemetry
 
 extension Supervisor {
     func addRingRoutes(to router: inout Router) {
-        let reporter = RingReporter(partitions: self.telemetry.partitions)
+        let reporter = RingReporter(partitions: self.telemetry.partitions, changes: self.changes)
         let load = TrafficGenerator(self.processes)
         router.add(SupervisorAPI.ring) { (filter, _) async throws(APIError) in
             try await reporter.reportHashRing(filter)

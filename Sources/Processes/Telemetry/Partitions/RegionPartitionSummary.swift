@@ -84,7 +84,7 @@ public struct RegionPartitionSummary: Sendable {
             ($0.items, $0.bytes) = (lead?.report.items, lead?.report.bytes)
             ($0.readUnits, $0.readUnitsMin, $0.readUnitsMax) = sumReplicaRates(\.reads).bounds
             ($0.writeUnits, $0.writeUnitsMin, $0.writeUnitsMax) = sumReplicaRates(\.writes).bounds
-            $0.hotForNs = hot?.hotForNs
+            ($0.position, $0.hotForNs) = (partition.position, hot?.hotForNs)
             if isLarge { $0.obstacle = lead?.report.obstacle }
             if case let blocker?? = hot?.obstacle { $0.obstacle = blocker }
             $0.hottestKeys = Self.hottestKeys(in: replicas, isComplete: !measured.contains(false))
