@@ -42,6 +42,25 @@ import TemporaryClusters
         return (picture.renderLines(self.style) + self.describeThirdRegion(), rows)
     }
 
+    /// Returns what a handout needs to draw the ring; null if the demo has none or it is unknown.
+    func readRing() async -> JSONValue {
+        guard let key = self.session.demo.file["ring"]?.string,
+            let ring = try? await self.cluster.callControlAPI(
+                SupervisorAPI.ring,
+                .init { ($0.table, $0.layout) = (Demo.table, true) }
+            )
+        else { return .null }
+        let location = await self.locate(key).map { JSONValue(encoding: $0) }
+        return ["ring": JSONValue(encoding: ring), "location": location ?? [:]]
+    }
+
+    private func locate(_ key: String) async -> SupervisorAPI.KeyLocationReport? {
+        try? await self.cluster.callControlAPI(
+            SupervisorAPI.locate,
+            .init { ($0.table, $0.key) = (Demo.table, key) }
+        )
+    }
+
     /// The picture has room for two regions, but the third can complete a quorum.
     private func describeThirdRegion() -> [String] {
         guard let third = self.session.regions.dropFirst(2).first else { return [] }
@@ -58,11 +77,7 @@ import TemporaryClusters
         guard let ring, let partitions = ring.tables?.first?.partitions else {
             return ["No node responds, so the partitions are unknown."]
         }
-        let location = try? await self.cluster.callControlAPI(
-            SupervisorAPI.locate,
-            .init { ($0.table, $0.key) = (Demo.table, key) }
-        )
-        let home = location?.regions.first?.partitions.first?.id
+        let home = await self.locate(key)?.regions.first?.partitions.first?.id
         var table = ReportTable(indent: 0)
         let names = ring.nodes.map { "node " + $0.name.dropFirst(ring.region.count + 1) }
         table.addRow((["partition"] + names + ["writes/s", "key"]).map(TableCell.dim))

@@ -158,14 +158,29 @@ END
 BEGIN("page/requests.js")
 #embed "../../ControlPlane/Dashboard/Page/requests.js"
 END
+BEGIN("page/ring-change.js")
+#embed "../../ControlPlane/Dashboard/Page/ring-change.js"
+END
 BEGIN("page/ring-drawing.js")
 #embed "../../ControlPlane/Dashboard/Page/ring-drawing.js"
+END
+BEGIN("page/ring-figure.css")
+#embed "../../ControlPlane/Dashboard/Page/ring-figure.css"
+END
+BEGIN("page/ring-figure.js")
+#embed "../../ControlPlane/Dashboard/Page/ring-figure.js"
 END
 BEGIN("page/ring-load.js")
 #embed "../../ControlPlane/Dashboard/Page/ring-load.js"
 END
+BEGIN("page/ring-model.js")
+#embed "../../ControlPlane/Dashboard/Page/ring-model.js"
+END
 BEGIN("page/ring-nodes.js")
 #embed "../../ControlPlane/Dashboard/Page/ring-nodes.js"
+END
+BEGIN("page/ring-zoom.js")
+#embed "../../ControlPlane/Dashboard/Page/ring-zoom.js"
 END
 BEGIN("page/ring.css")
 #embed "../../ControlPlane/Dashboard/Page/ring.css"

@@ -75,6 +75,9 @@ extension JSONValue {
         case "count()": return .integer(self.members?.count ?? self.flattened.count)
         case "sum()": return .integer(self.flattened.reduce(0) { $0 + (Int($1.displayText) ?? 0) })
         case "duration()": return .string(DisplayFormat.duration((self.uint64 ?? 0) * 1_000))
+        case "percent()":
+            guard let tenths = self.int.map({ ($0 + 500) / 1_000 }) else { return .null }
+            return .string("\(tenths / 10).\(tenths % 10)%")
         case "words()":
             return .array(self.displayText.split(separator: " ").map { .string(String($0)) })
         default: break

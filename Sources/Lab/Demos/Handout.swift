@@ -6,6 +6,12 @@ import Primitives
 
 /// A played demo, or all orders of one, as a page that works offline.
 public struct Handout: Sendable {
+    /// The dashboard's drawing of the ring, with all that it imports.
+    private static let ringFiles = [
+        "ring-figure.css", "ring-figure.js", "ring-change.js", "ring-drawing.js", "ring-model.js",
+        "ring-zoom.js", "widgets.js", "elements.js", "film.js",
+    ]
+
     public let json: JSONValue
 
     public init(title: String, regions: [String], slides: [Slide], orders: JSONValue = .null) {
@@ -19,6 +25,7 @@ public struct Handout: Sendable {
         let page = ReportFiles.renderPage(
             in: "handout/",
             styleSheet: "handout.css",
+            dashboardFiles: Self.ringFiles,
             data: self.json
         )
         do throws(FileError) { try Files.write(page, to: path) } catch { throw ClusterError(error) }

@@ -49,6 +49,19 @@ def test_a_guided_demo_draws_its_conflict(open_handout):
     page.check()
 
 
+def test_a_joining_node_is_drawn_on_the_ring(open_handout):
+    page = open_handout("node-joins")
+    page.shows("Walk clockwise", "256 points")
+    assert page.tab.locator("[data-node]").count() == 3
+    page.tab.set_viewport_size({"width": 360, "height": 700})
+    press(page, "PageDown", "PageDown")
+    page.shows("a2 joined", "hash mod N", "take a2 (zone a)")
+    page.shows(f"{page.tab.locator('.is-moved').count()} of 24 replicas moved")
+    page.check()
+    press(page, "PageDown")
+    page.shows("a2 left")
+
+
 def test_the_text_of_a_file_stays_text(open_handout, tmp_path):
     text = "</script><img src=x>\x1b[31m ATOLL_INSERT"
     steps = [{"say": text}, {"in": US, "sql": f"INSERT INTO data VALUE {{'id': '{text}'}}"}]

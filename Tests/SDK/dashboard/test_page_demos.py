@@ -23,7 +23,7 @@ DEMOS = {
     "Half a transaction": "is 60, not 100",
 }
 RING_DEMOS = {
-    "A node joins": rf"hash [0-9a-f]{{16}}.* \d of 12 replicas moved to {US}-a2.* all 4 items",
+    "A node joins": r"hash [0-9a-f]{16}.* [1-4] of 12 replicas moved.* mod N, 75.0%.* all 4 items",
     "A leader dies": r"resumed within \d.* acknowledged 100.* alice has 120",
     "A hot key": r"All 4 partitions.* one of 5 partitions still takes \d+ of \d+",
 }
@@ -157,6 +157,34 @@ def test_a_ring_demo_leaves_the_cluster_as_it_was(cluster_factory, browser, titl
     assert re.search(RING_DEMOS[title], results), results
     assert leftovers(cluster) == [] and not cluster.json("load", "status")["isRunning"]
     assert len(cluster.json("ring")["nodes"]) == 3
+
+
+def test_a_node_joins_moves_a_replica_of_a_table_that_the_node_would_miss(cluster_factory):
+    """A new node misses every second table of one partition."""
+    cluster = cluster_factory(text=f"regions: [{US}]\npartitions-per-table: 1\n")
+
+    def call(method, target, **body):
+        status, text = request(cluster, method, target, json.dumps(body) if body else None)
+        assert status == 200, text
+        return json.loads(text)
+
+    def play_step(table):
+        while (progress := call("POST", "/v1/demos/play", table=table))["result"] is None:
+            assert not progress["failure"], progress
+        return progress["result"]
+
+    def predicted_moves(table):
+        return call("GET", f"/v1/ring?table={table}&nextJoin=1")["nextJoin"]["ring"]["replicas"]
+
+    for number in range(8):
+        table = f"atoll-demo-node-joins-{number:04x}"
+        call("POST", "/v1/demos/start", table=table, regions=[US])
+        play_step(table)
+        assert predicted_moves(table) == 1
+        if number == 7:
+            play_step(table)
+            assert play_step(table).startswith("1 of 3 replicas moved")
+        call("POST", "/v1/demos/end", table=table)
 
 
 def test_ending_early_removes_the_added_node(cluster_factory, browser):  # noqa: F811

@@ -1,12 +1,10 @@
 // The live picture of a running demo: its readings in each region, or its table's ring.
 
-import { make, regionColour, shape } from "atoll/elements.js";
+import { make, regionColour } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
-import { drawRing, makeNodeColors } from "atoll/ring-drawing.js";
+import { RingFigure } from "atoll/ring-figure.js";
 import { regionState } from "atoll/state.js";
-import { headRow, makeRenderer } from "atoll/widgets.js";
-
-const rowsMax = 6;
+import { makeRenderer, report } from "atoll/widgets.js";
 
 /** Returns `{box, polls, draw(film), remove()}`. The caller runs the polls. */
 export const makeFigure = (run, actions) => (run.demo.ring ? makeRing : makeRegions)(run, actions);
@@ -67,50 +65,20 @@ function makeRegions(run, actions) {
 }
 
 function makeRing({ demo, table, regions: [region] }, actions) {
-  const box = make("div", { class: "demo-ring" });
-  const render = makeRenderer(box, ({ problem, ...ring }) => problem ?? [
-    shape("svg", { viewBox: "-320 -320 640 640", role: "img", "aria-label": "The table's ring" },
-      drawRing(ring)),
-    drawNodes(ring),
-  ]);
-  const colorOf = makeNodeColors();
-  function describe(node) {
-    const short = node.name.replace(`${region}-`, "");
-    return { ...node, short, color: colorOf(node.name), isUp: node.state === "up" };
-  }
+  const [figure, problem] = [new RingFigure({ isDemo: true }), make("p", { role: "status" })];
+  const box = make("div", { class: "demo-ring" }, problem, figure.box);
+  figure.box.hidden = true;
   async function load() {
-    const [ring, { hash, regions }] = await Promise.all([
-      actions.request("GET", `/v1/ring?region=${region}&table=${table}`),
+    const [ring, location] = await Promise.all([
+      actions.request("GET", `/v1/ring?region=${region}&table=${table}&layout=1`),
       actions.request("GET", `/v1/ring/locate?table=${table}&key=${demo.ring}`),
     ]);
-    const partitions = withHeat(ring.tables?.[0].partitions ?? []);
-    const selected = regions[0].partitions[0].id;
-    return { nodes: ring.nodes.map(describe), partitions, selected, hash };
+    return { ring, location };
   }
-  const poll = makePoll(load, (ring, error) => render(ring ?? { problem: error.message }));
-  return { box, polls: [poll], draw() {}, remove: () => box.remove() };
-}
-
-/** Marks a partition as hot if it takes more than two thirds of a noticeable write load. */
-function withHeat(partitions) {
-  const total = Math.max(20, partitions.reduce((sum, each) => sum + each.writeUnitsMin, 0));
-  return partitions.map((partition) => {
-    const share = partition.writeUnitsMin / total;
-    return { ...partition, heat: Math.floor(10 * share), isHot: share > 2 / 3 };
+  const poll = makePoll(load, (responses, error) => {
+    report(problem, error?.message ?? "", true);
+    figure.box.hidden = Boolean(error);
+    if (responses) figure.draw(responses);
   });
-}
-
-/** Lists all nodes of a small region, and otherwise those that store the demo's key. */
-function drawNodes({ nodes, partitions, selected }) {
-  const holders = partitions.find(({ id }) => id === selected)?.nodes ?? [];
-  const listed = nodes.filter(({ name }) => nodes.length <= rowsMax || holders.includes(name));
-  return make("table", {},
-    make("caption", { class: "soft" }, "An arc is a partition. Its wide band is the leader."),
-    headRow(["node", "state", "replicas", "leads"]),
-    make("tbody", {}, listed.map((node) => make("tr", {},
-      make("th", { scope: "row" },
-        make("i", { class: "swatch", style: { background: node.color } }), node.short),
-      make("td", { class: node.isUp ? "held" : "broken" },
-        node.membership === "member" ? node.state : node.membership),
-      [node.replicas, node.leads].map((count) => make("td", {}, count ?? "unknown"))))));
+  return { box, polls: [poll], draw() {}, remove: () => box.remove() };
 }

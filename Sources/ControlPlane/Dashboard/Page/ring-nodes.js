@@ -1,7 +1,7 @@
 // The nodes of the view Ring, with the controls that add, drain, kill and restart them.
 
 import { make, put } from "atoll/elements.js";
-import { percent } from "atoll/ring-drawing.js";
+import { percent } from "atoll/ring-model.js";
 import { button, headRow, makeRenderer, scrollBox } from "atoll/widgets.js";
 
 export function makeRingNodes(actions, currentRegion) {

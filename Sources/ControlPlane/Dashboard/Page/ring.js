@@ -1,21 +1,20 @@
 // The view Ring: where a table's partitions and keys are, and which nodes lead them.
 
-import { make, shape } from "atoll/elements.js";
+import { make } from "atoll/elements.js";
 import { makePoll } from "atoll/live.js";
-import { drawnNodesMax, drawRing, followersOf, makeNodeColors, percent, shareOf } from "atoll/ring-drawing.js";
+import { RingFigure } from "atoll/ring-figure.js";
 import { makeLoadForm } from "atoll/ring-load.js";
+import { describeRoles, percent, shareOf, shortName, unitsOf } from "atoll/ring-model.js";
 import { makeRingNodes } from "atoll/ring-nodes.js";
 import { regionState } from "atoll/state.js";
 import { field, makeRenderer, report, select, setOptions, textInput } from "atoll/widgets.js";
 
-const heatLevels = 10;
-const legend = "A key's hash picks an arc, its partition. The wide band is the leader, and the thin ones are followers. " +
-  "The rim shows load, and glows where it is hot.";
+/** A longer list of nodes starts with those of the selected partition. */
+const unsortedNodesMax = 12;
 /** Replaces the outdated state of a partition whose region does not respond. */
 const unled = { leader: null, readUnitsMin: null, writeUnitsMin: null, hotForNs: null };
 
 const nameOf = ({ table, index }) => index ? `${table}/${index}` : table;
-const unitsOf = (partition) => (partition.readUnitsMin ?? 0) + (partition.writeUnitsMin ?? 0);
 const loadOf = ({ partitions }) => partitions.reduce((sum, partition) => sum + unitsOf(partition), 0);
 
 /** The table with the most load, or the first among equals; never an index. */
@@ -24,23 +23,20 @@ const busiest = (tables) => tables.filter(({ index }) => !index).sort((a, b) => 
 export function makeRing(root, actions) {
   const [region, table] = [select([], { onchange: choose }), select([], { onchange: () => chooseTable(table.value) })];
   const key = textInput({ type: "search", placeholder: "partition key", maxlength: 2048, oninput: choose });
-  const picture = shape("svg", { viewBox: "-320 -320 640 640", role: "img", "aria-label": "The partitions of the table", onclick });
+  const figure = new RingFigure({ onSelect });
   const [problem, path] = [make("p", { role: "status" }), make("ul", { class: "ring-path", "aria-label": "Path" })];
-  const renderPicture = makeRenderer(picture, drawRing);
   const renderPath = makeRenderer(path, (lines) => lines.map((line) => make("li", {}, line)));
   const nodeList = makeRingNodes(actions, () => region.value);
   const traffic = makeLoadForm(actions, chooseTable);
-  const colorOf = makeNodeColors();
-  /** Each region's tables as last listed, to draw while none of its nodes responds. */
-  const lastTables = new Map();
+  /** Each region's last response with tables, to draw while none of its nodes responds. */
+  const lastRings = new Map();
   const poll = makePoll(load, draw);
-  let clicked = null;
   /** The table to show; null until the user chooses one or some table has load. */
   let wanted = null;
   root.setAttribute("role", "main");
-  root.append(make("figure", {}, picture, make("figcaption", { class: "soft" }, legend)), make("div", {},
-    make("section", {}, make("div", { class: "data-form" }, field("Region", region), field("Table", table), field("Key", key)), problem, path),
-    nodeList.box, traffic.box));
+  root.append(make("section", { class: "ring-choice" },
+    make("div", { class: "data-form" }, field("Region", region), field("Table", table), field("Key", key)), make("div", {}, problem, path)),
+  figure.box, nodeList.box, traffic.box);
 
   function chooseTable(name) {
     wanted = name;
@@ -54,17 +50,17 @@ export function makeRing(root, actions) {
     poll.start();
   }
 
-  function onclick({ target }) {
-    [clicked, key.value] = [Number(target.closest("[data-partition]")?.dataset.partition), ""];
+  function onSelect() {
+    key.value = "";
     choose();
   }
 
   async function load() {
     const get = (route, query = {}) => actions.request("GET",
       `/v1/${route}?${Object.entries(query).map((pair) => pair.map(encodeURIComponent).join("=")).join("&")}`);
-    const [ring, change, status] = await Promise.all([get("ring", { region: region.value }), get("change"), get("load")]);
-    if (ring.tables) lastTables.set(ring.region, ring.tables);
-    const tables = lastTables.get(ring.region) ?? [];
+    const [ring, change, status] = await Promise.all([get("ring", { region: region.value, layout: 1 }), get("change"), get("load")]);
+    if (ring.tables) lastRings.set(ring.region, ring);
+    const tables = lastRings.get(ring.region)?.tables ?? [];
     const shown = tables.find((each) => nameOf(each) === wanted) ?? busiest(tables);
     const query = ring.tables && shown && key.value && { table: shown.table, key: key.value, ...shown.index && { index: shown.index } };
     const location = query ? await get("ring/locate", query).catch(({ message }) => ({ message })) : {};
@@ -83,16 +79,14 @@ export function makeRing(root, actions) {
     const failure = outage ?? location.message;
     report(problem, failure ?? (shown ? "" : "This region has no tables. Start traffic to create one."), Boolean(failure));
     const nodes = ring.nodes.map((node) => {
-      const short = node.name.replace(`${ring.region}-`, "");
-      return { ...node, short, color: colorOf(short), isUp: node.state === "up" };
+      const short = shortName(node.name, ring.region);
+      return { ...node, short, color: figure.colorOf(short), isUp: node.state === "up" };
     });
     const partitions = (shown?.partitions ?? []).map((partition) => ring.tables ? partition : { ...partition, ...unled });
-    const selected = key.value ? location.regions?.find((each) => each.region === ring.region)?.partitions[0]?.id : clicked;
-    renderPicture({ nodes, partitions: withHeat(partitions), selected, hash: location.hash, isUnknown: !ring.tables && !shown });
-    const chosen = partitions.find(({ id }) => id === selected);
-    renderPath(location.hash ? pathOf(location) : chosen ? [describe(ring.region, chosen, partitions.length)] : []);
-    // A long list starts with the nodes of the selected partition.
-    const first = nodes.filter(({ name }) => nodes.length > drawnNodesMax && chosen?.nodes.includes(name));
+    figure.draw({ ring: { ...lastRings.get(ring.region) ?? ring, nodes: ring.nodes }, partitions, location });
+    renderPath(location.hash ? pathOf(location) : []);
+    const chosen = partitions.find(({ id }) => id === figure.selected);
+    const first = nodes.filter(({ name }) => nodes.length > unsortedNodesMax && chosen?.nodes.includes(name));
     nodeList.draw([...new Set([...first, ...nodes])], result.change);
     traffic.draw(result.status);
   }
@@ -119,26 +113,9 @@ function outageText(film, ring, shown) {
   return isServing ? null : `${ring.region} is down for clients${word === "down" ? "" : ` (${word})`}.`;
 }
 
-/** Keeps what the drawing needs. A partition is hot near its limit, or with three times the others' average load. */
-function withHeat(partitions) {
-  const loads = partitions.map(unitsOf);
-  const [most, total] = [Math.max(1, ...loads), loads.reduce((sum, load) => sum + load, 0)];
-  return partitions.map(({ id, place, from, to, nodes, leader, hotForNs }, i) => ({
-    id, place, from, to, nodes, leader, heat: Math.ceil(heatLevels * loads[i] / most),
-    isHot: hotForNs !== null || loads[i] >= 10 && loads[i] * (loads.length - 1) > 3 * (total - loads[i]),
-  }));
-}
-
-function describe(region, partition, count) {
-  const short = (name) => name.replace(`${region}-`, "");
-  const followers = followersOf(partition).map(short).join(", ");
-  const roles = partition.leader === null ? `no leader, replicas ${followers}`
-    : `leader ${short(partition.leader)}${followers && `, followers ${followers}`}`;
-  return `${region}: partition ${partition.place} of ${count} → ${roles}`;
-}
-
 const pathOf = ({ hash, regions, silent }) => [
-  `The key's hash is ${hash}, at ${percent(shareOf(hash))} of the circle.`,
-  ...regions.flatMap(({ region, partitions, partitionCount }) => partitions.map((each) => describe(region, each, partitionCount))),
+  `The key's hash is ${hash}, at ${percent(shareOf(hash))} of all hashes.`,
+  ...regions.flatMap(({ region, partitions, partitionCount, nodes }) => partitions.map((partition) =>
+    `${region}: partition ${partition.place} of ${partitionCount} → ${describeRoles(partition, nodes, region)}`)),
   ...silent.map((region) => `${region}: no node responds`),
 ];

@@ -20,7 +20,21 @@ actions:
     - {each: $it, do: [{value: $item.nodes, minus: "$gained.{key}.nodes"}], minus: []}
   members:
     - {http: "GET /v1/ring?region={members}", select: $it.nodes.name}
-setup: [prepare: {alice: 100, bob: 20, carol: 30, dave: 40}]
+  # Returns how many of a table's replicas the next node will take.
+  predicted:
+    - http: GET /v1/ring?region={a}&table={predicted}&nextJoin=1
+      select: $it.nextJoin.ring.replicas
+setup:
+  - create: $table
+  - {predicted: $table, isNot: "", otherwise: The nodes do not report the partitions' positions.}
+  # A new node can miss all of a table's few partitions. Their positions depend on the table's ID,
+  # so the demo creates the table again until one of them will move.
+  - do:
+      - {predicted: $table, as: moves}
+      - {do: [dynamodb: DeleteTable, {create: $table, waits: true}], unless: $moves}
+      - {value: $moves, above: 0, otherwise: A new node would take no replica of the table.}
+    waits: true
+  - {do: [put: {alice: 100, bob: 20, carol: 30, dave: 40}, {count: $table, is: 4}], waits: true}
 steps:
   - text: A key's hash selects a partition, and the hash ring places that on nodes. Find alice.
     button: Locate the key
@@ -29,7 +43,8 @@ steps:
       - {partitions: $table, as: before}
     result: >-
       alice has the hash {home.hash}, in partition {home.place} of {before.count()}.
-      It is stored on {home.nodes.count()} nodes, and {home.leader} is their leader.
+      A clockwise walk from there takes {home.nodes.count()} nodes, and skips a zone that it has
+      used. {home.leader} is their leader.
   - text: Add a node. How many of the table's {before.nodes.count()} replicas have to move?
     button: Add a node
     run:
@@ -42,13 +57,16 @@ steps:
         as: new
       - change: done
       - {gained: $before, as: moved}
+      - {value: $moved.count(), above: 0, log: "replicas moved → {it}"}
       - {value: $moved, minus: [$new]}
       - {value: $it.count(), is: 0, log: "replicas moved between the old nodes → {it}"}
       - {locate: alice, select: $it.place, is: $home.place}
       - {get: alice, is: 100, waits: true}
+      - {http: "GET /v1/ring?region={a}&table={table}", select: $it.change, as: shift}
     result: >-
       {moved.count()} of {before.nodes.count()} replicas moved to {new}, and none between the old
-      nodes. That is consistent hashing. The key is still in partition {home.place}.
+      nodes. {shift.ring.partsPerMillion.percent()} of all hashes have a new first node; with hash
+      mod N, {shift.modulo.partsPerMillion.percent()} would.
   - text: Drain the new node, and remove it.
     button: Remove the node
     run:
@@ -57,7 +75,7 @@ steps:
       - change: done
       - {gained: $before, select: $it.count(), is: 0, log: "replicas not back in place → {it}"}
       - {count: $table, is: 4, waits: true, as: items}
-    result: Every replica is back on its first node, and the table has all {items} items.
+    result: Every replica is back where it was, and the table has all {items} items.
 next:
   up one-region --detach: three nodes
   load: a table with traffic

@@ -32,22 +32,35 @@ public enum ReportFiles {
     }
 
     /// Returns the page of an embedded folder, with its style sheet, its scripts and its data.
-    public static func renderPage(in folder: String, styleSheet: String, data: JSONValue) -> [UInt8]
-    {
+    ///
+    /// `dashboardFiles` names the dashboard's modules and style sheets that the page also needs.
+    public static func renderPage(
+        in folder: String,
+        styleSheet: String,
+        dashboardFiles: [String] = [],
+        data: JSONValue
+    ) -> [UInt8] {
         let text = { (name: String) in
             String(decoding: EmbeddedFiles.bytes(of: folder + name), as: UTF8.self)
         }
         let modules = EmbeddedFiles.names.filter { $0.hasPrefix(folder) && $0.hasSuffix(".js") }
-        let imports = (modules + ["page/space-time.js"]).map { name in
+        // The dashboard's modules import each other from `atoll/`.
+        let sources =
+            (modules + ["page/space-time.js"]).map { ($0, $0) }
+            + dashboardFiles.filter { $0.hasSuffix(".js") }.map { ("atoll/" + $0, "page/" + $0) }
+        let styles = dashboardFiles.filter { $0.hasSuffix(".css") }.flatMap {
+            EmbeddedFiles.bytes(of: "page/" + $0)
+        }
+        let imports = sources.map { name, path in
             let code = String(
-                decoding: Base64.encoded(EmbeddedFiles.bytes(of: name)),
+                decoding: Base64.encoded(EmbeddedFiles.bytes(of: path)),
                 as: UTF8.self
             )
             return "\"\(name)\": \"data:text/javascript;base64,\(code)\""
         }
         let parts = text("index.html").split(separator: "ATOLL_INSERT").map { Array($0.utf8) }
         let insertions = [
-            Array(text(styleSheet).utf8),
+            styles + Array(text(styleSheet).utf8),
             DashboardAssets.escapeForScriptTag(data.serialized()),
             Array(imports.joined(separator: ",\n").utf8), [],
         ]

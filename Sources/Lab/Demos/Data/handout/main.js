@@ -1,4 +1,5 @@
 // Shows one view of the handout, and handles its buttons and keys.
+import { RingFigure } from "atoll/ring-figure.js";
 import { makeOrderViews } from "handout/orders.js";
 import { demo, diagram, list, make, paragraph, regionCards } from "handout/parts.js";
 
@@ -9,11 +10,16 @@ const [main, back, next, place] =
 
 function makeStepsView({ slides }) {
   let index = 0;
+  const figure = new RingFigure({ isDemo: true });
   function draw() {
-    const { text, log, result, rows, picture } = slides[index];
+    const { text, log, result, rows, ring } = slides[index];
+    if (ring) {
+      // The figure measures itself, so it draws once it is on the page.
+      queueMicrotask(() => figure.draw(ring));
+      return [paragraph("", text), paragraph("result", result), figure.box, list("log", log)];
+    }
     return [
       paragraph("narration", text), rows.length > 0 && regionCards(rows),
-      picture.length > 0 && make("pre", { tabIndex: 0 }, picture.join("\n")),
       slides.some(({ events }) => events.length) &&
         diagram(slides.slice(0, index + 1).flatMap(({ events }) => events)),
       list("log", log), paragraph("result", result),
@@ -51,7 +57,7 @@ function move(direction) {
 
 addEventListener("keydown", (event) => {
   const { key, target } = event;
-  const owner = target.closest(key === " " ? "button" : ".space-time, pre");
+  const owner = target.closest(key === " " ? "button, select" : ".space-time");
   const isTaken = owner && (key === " " || owner.scrollWidth > owner.clientWidth);
   if (event.ctrlKey || event.metaKey || event.altKey || isTaken) return;
   const choices = [...main.querySelectorAll(".choices button")];
