@@ -61,7 +61,9 @@ extension Harness {
         }
         for message in messages where isRequest {
             hold("a request names its host") {
-                string(message.head).lowercased().contains("\r\nhost:")
+                message.head.split(separator: 0x0A).contains {
+                    string($0.prefix(5)).lowercased() == "host:"
+                }
             }
         }
     }
