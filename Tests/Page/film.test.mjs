@@ -126,3 +126,24 @@ test("a region whose endpoint fails only some requests is up, while its nodes se
   assert.equal(said("fails some requests", "ready", "dead", "dead").text, "0 of 1 regions up, here without a majority.");
   assert.equal(said("answers InternalServerError", "ready").tone, "broken");
 });
+
+test("an earlier time has the members, samples and fault targets of that time", () => {
+  const before = {
+    regions: [{ name: "gone" }, { name: "here" }, { name: "there" }], nodes: [], ways: [[0, 1], [1, 2], [2, 1]],
+    moments: [moment(1, { lag: [7, 38_500, null] })], faults: { f1: { regions: [0, 1], nodes: [] } },
+  };
+  const live = film({
+    membershipChanges: [{ at: 1.5 * second, joined: [], left: ["gone"], before }], faults: [{ id: "f1", from: 0, to: null, regions: [0] }],
+  });
+  // The sample of the first second lasts beyond the change.
+  const then = live.asOf(1.9 * second);
+  assert.equal(live.asOf(2 * second), live);
+  assert.equal(then.asOf(2 * second), live);
+  assert.equal(then.delayOf(then.momentAt(1.9 * second), then.wayOf(0, 1)), 7);
+  assert.deepEqual([then.sameWay(live, 0), live.sameWay(then, 0)], [1, undefined]);
+  assert.deepEqual(live.samplesIn({ from: 0, to: 9 * second }).map(({ film }) => film.regions.length), [3, 2, 2]);
+  live.take("fault", { id: "f1", from: 0, to: 3 * second, regions: [0] });
+  assert.deepEqual(then.faultsAt(second).map(({ regions, to }) => [regions, to]), [[[0, 1], 3 * second]]);
+  live.take("moment", moment(900));
+  assert.deepEqual(live.membershipChanges, []);
+});

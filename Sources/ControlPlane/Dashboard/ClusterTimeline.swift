@@ -4,6 +4,9 @@ public import JSON
 ///
 /// Times are microseconds since the timeline began. Samples are stored serialized; an hour of ten
 /// regions takes a few megabytes.
+///
+/// Faults and events refer to the current members by index. A stored sample keeps the columns of
+/// the members of its time, and is converted when the timeline is serialized.
 public struct ClusterTimeline: Sendable {
     public enum SourceKind: String, Sendable { case cluster, run, simulation }
 
@@ -33,7 +36,7 @@ public struct ClusterTimeline: Sendable {
             self.host = host
         }
 
-        fileprivate var json: JSONValue {
+        var json: JSONValue {
             var json: JSONValue = [
                 "name": .string(self.name), "region": .integer(self.region),
                 "zone": .string(self.zone),
@@ -47,10 +50,13 @@ public struct ClusterTimeline: Sendable {
     public let title: String
     /// The wall-clock start time since 1970; nil in virtual time.
     public let beganAtMilliseconds: UInt64?
-    public let regions: [Region]
-    public let nodes: [Node]
+    private var members: TimelineMembers
+    public var regions: [Region] { self.members.regions }
+    public var nodes: [Node] { self.members.nodes }
     /// Every ordered pair of regions, in the order of a sample's metrics.
-    public let links: [(from: Int, to: Int)]
+    public var links: [(from: Int, to: Int)] { self.members.links }
+    /// The memberships that have ended, oldest first.
+    private var formerMemberships: [FormerTimelineMembership] = []
     private let limits: TimelineLimits
 
     private var samples: [(at: UInt64, bytes: [UInt8])] = []
@@ -73,12 +79,8 @@ public struct ClusterTimeline: Sendable {
         self.kind = kind
         self.title = title
         self.beganAtMilliseconds = beganAtMilliseconds
-        self.regions = regions
-        self.nodes = nodes
+        self.members = TimelineMembers(regions: regions, nodes: nodes)
         self.limits = limits
-        self.links = regions.indices.flatMap { from in
-            regions.indices.filter { $0 != from }.map { (from, $0) }
-        }
     }
 
     /// The approximate memory that the samples, faults and events take.
@@ -89,6 +91,7 @@ public struct ClusterTimeline: Sendable {
         }
         for fault in self.faults { bytes += MemoryLayout<TimelineFault>.stride + fault.heapBytes }
         for event in self.events { bytes += MemoryLayout<TimelineEvent>.stride + event.heapBytes }
+        for former in self.formerMemberships { bytes += former.memoryBytes }
         return bytes
     }
 
@@ -114,6 +117,28 @@ public struct ClusterTimeline: Sendable {
         self.samples.removeFirst(count)
         let start = self.samples.first?.at ?? 0
         self.faults.removeAll { $0.to.map { $0 < start } ?? false }
+        self.formerMemberships.removeAll { $0.end.at <= start }
+    }
+
+    /// Continues the timeline with other regions and nodes, and marks the change.
+    ///
+    /// All later samples must have the columns of the new members.
+    public mutating func changeMembers(regions: [Region], nodes: [Node], at time: UInt64) {
+        let (former, next) = (self.members, TimelineMembers(regions: regions, nodes: nodes))
+        let change = TimelineMembershipChange(
+            // Its time alone decides to which membership a sample belongs.
+            at: max(time, self.end + 1),
+            joined: next.names(missingFrom: former),
+            left: former.names(missingFrom: next)
+        )
+        self.formerMemberships.append(.init(former, faults: self.faults, end: change))
+        let reindexer = TimelineReindexer(from: former, to: next)
+        self.members = next
+        self.faults = self.faults.map { reindexer.reindex($0) }
+        self.events = self.events.map { reindexer.reindex($0) }
+        guard self.formerMemberships.count > self.limits.membershipChangesMax else { return }
+        let dropped = self.formerMemberships.removeFirst()
+        self.dropOldestSamples(self.samples.count { $0.at < dropped.end.at })
     }
 
     public mutating func addEvent(_ event: TimelineEvent) {
@@ -145,15 +170,21 @@ public struct ClusterTimeline: Sendable {
     /// Serializes the timeline as JSON, limited to the `last` microseconds.
     public func serialized(last: UInt64 = .max) -> [UInt8] {
         let start = self.end - min(self.end, last)
-        let first = self.samples.firstIndex { $0.at >= start } ?? self.samples.endIndex
+        var remaining = self.samples.drop { $0.at < start }
+        var (samples, changes) = ([[UInt8]](), [[UInt8]]())
+        for former in self.formerMemberships where former.end.at > start {
+            let recorded = remaining.prefix { $0.at < former.end.at }.map(\.bytes)
+            remaining = remaining.dropFirst(recorded.count)
+            let reindexer = TimelineReindexer(from: former.members, to: self.members)
+            samples += recorded.map(reindexer.reindex(sample:))
+            changes.append(Self.serialize(former, samples: recorded))
+        }
+        samples += remaining.map(\.bytes)
         var out = self.head.serialized()
         out.removeLast()
-        out += #","moments":["#.utf8
-        for (index, sample) in self.samples[first...].enumerated() {
-            if index > 0 { out.append(UInt8(ascii: ",")) }
-            out += sample.bytes
-        }
-        out += "],".utf8
+        Self.appendArray("moments", elements: samples, to: &out)
+        if !changes.isEmpty { Self.appendArray("membershipChanges", elements: changes, to: &out) }
+        out.append(UInt8(ascii: ","))
         let faults = self.faults.filter { ($0.to ?? .max) >= start }
         let rest: [JSONValue.Member] = [
             .init("faults", .array(faults.map(\.json))),
@@ -163,19 +194,34 @@ public struct ClusterTimeline: Sendable {
         return out + JSONValue.object(rest + self.details).serialized().dropFirst()
     }
 
+    /// Serializes a change with the membership before it, and the samples as they were recorded.
+    private static func serialize(_ former: FormerTimelineMembership, samples: [[UInt8]]) -> [UInt8]
+    {
+        var json = former.end.json
+        json["before"] = former.members.json.addingMembers(["faults": former.faultTargets.value])
+        var out = json.serialized()
+        out.removeLast(2)
+        self.appendArray("moments", elements: samples, to: &out)
+        return out + "}}".utf8
+    }
+
+    /// Appends a member, whose elements are already serialized, to an open JSON object.
+    private static func appendArray(_ name: String, elements: [[UInt8]], to out: inout [UInt8]) {
+        out += ",\"\(name)\":[".utf8
+        for (index, element) in elements.enumerated() {
+            if index > 0 { out.append(UInt8(ascii: ",")) }
+            out += element
+        }
+        out.append(UInt8(ascii: "]"))
+    }
+
     private var head: JSONValue {
-        [
+        let head: JSONValue = [
             "format": 1, "kind": .string(self.kind.rawValue), "title": .string(self.title),
             "beganAtMs": self.beganAtMilliseconds.map { .integer($0) } ?? .null,
             "end": .integer(self.end),
-            "regions": .array(
-                self.regions.map {
-                    ["name": .string($0.name), "port": $0.port.map { .integer($0) } ?? .null]
-                }
-            ),
-            "nodes": .array(self.nodes.map(\.json)),
-            "ways": .array(self.links.map { .array([.integer($0.from), .integer($0.to)]) }),
         ]
+        return head.addingMembers(self.members.json)
     }
 }
 
@@ -187,6 +233,8 @@ public struct TimelineLimits: Sendable {
     public var eventsMax = 1_000
     /// The fault limit; active faults are never dropped.
     public var faultsMax = 200
+    /// The limit on membership changes; the samples before a dropped change go with it.
+    public var membershipChangesMax = 200
 
     public init() {}
 
@@ -195,6 +243,7 @@ public struct TimelineLimits: Sendable {
         var limits = Self()
         (limits.samplesMax, limits.bytesMax) = (.max, .max)
         (limits.eventsMax, limits.faultsMax) = (.max, .max)
+        limits.membershipChangesMax = .max
         return limits
     }
 }

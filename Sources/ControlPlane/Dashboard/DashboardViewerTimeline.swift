@@ -13,6 +13,8 @@ public struct DashboardViewerTimeline: Sendable {
     public var faults: [TimelineFault] = []
     /// The events, oldest first.
     public var events: [TimelineEvent] = []
+    /// The times at which nodes or regions joined or left, oldest first.
+    public var membershipChanges: [TimelineMembershipChange] = []
     /// The retention period in microseconds.
     public var span: UInt64 = 600_000_000
 
@@ -57,6 +59,7 @@ public struct DashboardViewerTimeline: Sendable {
         for sample in json["moments"]?.array ?? [] { self.add(sample: sample) }
         for fault in json["faults"]?.array ?? [] { self.upsert(fault: fault) }
         for event in json["events"]?.array ?? [] { self.add(event: event) }
+        self.membershipChanges = json.arrayMember("membershipChanges").compactMap { .init($0) }
     }
 
     /// Applies a server-sent event; returns false if it is unknown or malformed.

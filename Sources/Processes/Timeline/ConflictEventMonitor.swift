@@ -18,8 +18,8 @@ import Telemetry
     private var lastReported = 0
     /// The total after the last read, which includes conflicts whose details were dropped.
     private var total = 0
-    /// New events that no sample has counted yet, each with its wall-clock time in nanoseconds.
-    private var pending: [(event: TimelineEvent, decidedAt: UInt64)] = []
+    /// New conflicts that no sample has counted yet, each with the number that it stands for.
+    private var pending: [(conflict: SupervisorAPI.WriteConflictInfo, count: UInt64)] = []
     private var isReading = false
     private var nextReadAt: UInt64 = 0
 
@@ -41,7 +41,11 @@ import Telemetry
     /// Each event comes with its age in microseconds. The total is nil before the first reading.
     func takeEvents() -> (events: [(event: TimelineEvent, ago: UInt64)], total: UInt64?) {
         let now = LocalTimeFormat.now
-        let events = self.pending.map { ($0.event, (now - min(now, $0.decidedAt)) / 1_000) }
+        let events = self.pending.map { conflict, count in
+            var event = self.makeEvent(for: conflict)
+            event.count = count
+            return (event, (now - min(now, conflict.decidedAtNs)) / 1_000)
+        }
         self.pending = []
         return (events, self.counted.map { _ in UInt64(self.total) })
     }
@@ -80,9 +84,7 @@ import Telemetry
         if new.isEmpty { new = [newest] }
         new = new.suffix(count)
         for (index, conflict) in new.enumerated() {
-            var event = self.makeEvent(for: conflict)
-            if index == 0 { event.count += UInt64(count - new.count) }
-            self.pending.append((event, conflict.decidedAtNs))
+            self.pending.append((conflict, index == 0 ? UInt64(1 + count - new.count) : 1))
         }
         self.lastReported = max(self.lastReported, self.collector.highestNumber)
     }

@@ -82,13 +82,10 @@ import Topology
     public func updateMembers() {
         let (sampler, members) = (self.sampler, TimelineNodesAndRegions(self.cluster.topology))
         guard members != sampler.members else { return }
-        let recording = self.makeClusterTimeline(
-            of: members,
-            beganAt: sampler.recording.beganAtMilliseconds
-        )
-        sampler.restartRecording(
-            recording,
-            members: members,
+        sampler.changeMembers(
+            to: members,
+            regions: self.describeRegions(of: members),
+            nodes: self.describeNodes(of: members),
             demoItem: members.regions == sampler.members.regions ? nil : self.makeDemoItem()
         )
         for active in self.faults.scheduler.faults {
@@ -103,22 +100,22 @@ import Topology
             .cluster,
             title: self.cluster.options.cluster,
             beganAtMilliseconds: beganAt,
-            regions: members.regions.map {
-                ClusterTimeline.Region(
-                    self.cluster.topology.regions[$0].name,
-                    port: self.cluster.ports.regions[$0]
-                )
-            },
-            nodes: members.nodes.map { self.cluster.topology.nodes[$0] }.map { node in
-                let region = members.regions.firstIndex(of: Int(node.region.rank))!
-                return ClusterTimeline.Node(
-                    node.name,
-                    region: region,
-                    zone: node.zone,
-                    host: node.host
-                )
-            }
+            regions: self.describeRegions(of: members),
+            nodes: self.describeNodes(of: members)
         )
+    }
+
+    private func describeRegions(of members: TimelineNodesAndRegions) -> [ClusterTimeline.Region] {
+        members.regions.map {
+            .init(self.cluster.topology.regions[$0].name, port: self.cluster.ports.regions[$0])
+        }
+    }
+
+    private func describeNodes(of members: TimelineNodesAndRegions) -> [ClusterTimeline.Node] {
+        members.nodes.map { self.cluster.topology.nodes[$0] }.map { node in
+            let region = members.regions.firstIndex(of: Int(node.region.rank))!
+            return .init(node.name, region: region, zone: node.zone, host: node.host)
+        }
     }
 
     private func makeDemoItem() -> DashboardDemoItem {
@@ -173,7 +170,8 @@ import Topology
     /// Serves the dashboard's page, assets, recordings and live stream; nil for other requests.
     public func serveDashboard(_ request: ControlRequest, token: String) -> ServerResponse? {
         guard request.method == .get || request.method == .head else { return nil }
-        let seconds = request.queryValue("last").flatMap { UInt64($0) } ?? Self.shownSeconds
+        let seconds =
+            request.queryValue("last").flatMap { UInt64($0) } ?? TimelineSampler.shownSeconds
         let recording = { self.sampler.encodeRecording(lastSeconds: min(seconds, 86_400)) }
         switch request.path {
         case "/":
@@ -205,9 +203,6 @@ import Topology
             }
         }
     }
-
-    /// The default length of the recording that the dashboard loads.
-    private static let shownSeconds: UInt64 = 600
 
     // MARK: Sample item
 

@@ -55,6 +55,23 @@ struct TimelineSampleBuilder {
         self.arrivals = timeline.nodes.map { _ in none }
     }
 
+    /// Returns a builder for other members, in which the rates of those that stay have no gap.
+    func continuing(in timeline: ClusterTimeline, ids: [Int]) -> TimelineSampleBuilder {
+        var next = TimelineSampleBuilder(timeline, ids: ids)
+        let formerRegions = next.regions.map(self.regions.firstIndex)
+        func keep(_ meters: [RateMeter]) -> [RateMeter] {
+            formerRegions.map { $0.map { meters[$0] } ?? RateMeter() }
+        }
+        (next.reads, next.writes) = (keep(self.reads), keep(self.writes))
+        (next.succeeded, next.rejected) = (keep(self.succeeded), keep(self.rejected))
+        next.errors = keep(self.errors)
+        for (node, id) in ids.enumerated() {
+            guard let former = self.ids.firstIndex(of: id) else { continue }
+            next.arrivals[node] = keep(self.arrivals[former])
+        }
+        return next
+    }
+
     /// Builds a sample; `gateway` is nil if it did not respond, and `now` is on the loop's clock.
     mutating func makeSample(
         at time: UInt64,

@@ -41,6 +41,8 @@ import Telemetry
     private var lastApplication: ApplicationStatus?
     private var experimentSlot = DashboardExperimentState()
 
+    /// The default length of the recording that a viewer loads.
+    static let shownSeconds: UInt64 = 600
     static let intervalMin: UInt64 = 250
     /// The longest interval that a viewer can request, which equals the default.
     private static let intervalMax = ReplicationPollInterval.interval
@@ -84,30 +86,26 @@ import Telemetry
 
     // MARK: Sampling
 
-    /// Starts a new recording after a membership change, with a new sample item if the regions
-    /// changed.
+    /// Continues the recording with other members, and sends it to all viewers again.
     ///
-    /// Samples and faults refer to nodes by index, so past ones are not carried over.
-    func restartRecording(
-        _ recording: ClusterTimeline,
-        members: TimelineNodesAndRegions,
-        demoItem sample: DashboardDemoItem?
+    /// `demoItem` is the new sample item if the regions have changed.
+    func changeMembers(
+        to members: TimelineNodesAndRegions,
+        regions: [ClusterTimeline.Region],
+        nodes: [ClusterTimeline.Node],
+        demoItem: DashboardDemoItem?
     ) {
-        let former = self.recording
-        (self.recording, self.members) = (recording, members)
-        self.recording.experiment = former.experiment
-        self.recording.details = former.details
-        // Conflict events refer to regions by index.
-        for event in former.events where sample == nil || event.kind != .conflict {
-            self.recording.addEvent(event)
+        let now = self.timelineTime(self.loop.now)
+        self.recording.changeMembers(regions: regions, nodes: nodes, at: now)
+        self.members = members
+        self.builder = self.builder.continuing(in: self.recording, ids: members.nodes)
+        self.conflicts.regions = regions.map(\.name)
+        self.triggers.regions = regions.map(\.name)
+        if let demoItem { self.demoItem = demoItem }
+        if !self.viewers.isEmpty {
+            let recording = self.encodeRecording(lastSeconds: Self.shownSeconds)
+            self.viewers.broadcast(event: "film", data: recording)
         }
-        self.builder = TimelineSampleBuilder(recording, ids: members.nodes)
-        if let sample {
-            self.demoItem = sample
-            self.conflicts.regions = recording.regions.map(\.name)
-            self.triggers = TriggerTimelineMonitor(recording)
-        }
-        self.viewers.broadcast(event: "film", data: self.recording.serialized())
         self.publishDemoItem()
         self.needsImmediateSample = true
     }

@@ -18,7 +18,8 @@ public struct TriggerTimelineMonitor {
         var abandoned: UInt64
     }
 
-    private let regions: [String]
+    /// The timeline's region names.
+    var regions: [String]
     private var taken: [TriggerPartition: (rate: RateMeter, count: UInt64)] = [:]
     private var blockages: [String: FailurePeriod] = [:]
 

@@ -34,6 +34,14 @@ private final class Hands {
         .request(method: "POST", target: target, body: body, action: action)
     }
 
+    @Test("the selection stays on its node when an earlier region leaves") func membership() {
+        #expect(self.hands.press("\u{1B}[B\u{1B}[C\u{1B}[C").isEmpty)
+        let rest = SampleTimeline(regions: ["eu-west-1", "ap-northeast-1"])
+        #expect(self.hands.receive("film", rest.json))
+        let kill = Self.ask("/v1/faults", ["kind": "kill", "target": "eu-west-1-b"], 1)
+        #expect(self.hands.press("k") == [kill])
+    }
+
     @Test("fault keys inject a fault into the selection") func faults() {
         #expect(
             self.hands.press("d") == [

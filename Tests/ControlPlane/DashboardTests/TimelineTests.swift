@@ -116,6 +116,75 @@ import Testing
         #expect(film.events.filter { $0.kind == .conflict }.map(\.count).reduce(0, +) == 99)
     }
 
+    /// A timeline of one-node regions, in which region `n` writes `n` items and lags by `n`.
+    private func record(_ names: [String], at time: UInt64, in film: inout ClusterTimeline) {
+        let nodes = names.enumerated().map {
+            ClusterTimeline.Node($1 + "-a", region: $0, zone: "a")
+        }
+        film.changeMembers(regions: names.map { .init($0) }, nodes: nodes, at: time)
+        var sample = TimelineSample(at: time + 1)
+        let numbers = names.map { UInt64($0) }
+        sample.regions = numbers.map { number in
+            var region = TimelineSample.Region()
+            region.writes = number
+            return region
+        }
+        sample.nodes = numbers.map { .init(state: "ready", leads: $0) }
+        sample.links = film.links.map { from, to in
+            var link = TimelineSample.RegionLink()
+            link.lag = UInt64(names[from] + names[to])
+            return link
+        }
+        sample.stranded = names.indices.map {
+            ["region": .integer($0), "name": .string(names[$0])]
+        }
+        sample.triggers = names.enumerated().map {
+            .init($1, region: $0, table: "t", function: "f")
+        }
+        film.appendSample(sample)
+    }
+
+    @Test("a membership change keeps the samples, faults and conflicts with their members")
+    func membership() throws {
+        var film = self.film()
+        self.record(["1", "2", "3"], at: 10, in: &film)
+        let recorded = try self.list("moments", film)
+        var fault = TimelineFault(id: "f1", kind: "kill", title: "", from: 11, state: .inForce)
+        (fault.regions, fault.nodes) = ([0, 2], [0, 2])
+        film.upsertFault(fault)
+        var event = TimelineEvent(at: 11, .conflict, "")
+        event.conflict = ["winner": 2, "loser": 0]
+        film.addEvent(event)
+        self.record(["2", "3", "4"], at: 20, in: &film)
+
+        let samples = try self.list("moments", film)
+        #expect(samples.map { $0["writes"] } == [[2, 3, .null], [2, 3, 4]])
+        #expect(samples[0]["states"] == ["ready", "ready", "absent"])
+        #expect(samples[0]["lag"] == [23, .null, 32, .null, .null, .null])
+        #expect(
+            samples[0]["stranded"] == [["region": 0, "name": "2"], ["region": 1, "name": "3"]]
+        )
+        #expect(samples[0].arrayMember("triggers").map { $0["id"] } == ["2", "3"])
+        #expect(film.faults[0].regions == [1] && film.faults[0].nodes == [1])
+        #expect(film.events[0].conflict == ["winner": 1, "loser": .null])
+
+        let change = try #require(try self.list("membershipChanges", film).last)
+        #expect(change["at"] == 20 && change["joined"] == ["4"] && change["left"] == ["1"])
+        #expect(change["before"]?["moments"] == .array(recorded))
+        #expect(change["before"]?["faults"] == ["f1": ["regions": [0, 2], "nodes": [0, 2]]])
+        #expect(try self.json(film, last: 0)["membershipChanges"] == .none)
+    }
+
+    @Test("endless membership changes take bounded memory") func membershipLimit() throws {
+        var limits = TimelineLimits()
+        limits.membershipChangesMax = 5
+        var film = self.film(limits)
+        for step in 1...100 { self.record(["1", "\(step + 1)"], at: UInt64(10 * step), in: &film) }
+        #expect(try self.list("membershipChanges", film).count == 5)
+        let writes = try self.list("moments", film).map { $0["writes"] }
+        #expect(writes == Array(repeating: [1, .null], count: 5) + [[1, 101]])
+    }
+
     @Test("updating a fault with identical data reports no change")
     func news() {
         var film = self.film()

@@ -27,6 +27,21 @@ public enum ScreenSelection: Equatable, Sendable {
         }
     }
 
+    /// Returns the same target in a timeline with other members; nil if it has left.
+    func reindexed(from former: DashboardViewerTimeline, to timeline: DashboardViewerTimeline)
+        -> ScreenSelection?
+    {
+        let candidates: [ScreenSelection] =
+            switch self {
+            case .region: timeline.regions.indices.map { .region($0) }
+            case .node: timeline.nodes.indices.map { .node($0) }
+            case .link: timeline.links.indices.map { .link($0) }
+            case .fault: [self]
+            }
+        let name = self.displayName(in: former)
+        return candidates.first { $0.displayName(in: timeline) == name }
+    }
+
     /// Returns the latest active fault that affects the selection, which is the one to heal.
     func latestActiveFault(in timeline: DashboardViewerTimeline) -> TimelineFault? {
         timeline.activeFaults.last { fault in

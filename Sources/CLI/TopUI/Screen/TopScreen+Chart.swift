@@ -30,6 +30,7 @@ extension TopScreen {
                 frame.draw(self.charset.bars[7], style, row: row, at: left + offset)
             }
         }
+        self.drawMembershipChanges(row: head + 1, columns: left..<left + width, &frame)
         let last = self.timeline.last?.at ?? 0
         let span = UInt64(width) * LagSparkline.secondsPerBar(width: width) * 1_000_000
         let end = head + Self.chartHeight - 1
@@ -42,6 +43,18 @@ extension TopScreen {
             width: 8,
             .right
         )
+    }
+
+    /// Marks the bar of each membership change with + for a join, or - for a departure.
+    private func drawMembershipChanges(row: Int, columns: Range<Int>, _ frame: inout ScreenBuffer) {
+        let step = LagSparkline.secondsPerBar(width: columns.count) * 1_000_000
+        let last = (self.timeline.last?.at ?? 0) / step
+        for change in self.timeline.membershipChanges {
+            let age = last - min(last, change.at / step)
+            guard age < columns.count else { continue }
+            let column = columns.upperBound - 1 - Int(age)
+            frame.draw(change.joined.isEmpty ? "-" : "+", .warning, row: row, at: column)
+        }
     }
 
     private var chartedLink: Int? {

@@ -43,9 +43,15 @@ public struct TopUIStateMachine: Sendable {
     /// Applies an event of the live timeline, and returns false if it is not understood.
     public mutating func handleTimelineEvent(_ name: String, data json: JSONValue) -> Bool {
         let began = self.screen.timeline.beganAtMilliseconds
+        let former = name == "film" ? self.screen.timeline : nil
         guard self.screen.timeline.apply(event: name, data: json) else { return false }
         // A restarted cluster has a new clock and no record of the action.
         if self.screen.timeline.beganAtMilliseconds != began { self.screen.action = nil }
+        // A membership change shifts the indexes, and the next key must not hit another target.
+        if let former, self.screen.selection.exists(in: former) {
+            let same = self.screen.selection.reindexed(from: former, to: self.screen.timeline)
+            if let same { self.screen.selection = same } else { self.resetSelection() }
+        }
         // A fault that healed is no longer there to be selected.
         if !self.screen.selection.exists(in: self.screen.timeline) { self.resetSelection() }
         return true

@@ -20,7 +20,7 @@ export function makeActiveFaults(root, actions) {
   });
 
   function draw(newFilm, at, isLive) {
-    film = newFilm;
+    film = newFilm.whole;
     if (isLive && (film.listed.length || polledVersion !== film.faultVersion)) poll.run();
     root.hidden = !isLive || !film.listed.length;
     show(film.listed);

@@ -48,6 +48,7 @@ export function makeBeginning(root, actions) {
     const state = film.sample?.state;
     hasBegun ||= state === "making" || state === "there";
     // A line to cut needs two ends. Who had tables, or lost the sample, is no beginner any more.
+    isOver ||= film !== film.whole;
     isOver ||= (actions.isForgotten && state !== "there") || isBusy(film) || film.regions.length < 2 || state === "unneeded" || (hasBegun && state === "absent");
     const isShown = !isOver && document.body.dataset.view === "overview" && ["absent", "making", "there"].includes(state);
     if (isShown && !isAsked && state === "absent" && !actions.isForgotten) ask();

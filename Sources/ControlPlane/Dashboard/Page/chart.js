@@ -46,9 +46,14 @@ class Chart {
   }
 
   draw(film, at, isLive) {
+    // The plot, the choice and the picked link all refer to regions by index.
+    if (film.membership !== this.#given?.film.membership) {
+      [this.#plot, this.#drawn, this.#choice, this.#picked] = [null, "", "", null];
+      this.select.replaceChildren();
+    }
     this.#given = { film, at, isLive };
-    // A single region has nobody to be late for.
-    this.root.hidden = !film.ways.length;
+    // A single region has no replication lag.
+    this.root.hidden = !film.ways.length && !film.membershipChanges.some(({ before }) => before.ways.length);
     if (this.root.hidden) return;
     this.root.classList.toggle("has-hosts", film.hosts.length > 0);
     this.#show();
@@ -108,27 +113,30 @@ class Chart {
   #showFigures() {
     const { film, at, isLive } = this.#given;
     const time = this.#pointed ?? (isLive ? film.end : at);
-    const moment = film.momentAt(time);
+    const then = this.#pointed === null ? film : film.asOf(time);
+    const moment = then.momentAt(time);
     this.rows ??= this.#makeRows(film);
     put(this.rows.caption, isLive && this.#pointed === null ? "Now" : `At ${film.timeText(time)}`);
-    this.ways.forEach((way, index) => {
+    this.ways.forEach((shown, index) => {
       const { row, delay, behind, clocks } = this.rows.ways[index];
-      const isUsed = sharesTable(moment, way);
-      show(delay, film.delayOf(moment, way), (lag) => isUsed ? linkLagText(lag, moment, way) : "no shared table");
+      const way = then.sameWay(film, shown);
+      const isUsed = isKnown(way) && sharesTable(moment, way);
+      const unused = isKnown(way) ? "no shared table" : "not in the cluster";
+      show(delay, then.delayOf(moment, way), (lag) => isUsed ? linkLagText(lag, moment, way) : unused);
       explain(delay, moment?.lagGaps?.includes(way) ? "Lag samples may be missing or too low. For the causes, run atoll lag." : "");
       show(behind, moment?.behind?.[way], amountText);
-      explain(behind, uncertainty(film, moment, way));
+      explain(behind, isUsed ? uncertainty(then, moment, way) : "");
       [delay.colSpan, behind.hidden] = [isUsed ? 1 : 2, !isUsed];
       if (clocks) {
         show(clocks, film.offsetOf(moment, way), offsetText);
         clocks.classList.toggle("is-off", isOff(film.offsetOf(moment, way)));
       }
-      row.classList.toggle("picked", way === this.#picked);
-      this.#plot.lines[index].classList.toggle("faint", this.#picked !== null && way !== this.#picked);
+      row.classList.toggle("picked", shown === this.#picked);
+      this.#plot.lines[index].classList.toggle("faint", this.#picked !== null && shown !== this.#picked);
     });
-    const ways = this.#picked === null ? this.ways : [this.#picked];
-    put(this.rows.note, film.hosts.length ? clocksNote(film, moment) : overheadNote(film, moment, ways));
-    this.#tell(film, time, moment);
+    const ways = (this.#picked === null ? this.ways : [this.#picked]).map((way) => then.sameWay(film, way)).filter(isKnown);
+    put(this.rows.note, film.hosts.length ? clocksNote(film, moment) : overheadNote(then, moment, ways));
+    this.#tell(then, time, moment, ways);
   }
 
   #makeRows(film) {
@@ -159,9 +167,9 @@ class Chart {
   }
 
   /** What a screen reader says of the chart. */
-  #tell(film, time, moment) {
-    const way = this.#picked ?? this.ways.reduce((worst, way) =>
-      (film.delayOf(moment, way) ?? 0) > (film.delayOf(moment, worst) ?? 0) ? way : worst, this.ways[0]);
+  #tell(film, time, moment, ways) {
+    const way = ways.reduce((worst, way) =>
+      (film.delayOf(moment, way) ?? 0) > (film.delayOf(moment, worst) ?? 0) ? way : worst, ways[0]);
     const faults = film.faultsAt(time).map(({ title }) => title);
     const text = [film.timeText(time), isKnown(way) && sharesTable(moment, way)
       && `${film.wayName(way)} ${linkLagText(film.delayOf(moment, way), moment, way)}`, ...faults];
@@ -185,9 +193,10 @@ class Chart {
 
   #nearest(y) {
     const { film } = this.#given;
-    const moment = film.momentAt(this.#pointed);
+    const then = film.asOf(this.#pointed);
+    const moment = then.momentAt(this.#pointed);
     const distances = this.ways.map((way) => {
-      const value = film.delayOf(moment, way);
+      const value = then.delayOf(moment, then.sameWay(film, way));
       return isKnown(value) ? Math.abs(this.#plot.y(value) - y) : Infinity;
     });
     const least = Math.min(...distances);
@@ -251,9 +260,12 @@ function clocksNote(film, moment) {
 function overheadNote(film, moment, ways) {
   const measured = ways.filter((way) => moment?.configuredLag && isKnown(moment.lag?.[way]));
   if (!measured.length) return "";
-  const overhead = (way) => moment.configuredLag[way].map((delay) => Math.max(0, moment.lag[way] - delay)).reverse();
-  const [worst] = measured.filter((way) => moment.configuredLag[way]).sort((a, b) => overhead(b)[0] - overhead(a)[0]);
+  const overhead = (way) => Math.max(0, moment.lag[way] - moment.configuredLag[way][1]);
+  const [worst] = measured.filter((way) => moment.configuredLag[way]).sort((a, b) => overhead(b) - overhead(a));
   if (!isKnown(worst)) return "Atoll's overhead is unknown. For the reason, run atoll lag.";
-  const range = (bounds) => [...new Set(bounds.map(lagText))].join(" to ");
-  return `${film.wayName(worst)}: ${range(moment.configuredLag[worst])} configured, ${range(overhead(worst))} Atoll's overhead.`;
+  const bounds = [...new Set(moment.configuredLag[worst].map(lagText))];
+  const configured = `${film.wayName(worst)}: ${bounds.join(" to ")} configured`;
+  // Where the configured delay varies, only the lag above its maximum is certain to be overhead.
+  if (bounds.length > 1 && overhead(worst) === 0) return `${configured}, and the lag does not exceed that.`;
+  return `${configured}, ${bounds.length > 1 ? "at least " : ""}${lagText(overhead(worst))} Atoll's overhead.`;
 }

@@ -3,7 +3,7 @@
 import { closedPortNote, rateText, outcomesOf, successText, totalOutcomes } from "atoll/client-outcomes.js";
 import { make, put, shape } from "atoll/elements.js";
 import { countText, isKnown } from "atoll/film.js";
-import { drawTimeAxis, gutter } from "atoll/plot.js";
+import { drawMembershipChanges, drawTimeAxis, gutter } from "atoll/plot.js";
 import { axisMax } from "atoll/request-charts.js";
 import { viewOf } from "atoll/scales.js";
 import { makeRenderer } from "atoll/widgets.js";
@@ -49,7 +49,7 @@ export function makeClientChart(root, actions) {
     if (given) draw(...given);
   }
 
-  function draw(film, at, isLive) {
+  function draw({ whole: film }, at, isLive) {
     given = [film, at, isLive];
     root.classList.toggle("has-hosts", film.hosts.length > 0);
     if (!width) return;
@@ -63,10 +63,11 @@ export function makeClientChart(root, actions) {
       drawn = state;
     }
     const [time, isNow] = [pointed ?? at, isLive && pointed === null];
-    const moment = film.momentAt(time);
+    const then = isNow ? film : film.asOf(time);
+    const moment = then.momentAt(time);
     cursor.setAttribute("transform", `translate(${isNow ? -99 : x(time)})`);
     put(when, isNow ? "Now" : `At ${film.timeText(time)}`);
-    renderRows(film.regions.map(({ name }, region) =>
+    renderRows(then.regions.map(({ name }, region) =>
       ({ name, outcomes: outcomesOf(moment, region), rejected: moment?.rejected?.[region] })));
     put(note, moment?.portClosed ? closedPortNote : "");
   }
@@ -82,8 +83,8 @@ function drawRow({ name, outcomes, rejected }) {
 
 /** Each sample is a bar back to the previous sample. A time without a sample has no baseline, unlike one without requests. */
 function drawStack(film, view, x, width) {
-  const bars = film.moments.flatMap((moment) => {
-    const total = moment.at > view.from && moment.at <= view.to ? totalOutcomes(film, moment) : null;
+  const bars = film.samplesIn(view).flatMap(({ film: then, moment }) => {
+    const total = moment.at > view.from ? totalOutcomes(then, moment) : null;
     if (!isKnown(total)) return [];
     const { succeeded, rejected, errors, isPartial } = total;
     const since = film.momentAt(moment.at - 1)?.at ?? moment.at - 1e6;
@@ -108,6 +109,7 @@ function drawStack(film, view, x, width) {
     shape("g", {}, shape("title", {}, closedPortNote),
       path("uncounted", bars.filter(({ isPartial }) => isPartial), (bar) => box(bar, bar.levels.at(-1), most))),
     path("hair", bars, ({ left, right }) => `M${left},${ground}H${right}`),
+    drawMembershipChanges(film, view, x, top, ground),
     drawTimeAxis(film, view, x, ground, width),
   ];
 }

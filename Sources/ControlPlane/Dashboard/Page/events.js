@@ -30,7 +30,7 @@ export function makeEvents(root, actions) {
     });
   }
 
-  function draw(film, at, isLive) {
+  function draw({ whole: film }, at, isLive) {
     const entries = gather(film.events);
     const now = placeAt(entries, at, ({ first }) => first.at);
     // Of a long film those around the playhead.

@@ -10,6 +10,9 @@ const heldFor = 3600e6;
 
 const isConflict = ({ kind }) => kind === "conflict";
 
+const indexWays = (ways) => new Map(ways.map(([from, to], way) => [`${from} ${to}`, way]));
+const membershipOf = ({ regions, nodes }) => [...regions, ...nodes].map(({ name }) => name).join();
+
 export const isKnown = (value) => value !== null && value !== undefined;
 
 /** Whether a table may have replicas at both ends of a link. Without one, the link has no lag or backlog. */
@@ -60,7 +63,47 @@ export class Film {
     this.version ??= 0;
     /** In the order of a moment's clocks; none on one machine. */
     this.hosts = [...new Set(this.nodes.map(({ host }) => host).filter(isKnown))];
-    this.wayPlaces = new Map(this.ways.map(([from, to], way) => [`${from} ${to}`, way]));
+    this.wayPlaces = indexWays(this.ways);
+    /** The timeline with the current members, also where `asOf` has returned another. */
+    this.whole = this;
+    /** The names of the members as one value, to detect a change. */
+    this.membership = membershipOf(this);
+    this.membershipChanges = (json.membershipChanges ?? []).map(({ before, ...change }) => ({ ...change, before: this.#makeFormer(before) }));
+  }
+
+  /** Makes a timeline with former members and their samples. It inherits everything else, and takes no updates. */
+  #makeFormer({ regions, nodes, ways, moments, faults: targets }) {
+    const former = Object.assign(Object.create(this), { regions, nodes, ways, moments, wayPlaces: indexWays(ways) });
+    former.membership = membershipOf(former);
+    let [faults, version] = [[], null];
+    return Object.defineProperty(former, "faults", {
+      get: () => {
+        if (version !== this.version) faults = this.faults.map((fault) => ({ ...fault, regions: [], nodes: [], ...targets[fault.id] }));
+        version = this.version;
+        return faults;
+      },
+    });
+  }
+
+  /** Returns the timeline with the regions and nodes of the sample at a time. A former one has only its own samples. */
+  asOf(time) {
+    const { whole } = this;
+    const sampledAt = whole.moments[placeAt(whole.moments, time)]?.at ?? time;
+    return whole.membershipChanges.find(({ at }) => sampledAt < at)?.before ?? whole;
+  }
+
+  /** Returns the samples of a period, each as `{film, moment}` with the members of its time. */
+  samplesIn({ from, to }) {
+    return this.whole.moments.filter(({ at }) => at >= from && at <= to).map(({ at }) => {
+      const film = this.asOf(at);
+      return { film, moment: film.moments[placeAt(film.moments, at)] };
+    });
+  }
+
+  /** Returns the index here of another membership's way; undefined if one of its regions is no member. */
+  sameWay(other, way) {
+    if (other === this) return way;
+    return this.wayOf(...other.ways[way].map((end) => this.regions.findIndex(({ name }) => name === other.regions[end].name)));
   }
 
   /** Of each second the newest tells of all of it. */
@@ -85,6 +128,7 @@ export class Film {
     // Conflicts come in storms, which must not carry away what explains them.
     if (this.events.length > kept.events) this.#dropEvent();
     this.faults = this.faults.filter(({ to }) => !isKnown(to) || to >= oldest);
+    this.membershipChanges = this.membershipChanges.filter(({ at }) => at > this.start);
   }
 
   /** Drops the oldest conflict, whose count passes to the next one, or else the oldest event. */
@@ -102,7 +146,7 @@ export class Film {
 
   /** Where this film begins: a cluster that runs for long no longer has its first moments. */
   get start() {
-    return this.kind === "cluster" ? this.moments[0]?.at ?? 0 : 0;
+    return this.kind === "cluster" ? this.whole.moments[0]?.at ?? 0 : 0;
   }
 
   /** Where somebody who has never seen this film should begin: shortly before it breaks, or before the first fault. */

@@ -81,9 +81,10 @@ function redraw() {
   requestAnimationFrame(() => {
     isDue = false;
     const isLive = !kept && playhead === null && actions.silence === null;
+    const shown = playhead === null ? film : film.asOf(playhead);
     for (const component of components) {
       // One part that fails must not hide the others.
-      try { component.draw(film, playhead ?? film.end, isLive); } catch (error) { console.error(error); }
+      try { component.draw(shown, playhead ?? film.end, isLive); } catch (error) { console.error(error); }
     }
   });
 }

@@ -14,20 +14,22 @@ export function makeMap(root, actions) {
   const canvas = make("canvas", { "aria-hidden": "true" });
   const dots = makeDots(canvas);
   let [regions, lines, size, shownAt, room] = [[], [], "", null, 0];
-  build(root, {}, strokes, canvas);
+  let membership = null;
+  const observer = new ResizeObserver(() => requestAnimationFrame(place));
+  build(root, { onpointerover: pick, onfocusin: pick }, strokes, canvas);
 
   /** Each region is followed by its lines, so that the keyboard meets them together. */
   function begin(film) {
+    observer.disconnect();
+    for (const { box } of [...regions, ...lines]) box.remove();
+    [membership, size, room] = [film.membership, "", 0];
     regions = film.regions.map((_, region) => makeRegion(film, region, actions));
     lines = film.ways.filter(([a, b]) => a < b).map(([a, b]) => makeLine(film, a, b, actions));
     strokes.replaceChildren(...lines.map((line) => line.strokes));
     const ofRegion = (a) => lines.filter((line) => line.a === a).map((line) => line.box);
     build(root, {}, regions.map(({ box }, region) => [box, ofRegion(region)]));
     root.dataset.count = regions.length;
-    const observer = new ResizeObserver(() => requestAnimationFrame(place));
     for (const element of [root, regions[0].box, ...lines.map(({ box }) => box)]) observer.observe(element);
-    root.addEventListener("pointerover", pick);
-    root.addEventListener("focusin", pick);
     place();
   }
 
@@ -90,7 +92,7 @@ export function makeMap(root, actions) {
   }
 
   function draw(film, at) {
-    if (!regions.length) begin(film);
+    if (film.membership !== membership) begin(film);
     const moment = film.momentAt(at);
     // Boxes are equally high.
     root.style.setProperty("--triggers", Math.max(...film.regions.map((_, region) => linesOf(moment, region))));

@@ -96,6 +96,8 @@ export function makeMenu(root, actions) {
   }
 
   function draw(newFilm, at, isLive) {
+    // The target is an index, which means another node or region among other members.
+    if (film?.membership !== newFilm.membership && root.matches(":popover-open")) root.hidePopover();
     film = newFilm;
     if (!root.matches(":popover-open")) return;
     const { offers, touching } = aim(film, target);

@@ -7,6 +7,7 @@ import { delayScale, timeTicks } from "atoll/scales.js";
 export const gutter = 50;
 const row = 22;
 const rowsMax = 4;
+const otherLinksMax = 8;
 
 /**
  * What is drawn stays as it is until the next call, also while its film goes on.
@@ -14,15 +15,17 @@ const rowsMax = 4;
  */
 export function drawPlot(film, view, ways, size) {
   const x = (time) => gutter + (time - view.from) / (view.to - view.from) * (size.width - gutter);
-  const moments = film.moments.filter(({ at }) => at >= view.from && at <= view.to);
-  const series = ways.map((way) => moments.map((moment) => film.delayOf(moment, way)));
-  const scale = delayScale(series.flat());
+  const samples = film.samplesIn(view);
+  const moments = samples.map(({ moment }) => moment);
+  const series = ways.map((way) => lagSeries(samples, film, way));
+  const others = otherLinks(samples, film).map((link) => ({ ...link, values: lagSeries(samples, link.film, link.way) }));
+  const scale = delayScale([...series, ...others.map(({ values }) => values)].flat());
   const bands = placeFaults(film, view, x, size.width);
   const top = bands.rows * row + 6;
   const ground = size.height - 20;
   const y = (value) => ground - 3 - scale.part(value) * (ground - top - 6);
   const lines = ways.map((way, index) => shape("path", {
-    class: "series", d: linePath(film, moments, series[index], x, y),
+    class: "series", d: linePath(film.whole, moments, series[index], x, y),
     style: { stroke: regionColour(film.ways[way][0]), "stroke-dasharray": wayDash(film.ways[way]) },
   }));
   const hair = shape("line", { class: "hair", y1: top, y2: ground });
@@ -32,9 +35,41 @@ export function drawPlot(film, view, ways, size) {
     bands.marks.map((band) => drawBand(band, top, ground)),
     scale.ticks.map((tick) => drawTick(tick, y(tick), size.width)),
     drawTimeAxis(film, view, x, ground, size.width),
+    drawMembershipChanges(film, view, x, top, ground),
+    others.map(({ name, values }) =>
+      shape("path", { class: "series other", d: linePath(film.whole, moments, values, x, y) }, shape("title", {}, name))),
     // Whole strokes below broken ones: where two ways are equally late, as at a cut, both show.
     [...lines].sort((a, b) => isBroken(a) - isBroken(b)), hair, playhead);
   return { svg, x, y, lines, hair, playhead, view };
+}
+
+/** The lag of one of a timeline's ways in each sample; null while one of its regions was no member. */
+function lagSeries(samples, owner, way) {
+  return samples.map(({ film, moment }) => {
+    const same = film.sameWay(owner, way);
+    return isKnown(same) ? film.delayOf(moment, same) : null;
+  });
+}
+
+/** The first few links that some samples have and `shown` lacks, such as those of a region that has left. */
+function otherLinks(samples, shown) {
+  const links = [...new Set(samples.map(({ film }) => film))].flatMap((film) =>
+    film.ways.flatMap((_, way) => isKnown(shown.sameWay(film, way)) ? [] : { film, way, name: film.wayName(way) }));
+  return [...new Map(links.map((link) => [link.name, link])).values()].slice(0, otherLinksMax);
+}
+
+/** A vertical line for each membership change, with the names of the members beside it where they fit. */
+export function drawMembershipChanges(film, view, x, top, ground) {
+  let free = gutter;
+  return film.membershipChanges.filter(({ at }) => at > view.from && at <= view.to).map(({ at, joined, left }) => {
+    const text = [...joined.map((name) => `+\u00a0${name}`), ...left.map((name) => `−\u00a0${name}`)].join(", ");
+    const label = shorten(text, 200);
+    const hasRoom = x(at) - 4 - textWidth(label) >= free;
+    const fitsAfter = !hasRoom && x(at) >= free && x(at) + 4 + textWidth(label) <= x(view.to);
+    free = Math.max(free, x(at) + (fitsAfter ? 8 + textWidth(label) : 0));
+    return shape("g", { class: "membership" }, shape("title", {}, text), shape("line", { x1: x(at), x2: x(at), y1: top, y2: ground }),
+      (hasRoom || fitsAfter) && shape("text", { x: x(at) + (hasRoom ? -4 : 4), y: top + 14, "text-anchor": hasRoom ? "end" : "start" }, label));
+  });
 }
 
 const isBroken = (line) => line.style.strokeDasharray !== "none";

@@ -45,7 +45,7 @@ export function makeViews(nav, definitions, actions) {
     next.instance?.show?.(Object.fromEntries(new URLSearchParams(query)));
   }
 
-  function draw(film, at, isLive) {
+  function draw({ whole: film }, at, isLive) {
     actions.film = film;
     if (isStale) follow();
     current.instance?.draw?.(film, at, isLive);
