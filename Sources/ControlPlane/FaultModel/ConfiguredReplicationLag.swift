@@ -37,6 +37,16 @@ public enum ConfiguredReplicationLag: Hashable, Sendable {
         self.bounds.map { (lag - min(lag, $0.upperBound))...(lag - min(lag, $0.lowerBound)) }
     }
 
+    /// Formats the overhead in a lag from its bounds; nil if it may be none.
+    ///
+    /// The bounds differ if the configured delay varies. The upper one then includes configured
+    /// jitter, so only the lower one is certain to be overhead.
+    public static func formatOverhead(_ bounds: ClosedRange<Nanoseconds>) -> String? {
+        let least = DisplayFormat.duration(bounds.lowerBound)
+        if bounds.lowerBound == bounds.upperBound { return least }
+        return bounds.lowerBound == 0 ? nil : "≥ " + least
+    }
+
     /// Formats bounds as `35.0 ms`, or as `35.0 ms to 45.0 ms`.
     public static func format(_ bounds: ClosedRange<Nanoseconds>) -> String {
         let low = DisplayFormat.duration(bounds.lowerBound)

@@ -13,7 +13,35 @@ public struct LagView {
     /// The regions whose indexes are unknown.
     var silent: [String] = []
 
+    /// The width of the output if it does not go to a terminal.
+    private static let widthDefault = 100
+
+    init(report: SupervisorAPI.ReplicationLagReport, style: TextStyle, seconds: Int?) {
+        (self.report, self.seconds) = (report, seconds)
+        self.style = TextStyle(isColored: style.isColored, width: style.width ?? Self.widthDefault)
+    }
+
     var text: String {
+        self.unwrappedText.split(separator: "\n", omittingEmptySubsequences: false)
+            .map(self.wrap).joined(separator: "\n")
+    }
+
+    /// Breaks a sentence that is too long between words; the tables already fit.
+    private func wrap(_ line: Substring) -> String {
+        let width = self.style.width ?? Self.widthDefault
+        var (text, column) = ("", 0)
+        for word in line.split(separator: " ", omittingEmptySubsequences: false) {
+            let length = TerminalText.displayWidth(of: TextStyle.plainText(String(word)))
+            if column > 0, column + length > width {
+                text.removeLast()
+                (text, column) = (text + "\n  ", 2)
+            }
+            (text, column) = (text + word + " ", column + length + 1)
+        }
+        return String(text.dropLast())
+    }
+
+    private var unwrappedText: String {
         let entries = self.report.lag
         let silent = self.silent.map {
             self.style.yellow("no node of \($0) responds") + ": its indexes are not listed\n"
@@ -39,27 +67,34 @@ public struct LagView {
         let hosts = HostStatusView(self.report.hosts ?? [], self.style).render()
         var table = ReportTable(
             headings: [
-                nameHeading, "from", "to", "window", "arrived", "p50", "p90", "p99", "max",
+                nameHeading, "from", "to", "arrived", "p50", "p90", "p99", "max",
                 "send delay", "backlog", "bytes", "oldest",
             ] + (hosts.isEmpty ? [] : ["clocks"]),
             shrinking: [
-                .drop("send delay"), .drop("p90"), .drop("bytes"), .drop("window"), .drop("max"),
-                .drop("p50"), .shorten(nameHeading, to: 10), .drop("arrived"),
+                .drop("send delay"), .drop("bytes"), .drop("p90"), .drop("max"),
+                .shorten(nameHeading, to: 24), .drop("p50"), .shorten(nameHeading, to: 10),
+                .drop("arrived"),
             ]
         )
-        var note = ""
+        var isIncomplete = false
         for entry in entries {
             let window = entry.window
             guard window == wanted || window == 0 else { continue }
             let offset = ClockOffset(entry.clockOffsetNs ?? nil, entry.clockErrorNs ?? nil)
             let clocks = hosts.isEmpty ? [] : [HostStatusView.clockOffsetCell(offset)]
-            table.addRow(Self.makeLagRow(entry, window: window) + clocks)
-            if case .atLeast = Self.replicatedChangeCount(entry) {
-                note = self.style.dim(
-                    "≥ arrived: samples may be missing or too low, because of a stopped or older\n"
-                        + "node, a new leader, throttling, or a reboot or sleep of the machine\n"
-                )
-            }
+            table.addRow(Self.makeLagRow(entry) + clocks)
+            if case .atLeast = Self.replicatedChangeCount(entry) { isIncomplete = true }
+        }
+        var note =
+            wanted == 0
+            ? "" : self.style.dim("lag of the changes that arrived in the last \(wanted) s") + "\n"
+        if isIncomplete {
+            note +=
+                self.style.dim(
+                    "some samples may be missing or too low (≥ under arrived), because of a "
+                        + "stopped or older node, a new leader, throttling, or a reboot or sleep "
+                        + "of the machine"
+                ) + "\n"
         }
         if !hosts.isEmpty {
             note += self.style.dim("clocks: the clock offset between hosts, included in the lag\n")
@@ -74,24 +109,31 @@ public struct LagView {
     private func renderLagBreakdown(_ entries: [SupervisorAPI.LagEntry]) -> String {
         let split = entries.filter { $0.configuredUsMin != nil || $0.overheadUnknownReason != nil }
         guard !split.isEmpty else { return "" }
-        let cell = { (low: UInt64?, high: UInt64?) -> TableCell in
-            guard let low, let high, low <= high else { return .number("unknown") }
-            return .number(ConfiguredReplicationLag.format((low * 1_000)...(high * 1_000)))
+        func makeRange(_ low: UInt64?, _ high: UInt64?) -> ClosedRange<UInt64>? {
+            guard let low, let high, low <= high else { return nil }
+            return (low * 1_000)...(high * 1_000)
         }
         var table = ReportTable(headings: ["link", "configured", "p99 overhead"], shrinking: [])
+        var varies = false
         let links = Dictionary(grouping: split) { "\($0.source) → \($0.destination)" }
         for (link, tables) in links.sorted(by: { $0.key < $1.key }) {
             guard let worst = tables.max(by: { $0.p99Us ?? 0 < $1.p99Us ?? 0 }) else { continue }
+            let configured = makeRange(worst.configuredUsMin, worst.configuredUsMax)
+            let overhead = makeRange(worst.overheadP99UsMin, worst.overheadP99UsMax).map {
+                ConfiguredReplicationLag.formatOverhead($0) ?? "not measurable"
+            }
+            varies = varies || configured?.lowerBound != configured?.upperBound
             table.addRow([
-                .plain(link), cell(worst.configuredUsMin, worst.configuredUsMax),
-                cell(worst.overheadP99UsMin, worst.overheadP99UsMax),
+                .plain(link), .number(configured.map(ConfiguredReplicationLag.format) ?? "unknown"),
+                .number(overhead ?? "unknown"),
             ])
         }
-        let reasons = Set(split.compactMap { $0.overheadUnknownReason }).sorted()
-        let notes =
-            ["overhead: the lag that Atoll adds on this machine"]
-            + reasons.map { "unknown because of \($0)" }
-        return "\n" + table.rendered(self.style) + notes.map { self.style.dim($0 + "\n") }.joined()
+        var notes = ["overhead: the lag above the longest configured delay, which Atoll adds here"]
+        if varies { notes.append("the configured delay varies, so its range can hide overhead") }
+        notes += Set(split.compactMap { $0.overheadUnknownReason }).sorted().map {
+            "unknown because of \($0)"
+        }
+        return "\n" + table.rendered(self.style) + notes.map { self.style.dim($0) + "\n" }.joined()
     }
 
     /// Even without global tables, a failed region may have data that exists nowhere else.
@@ -100,13 +142,8 @@ public struct LagView {
     {
         "no table replicates between regions\n"
             + style.dim(
-                "add a replica from a region that has the table: "
-                    + AddReplicaCommandHint.awsCommandLine(
-                        to: "OTHER",
-                        from: "REGION",
-                        table: "TABLE"
-                    ) + "\n"
-            ) + UnreplicatedDataView.render(stranded, style: style)
+                "to create one, or to give a table replicas: atoll table create TABLE --key KEY"
+            ) + "\n" + UnreplicatedDataView.render(stranded, style: style)
     }
 
     private static func replicatedChangeCount(_ entry: SupervisorAPI.LagEntry)
@@ -116,14 +153,13 @@ public struct LagView {
         return entry.isWhole ? .exact(count) : .atLeast(count)
     }
 
-    private static func makeLagRow(_ entry: SupervisorAPI.LagEntry, window: Int) -> [TableCell] {
+    private static func makeLagRow(_ entry: SupervisorAPI.LagEntry) -> [TableCell] {
         let changes = entry.extra.changes
         let lags = [entry.p50Us, entry.p90Us, entry.p99Us, entry.maxUs, entry.untilSentP50Us]
             .map { TableCell.number($0.map(self.formatMicroseconds) ?? "–") }
         return [
             .plain(entry.table), .plain(entry.source),
             .plain(entry.destination),
-            .number(window == 0 ? "–" : "\(window) s"),
             .number(Self.replicatedChangeCount(entry).formatted()),
         ] + lags + [
             changes == .exact(0) ? .number("0") : .warningNumber(changes.formatted()),

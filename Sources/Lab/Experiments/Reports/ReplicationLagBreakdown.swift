@@ -160,9 +160,11 @@ public struct ReplicationLagBreakdown: Sendable {
         let names = [route.from, route.to].map { self.measures.names.regions[Int($0)] }
         var text = "unknown because of \(configured.unknownReason ?? "")"
         if let overhead, let bounds = configured.bounds {
+            let amount = ConfiguredReplicationLag.formatOverhead(overhead)
             text =
-                "\(ConfiguredReplicationLag.format(overhead)) at p99, above the configured "
-                + "\(ConfiguredReplicationLag.format(bounds)) (\(names[0]) → \(names[1]))"
+                (amount.map { "\($0) at p99, above" } ?? "not measurable: p99 is within")
+                + " the configured \(ConfiguredReplicationLag.format(bounds)) "
+                + "(\(names[0]) → \(names[1]))"
             let rest = spans.count - known.count
             if rest > 0 { text += "; unknown for \(rest) of \(spans.count) writes" }
         }

@@ -14,14 +14,16 @@ extension Telemetry {
     /// Records the configured lag of every pair of regions; call it for each sample and each fault.
     public func recordConfiguredLag() {
         let (topology, now) = (self.cluster.topology, self.cluster.loop.now)
-        let restarting = self.restartingRegions(now: now)
+        // The writes for a new region wait until it has its replicas.
+        let backfilling = self.cluster.membershipRecord.regions.filter { !$0.awaitedTables.isEmpty }
+        let disrupted = self.restartingRegions(now: now).union(backfilling.map(\.name))
         lazy var backlogs = self.replication.summary.backlogs(now: now)
         for source in topology.presentRanks {
             for target in topology.presentRanks where target != source {
                 let pair = RegionPair(from: source, to: target)
                 let (from, to) = (topology.regions[source].name, topology.regions[target].name)
                 var lag = self.processes.plan.configuredLag(of: pair, in: topology)
-                if !restarting.isDisjoint(with: [from, to]) {
+                if !disrupted.isDisjoint(with: [from, to]) {
                     lag = lag.widenedToInclude(.disrupted)
                 }
                 var history = self.configuredLags[pair] ?? ConfiguredLagHistory()
