@@ -889,7 +889,7 @@ let cli = folder(
                 "LabCommands", "Migration", "NodeHost", "OperatingSystem", "Primitives", "Recorder",
                 "RequestFaults", "SQLShell", "SecurityCommands", "Services", "SimCommands",
                 "Simulation", "SnapshotCommands", "Supervisor", "TableJobs", "TopUI", "Topology",
-                "UserText", "YAML",
+                "UserText",
             ]
         ),
         tests(

@@ -132,6 +132,22 @@ public enum CommandCatalog {
         $ atoll node replace us-east-1-b # us-east-1-b2 takes its place
         \(outcomes)
 
+        region add: add a region to a running cluster, with replicas of its global tables
+        REGION: an AWS region, or another name together with --round-trip
+        --nodes N: number of nodes (default: as in the topology's first region)
+        --round-trip DURATION: to each other region (default: as in the topology's network)
+        --without-replicas: do not extend tables that span all regions to the new one
+        \(clusterAndJSON)
+        $ atoll region add sa-east-1 # with AWS's measured latencies
+        $ atoll region add moon --round-trip 2.6s --without-replicas # a region of your own
+        \(outcomes)
+
+        region remove: replicate a region's last writes, then stop it and delete its data
+        REGION: a region
+        \(clusterAndJSON)
+        $ atoll region remove sa-east-1 # rejected if a table has no replica elsewhere
+        \(outcomes)
+
         cluster plan: preview the changes that "atoll cluster apply" would make
         ~ plan
         \(topologyOptions)
@@ -179,7 +195,7 @@ public enum CommandCatalog {
         --indexes: show the lag of global secondary indexes instead
         --watch: show it again every second until Ctrl-C
         \(clusterAndJSON)
-        $ atoll lag # p50, p90, p99, max and backlog
+        $ atoll lag # percentiles and backlog; a wider terminal shows more columns
         $ atoll lag --watch # follow a backlog as it grows and drains
         $ atoll lag --indexes # how far global indexes are behind
 

@@ -104,8 +104,8 @@ public struct SupervisorCommands {
         case "trigger add", "trigger remove":
             let cluster = try self.client.cluster
             return try TriggerCommand(command: command, console: console, cluster: cluster).run()
-        case "node add", "node remove", "node replace", "cluster plan", "cluster apply",
-            "cluster wait":
+        case "node add", "node remove", "node replace", "region add", "region remove",
+            "cluster plan", "cluster apply", "cluster wait":
             return try MembershipChangeCommand(
                 command: command,
                 console: console,

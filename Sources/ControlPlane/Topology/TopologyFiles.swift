@@ -1,4 +1,5 @@
 import OperatingSystem
+import Primitives
 import UserText
 import YAML
 
@@ -79,6 +80,11 @@ public struct TopologyFiles: Sendable {
             mebibytes: YAMLParserOptions.topology.bytesMax >> 20
         )
         do { return try TextFile(path, limit: limit).bytes } catch { throw TopologyError(error) }
+    }
+
+    /// Returns a short hash by which two copies of a file can be compared.
+    public static func digest(_ bytes: [UInt8]) -> String {
+        String(XXHash64.hash(bytes), radix: 16)
     }
 
     /// Whether a path is a folder; nil if it does not exist.

@@ -42,7 +42,9 @@ public struct UpCommand {
         }
         // The previous holder of the lock, or a snapshot, may have replaced the saved topology.
         let current =
-            self.command.positionals.isEmpty ? try StartupTopology(self.command) : selected
+            self.command.positionals.isEmpty
+            ? try StartupTopology(self.command)
+            : self.command.hasOption("--fresh") ? selected : selected.keepingRegionChanges()
         return try self.startCluster(current, lock: lock, traces: traces, reader)
     }
 
@@ -202,7 +204,9 @@ public struct UpCommand {
         topology: Topology,
         start: StartCommand
     ) {
-        guard !start.isFresh, !self.repairs, !topology.hasHosts,
+        // The command that started a detached process has warned already.
+        guard !self.command.hasOption("--detached"), !start.isFresh, !self.repairs,
+            !topology.hasHosts,
             let state = ClusterState.read(from: directory),
             state.phase == .starting || state.phase == .ready
         else { return }

@@ -92,3 +92,12 @@ def test_a_new_cluster_names_the_stopped_one(cluster: Cluster) -> None:
     assert "beside" not in started.stdout
     cluster.atoll("down")
     assert up(cluster, "--cluster", "made-for-a-test").stderr == ""
+
+
+def test_a_detached_resume_after_kill_9_warns_once(cluster: Cluster) -> None:
+    processes = cluster.processes()
+    cluster.stop(signal.SIGKILL)
+    wait_until(lambda: not any(map(is_running, processes)))
+    started = up(cluster)
+    assert started.stderr.count("the last run was killed") == 1
+    assert "killed" not in started.stdout

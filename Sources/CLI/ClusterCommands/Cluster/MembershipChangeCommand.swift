@@ -7,7 +7,7 @@ import OperatingSystem
 import Topology
 import UserText
 
-/// Runs `atoll node add`, `remove` and `replace`, and `atoll cluster plan`, `apply` and `wait`.
+/// Runs `atoll node` and `atoll region`, and `atoll cluster plan`, `apply` and `wait`.
 ///
 /// The supervisor executes the change, so interrupting one of these commands does not cancel it.
 struct MembershipChangeCommand {
@@ -121,13 +121,7 @@ struct MembershipChangeCommand {
         let command = self.command
         switch command.spec.name {
         case "node add":
-            let text = command.optionValue("--count") ?? "1"
-            guard let count = Int(text), count > 0 else {
-                throw ClusterError(
-                    "--count \(text) is not a positive number",
-                    hint: "For example: --count 3"
-                )
-            }
+            let count = try self.parseNodeCount(option: "--count") ?? 1
             return TopologyChangeSpec {
                 ($0.kind, $0.region) = ("add", command.positionals[0])
                 ($0.count, $0.zone) = (count, command.optionValue("--zone"))
@@ -136,6 +130,17 @@ struct MembershipChangeCommand {
             return TopologyChangeSpec {
                 ($0.kind, $0.node) = (command.spec.verb, command.positionals[0])
             }
+        case "region add":
+            let count = try self.parseNodeCount(option: "--nodes")
+            return TopologyChangeSpec {
+                ($0.kind, $0.region, $0.count) = ("add-region", command.positionals[0], count)
+                $0.roundTrip = command.optionValue("--round-trip")
+                $0.replicas = !command.hasOption("--without-replicas")
+            }
+        case "region remove":
+            return TopologyChangeSpec {
+                ($0.kind, $0.region) = ("remove-region", command.positionals[0])
+            }
         default:
             let (path, bytes) = try self.readTopologyFile()
             return TopologyChangeSpec {
@@ -143,6 +148,17 @@ struct MembershipChangeCommand {
                 $0.replicas = !command.hasOption("--without-replicas")
             }
         }
+    }
+
+    private func parseNodeCount(option: String) throws(ClusterError) -> Int? {
+        guard let text = self.command.optionValue(option) else { return nil }
+        guard let count = Int(text), count > 0 else {
+            throw ClusterError(
+                "\(option) \(text) is not a positive number",
+                hint: "For example: \(option) 3"
+            )
+        }
+        return count
     }
 
     private func readTopologyFile() throws(ClusterError) -> (path: String, bytes: [UInt8]) {

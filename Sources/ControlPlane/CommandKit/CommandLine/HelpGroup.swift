@@ -23,7 +23,7 @@ struct HelpGroup {
                 ("status", "show regions, nodes, tables, leaders and active faults"),
                 ("local", "replace DynamoDB Local: one node, with the same flags"),
             ],
-            others: ["top", "ring", "load", "cluster", "node", "topology", "agent"]
+            others: ["top", "ring", "load", "cluster", "region", "node", "topology", "agent"]
         ),
         HelpGroup(
             heading: "Test and measure",

@@ -15,7 +15,7 @@ extension SupervisorAPI {
     public static let startChange = Route<TopologyChangeSpec, TopologyChangePreview>(
         .post,
         "/v1/change",
-        "Adds, removes or replaces nodes, or applies a topology file."
+        "Adds or removes nodes or a region, replaces a node, or applies a topology file."
     )
 }
 
@@ -26,17 +26,21 @@ public struct TopologyChangeQuery: ControlAPIMessage {
 }
 
 public struct TopologyChangeSpec: ControlAPIMessage {
-    /// `add`, `remove`, `replace` or `file`.
+    /// `add`, `remove`, `replace`, `add-region`, `remove-region` or `file`.
     @OmitIfNil public var kind: String?
-    /// For `add`; the default count is 1.
+    /// For `add`, `add-region` and `remove-region`.
     @OmitIfNil public var region: String?
+    /// The number of new nodes: by default 1 for `add`, and the first region's for `add-region`.
     @OmitIfNil public var count: Int?
     @OmitIfNil public var zone: String?
+    /// For `add-region`: the round trip to each other region, such as `70ms`.
+    @OmitIfNil public var roundTrip: String?
     /// For `remove` and `replace`.
     @OmitIfNil public var node: String?
-    /// For `file`: its path, its contents, and whether new regions get replicas (the default).
+    /// For `file`: its path and its contents.
     @OmitIfNil public var path: String?
     @OmitIfNil public var text: String?
+    /// For `file` and `add-region`: whether new regions get replicas (the default).
     @OmitIfNil public var replicas: Bool?
     public init() {}
 }

@@ -132,16 +132,16 @@ extension TopologyChangePlan {
             return self.reject(
                 "\(region) is one of the three regions of "
                     + "MRSC \(Self.formatTableList(strong.sorted()))",
-                hint: "Keep \(region) in the file until a single UpdateTable call in a remaining "
-                    + "region has removed the other two regions."
+                hint: "First return each table to one remaining region with UpdateTable, or delete "
+                    + "it: atoll table delete TABLE"
             )
         }
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }
         guard !lost.isEmpty else { return }
         self.reject(
             "\(region) has \(Self.formatTableList(lost)), and no remaining region has a replica",
-            hint: "Keep \(region) in the file until you add a replica elsewhere (UpdateTable) or "
-                + "delete the tables."
+            hint: "First add a replica elsewhere with UpdateTable, or delete each table: atoll "
+                + "table delete TABLE"
         )
     }
 

@@ -57,9 +57,9 @@ import Topology
         }
         var plan: TopologyChangePreview
         do throws(ClusterError) {
-            let request = try ClusterChangeRequest(spec, self.cluster.options)
             await self.cluster.changeLock.lock()
             defer { self.cluster.changeLock.unlock() }
+            let request = try ClusterChangeRequest(spec, in: self.cluster)
             let preview = await ClusterChangeDryRun(request, in: self.telemetry)
             plan = preview.report
             if !isDryRun {
@@ -119,7 +119,7 @@ import Topology
                 $0.state == .joining && !$1.stays
             }.map(\.0.name)
         try await self.editor.commit(preview.plan.membership, file: request.file)
-        let parts = preview.plan.differences.map { request.file == nil ? $0.steps : $0.subject }
+        let parts = preview.plan.differences.map(request.describe)
         self.cluster.logEvent("\(request.title): " + NameListFormatter.format(parts, max: 4), .node)
         if let change = self.change, change.state == .inProgress {
             change.cancelledJoins += cancelledJoins

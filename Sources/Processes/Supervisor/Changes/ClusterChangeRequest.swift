@@ -9,15 +9,18 @@ enum ClusterChangeRequest {
     case add(count: Int, region: String, zone: String?)
     case remove(node: String, isReplaced: Bool)
     case file(Topology, text: [UInt8], TopologyChangePlan.RegionsToReconcile, givesReplicas: Bool)
+    /// One region joins or leaves, which gives this edited copy of the cluster's topology file.
+    case region(String, isAdded: Bool, Topology, text: [UInt8], givesReplicas: Bool)
 
-    /// Validates a spec; the options of `atoll up` override the settings of a topology file.
-    init(_ spec: TopologyChangeSpec, _ options: SupervisorOptions) throws(ClusterError) {
+    /// Validates a spec; the caller holds `changeLock`, so that no edit of the topology is lost.
+    @MainLoop init(_ spec: TopologyChangeSpec, in cluster: ClusterContext) throws(ClusterError) {
         func text(_ value: String?, _ name: String) throws(ClusterError) -> String {
             guard let text = value else {
                 throw ClusterError(
                     "the request body requires \"\(name)\"",
-                    hint: "\"add\" takes region, \"remove\" and \"replace\" take node, "
-                        + "and \"file\" takes text and path."
+                    hint:
+                        "\"add\", \"add-region\" and \"remove-region\" take region, \"remove\" and "
+                        + "\"replace\" take node, and \"file\" takes text and path."
                 )
             }
             return text
@@ -32,26 +35,52 @@ enum ClusterChangeRequest {
             let (bytes, path) = (
                 Array(try text(spec.text, "text").utf8), try text(spec.path, "path")
             )
-            var desired: Topology
             do throws(TopologyError) {
-                desired = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
-                if let text = options.routing {
-                    desired = try desired.overridingRouting(with: text, checksRegions: false)
-                }
+                let desired = try Self.readTopology(bytes, path: path, options: cluster.options)
+                self = .file(desired, text: bytes, .all, givesReplicas: spec.replicas ?? true)
             } catch {
                 throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
             }
-            if let delay = options.replication { desired = desired.withReplicationDelay(delay) }
-            desired = desired.withTimeScale(options.timeScale).withoutControlPlaneDelay(
-                if: options.isImmediate
-            )
-            self = .file(desired, text: bytes, .all, givesReplicas: spec.replicas ?? true)
+        case "add-region", "remove-region":
+            let (name, isAdded) = (try text(spec.region, "region"), spec.kind == "add-region")
+            let request = RegionChangeRequest(region: name, cluster: cluster)
+            let bytes =
+                isAdded
+                ? try request.makeFileAdding(nodes: spec.count, roundTrip: spec.roundTrip)
+                : try request.makeFileRemoving()
+            do throws(TopologyError) {
+                let path = cluster.declaredTopology.path
+                self = .region(
+                    name,
+                    isAdded: isAdded,
+                    try Self.readTopology(bytes, path: path, options: cluster.options),
+                    text: bytes,
+                    givesReplicas: spec.replicas ?? true
+                )
+            } catch {
+                throw request.explain(error, isAdded: isAdded)
+            }
         case let kind:
             throw ClusterError(
                 "unknown kind of change: \(kind)",
-                hint: "Use add, remove, replace or file."
+                hint: "Use add, remove, replace, add-region, remove-region or file."
             )
         }
+    }
+
+    /// Reads a topology, whose settings the options of `atoll up` override.
+    @MainLoop private static func readTopology(
+        _ bytes: [UInt8],
+        path: String,
+        options: SupervisorOptions
+    ) throws(TopologyError) -> Topology {
+        var desired = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
+        if let text = options.routing {
+            desired = try desired.overridingRouting(with: text, checksRegions: false)
+        }
+        if let delay = options.replication { desired = desired.withReplicationDelay(delay) }
+        return desired.withTimeScale(options.timeScale)
+            .withoutControlPlaneDelay(if: options.isImmediate)
     }
 
     var title: String {
@@ -59,12 +88,23 @@ enum ClusterChangeRequest {
         case .add(let count, let region, _):
             "add \(DisplayFormat.pluralize(count, "node")) to \(region)"
         case .remove(let node, let isReplaced): (isReplaced ? "replace " : "remove ") + node
+        case .region(let name, let isAdded, _, _, _): "\(isAdded ? "add" : "remove") region \(name)"
         case .file(let desired, _, _, _): "apply " + (desired.path.split(separator: "/").last ?? "")
         }
     }
 
     var file: (topology: Topology, text: [UInt8])? {
-        if case .file(let desired, let text, _, _) = self { (desired, text) } else { nil }
+        switch self {
+        case .file(let desired, let text, _, _), .region(_, _, let desired, let text, _):
+            (desired, text)
+        case .add, .remove: nil
+        }
+    }
+
+    /// Describes one of the plan's differences for the event that announces the change.
+    func describe(_ difference: TopologyChangePlan.Difference) -> String {
+        if case .file = self { return difference.subject }
+        return difference.steps.isEmpty ? difference.subject : difference.steps
     }
 
     @MainLoop func makeTopologyPlan(for telemetry: Telemetry) -> TopologyChangePlan {
@@ -84,6 +124,10 @@ enum ClusterChangeRequest {
                 telemetry.cluster.topology,
                 telemetry.cluster.membershipRecord
             )
+        case .region(_, _, let desired, let text, let givesReplicas):
+            // Nodes that were added or removed by hand stay as they are.
+            Self.file(desired, text: text, .none, givesReplicas: givesReplicas)
+                .makeTopologyPlan(for: telemetry)
         case .file(let desired, _, let scope, let givesReplicas):
             TopologyChangePlan(
                 desired,

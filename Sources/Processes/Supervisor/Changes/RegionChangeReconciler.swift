@@ -203,7 +203,7 @@ import Topology
             remaining: tables.count,
             into: &round
         )
-        let back = "or keep \(region): add it to the file again and run atoll cluster apply"
+        let back = "or keep the region: atoll region add \(region)"
         for table in tables {
             guard let own = await self.client.describeTable(table, in: region),
                 own["TableStatus"] != "DELETING"

@@ -29,7 +29,9 @@ struct StartupNotices {
 
     private func printUnappliedEdits() {
         let source = self.topology.source
-        guard (try? TopologyFiles.readFile(at: source.topology.path)) != source.bytes else {
+        if let file = try? TopologyFiles.readFile(at: source.topology.path),
+            file == source.bytes || TopologyEditor.isEditedCopy(source.bytes, of: file)
+        {
             return
         }
         self.console.printError(

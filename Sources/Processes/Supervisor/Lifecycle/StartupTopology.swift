@@ -7,7 +7,7 @@ import UserText
 /// A start removes the regions that its topology lacks. The default topology therefore applies only
 /// to a new cluster, and with `--fresh`.
 struct StartupTopology {
-    let source: TopologySource
+    private(set) var source: TopologySource
     /// The name of the cluster.
     let cluster: String
     /// Whether the command names no topology, and the cluster exists.
@@ -34,6 +34,22 @@ struct StartupTopology {
             )
         }
         (self.cluster, self.isResumed) = (cluster ?? self.source.topology.name, false)
+    }
+
+    /// Returns the selection with the regions that commands have added or removed.
+    ///
+    /// Like nodes, they persist until the user edits the file.
+    func keepingRegionChanges() -> StartupTopology {
+        let (copy, path) = (
+            ClusterDirectory(cluster: self.cluster).topologyFile, self.source.topology.path
+        )
+        guard let bytes = try? TopologyFiles.readFile(at: copy),
+            TopologyEditor.isEditedCopy(bytes, of: self.source.bytes),
+            let edited = try? TopologySource(yaml: bytes, path: path, defaultName: self.cluster)
+        else { return self }
+        var selection = self
+        selection.source = edited
+        return selection
     }
 
     /// Loads the cluster's copy of the file that was started or applied last.
