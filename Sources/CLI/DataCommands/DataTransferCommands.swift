@@ -1,7 +1,7 @@
 public import CommandKit
 import OperatingSystem
 
-/// The commands that back up, restore, export and import tables.
+/// The commands that back up, restore, export, import and delete tables.
 public enum DataTransferCommands {
     public static let all = CommandSpec.parse([backups, transfers].joined(separator: "\n\n"))
 
@@ -84,7 +84,7 @@ public enum DataTransferCommands {
         table import: create a table from JSON lines, CSV, an SQLite database or an SQL dump
         ~ import
         FILE: a file (plain, gzip, zstd or zip), an export folder, or - for standard input
-        --name NAME: name of the new table (default: that in a batch file, or the file name)
+        --name NAME: name of a new table (default: that in a batch file, or the file name)
         ~ --as
         --into TABLE: write the items to this existing table instead
         --key COLUMN[,COLUMN]: partition key and sort key (default: the primary key, or a guess)
@@ -106,11 +106,20 @@ public enum DataTransferCommands {
         \(common)
         $ atoll table import songs.csv --key artist,title # a new table "songs"
         $ atoll table import more.jsonl.gz --into songs # items with the same keys are replaced
+        $ atoll table import put-item.json # goes into the table that its requests name
         $ atoll table import shop.sql --write-mapping shop.yaml # from primary and foreign keys
         $ atoll table import shop.sql --mapping shop.yaml # use the edited mapping
         = every row was imported
         = the import failed or was interrupted
         = some rows were rejected or had duplicate keys; the rest were imported
+
+        table delete: delete a table with all of its replicas, and wait until it is gone
+        ~ tables delete
+        TABLE: the table
+        --region REGION: delete only this region's replica
+        \(common)
+        $ atoll table delete orders # rejected if a replica has deletion protection
+        $ atoll table delete orders --region eu-west-1 # the other regions keep the table
         """
 
     public static func run(_ command: ParsedCommand, _ console: Console) -> Int32 {
@@ -142,6 +151,7 @@ public enum DataTransferCommands {
         case "backup delete": try BackupCommand(context: context).deleteBackup()
         case "backups": try BackupCommand(context: context).listBackups()
         case "backup restore": try RestoreCommand(context: context).run()
+        case "table delete": try DeleteTableCommand(context: context).run()
         default: try ExportCommand(context).run()
         }
         return ExitCode.success

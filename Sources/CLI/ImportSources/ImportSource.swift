@@ -58,6 +58,13 @@ public struct SourceRow {
     public var cells: Result<Cells, RowRejection>
 }
 
+/// The table that the write requests in a file name.
+public struct ImportDestination: Equatable, Sendable {
+    public var table: String
+    /// Whether the file is a batch or a transaction, and not the input of `put-item`.
+    public var isBatch: Bool
+}
+
 /// The relations and rows of an input file in any format.
 public protocol ImportSource: AnyObject {
     var format: FileFormat { get }
@@ -65,14 +72,14 @@ public protocol ImportSource: AnyObject {
     /// Warnings about content that is skipped or guessed.
     var warnings: [String] { get }
     /// The table to which the file's requests write, if it consists of such requests.
-    var destination: String? { get }
+    var destination: ImportDestination? { get }
 
     /// Passes each row to `take`, from the first, until it returns false.
     func forEachRow(_ take: (SourceRow) throws(ClusterError) -> Bool) throws(ClusterError)
 }
 
 extension ImportSource {
-    public var destination: String? { nil }
+    public var destination: ImportDestination? { nil }
 }
 
 /// The kinds of file that are read, by the names that `--format` takes.

@@ -164,9 +164,8 @@ import UserText
     private func mismatchError(table: String, region: String, reason text: String) -> ClusterError {
         ClusterError(
             "table \(table) already exists in \(region) and differs: \(text); nothing was created",
-            hint: "Delete it: aws dynamodb delete-table --region \(region) --table-name "
-                + "\(TextEscaper.quoteForShell(table)); or begin with empty tables: "
-                + "atoll up --fresh"
+            hint: "Delete it: atoll table delete \(TextEscaper.quoteForShell(table)); or begin "
+                + "with empty tables: atoll up --fresh"
         )
     }
 

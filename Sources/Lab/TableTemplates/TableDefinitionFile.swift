@@ -33,6 +33,8 @@ public struct TableDefinitionFile: Sendable {
         /// Whether a table, replica or item that cannot be read is a note instead of an error.
         public var skipsUnreadable = false
         public var replicaPolicy = ReplicaPolicy.auto
+        /// Whether the caller sets each table's consistency, so that the file's needs no note.
+        public var overridesConsistency = false
         /// Whether the files belong to an experiment.
         ///
         /// Several of them may then define one table, and its FIS templates share their parameters.

@@ -137,6 +137,7 @@ extension TableFileReader {
         guard witnesses.count <= 1, regions.count == 3,
             Set(regions).intersection(self.settings.regions).count == 3
         else {
+            if self.settings.overridesConsistency { return }
             return self.addNote(
                 "\(table.name) uses multi-Region strong consistency (MRSC) on AWS but not here: "
                     + "MRSC requires its three regions"

@@ -13,6 +13,7 @@ private struct Reading {
     var rejections: [String] = []
     var logEvents = ""
     var key: [String] = []
+    var destination: String?
     var error = ""
 
     /// Reads a text in which single quotes stand for double quotes.
@@ -39,6 +40,7 @@ private struct Reading {
                 return true
             }
             (self.logEvents, self.key) = (source.warnings.joined(), source.relations[0].key)
+            self.destination = source.destination?.table
         } catch { self.error = "\(error.message) / \(error.hint)" }
     }
 }
@@ -73,6 +75,39 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
         let reading = try Reading(text)
         #expect(reading.items == both && reading.rejections == [] && reading.error == "")
         #expect(logEvent.isEmpty ? reading.logEvents.isEmpty : reading.logEvents.contains(logEvent))
+    }
+
+    @Test(
+        "write requests name their destination",
+        arguments: [
+            "{'TableName':'T','Item':\(a)}", "[{'Item':\(a),'TableName':'T'}]",
+            "{'TableName':'T','Item':\(a)}\n{'TableName':'T','Item':\(b)}",
+            "{'TableName':'T','Item':{'pk':'a','lines':[{'n':1}]}}",
+            "{'TableName':'arn:aws:dynamodb:us-east-1:1:table/T','Item':\(a)}",
+            "{'TableName':'T','Key':\(b)}\n{'TableName':'T','Item':\(a)}",
+            "[{'Delete':{'TableName':'T','Key':\(b)}},{'Put':{'TableName':'T','Item':\(a)}}]",
+            "{'TransactItems':[{'Put':{'TableName':'T','Item':\(a)}}]}",
+            "{'T':[{'PutRequest':{'Item':\(a)}}]}",
+        ]
+    )
+    func destination(text: String) throws {
+        let reading = try Reading(text)
+        #expect(reading.destination == "T" && reading.logEvents == "" && reading.error == "")
+        #expect(reading.items.first?[Array("pk".utf8)] == "a")
+    }
+
+    @Test("responses, data and other requests have no destination") func noDestination() throws {
+        for text in [
+            "{'Responses':{'T':[\(a)]}}", "{'DataModel':[{'TableName':'T','TableData':[\(a)]}]}",
+            "{'TableName':'T','Key':'k','Item':'i'}",
+        ] {
+            let reading = try Reading(text)
+            #expect(reading.destination == nil && reading.items.count == 1)
+        }
+        let update = try Reading("{'TableName':'T','Key':\(a),'UpdateExpression':'REMOVE n'}")
+        #expect(update.items.isEmpty && update.rejections.count == 1)
+        #expect(try Reading("{'TableName':'T','KeySchema':[]}").logEvents.contains("table create"))
+        #expect(try Reading("[{'Statement':'insert into T'}]").logEvents.contains("atoll sql"))
     }
 
     @Test("an item that resembles a wrapper stays an item") func keepsItems() throws {

@@ -1,13 +1,20 @@
 """Data that are there go on under a changed topology, or the change is refused; nothing is hidden."""
 import json
 import pathlib
+import re
 import shutil
+import signal
+import subprocess
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
+import chromium
 import pytest
-from conftest import error_of, is_running, regions_text, wait_until
+from conftest import BINARY, error_of, is_running, regions_text, wait_until
+from playwright.sync_api import expect
 from workload import CountedLoad
 
+browser = chromium.browser
 US, EU, AP, SA = "us-east-1", "eu-west-1", "ap-northeast-1", "sa-east-1"
 KEYS = {f"key-{number}" for number in range(100)}
 
@@ -225,3 +232,182 @@ def test_a_start_carries_out_what_was_edited(filled):
     assert [node["name"] for node in filled.nodes()] == [f"{US}-{zone}" for zone in "abc"]
     assert len(set(filled.leaders("kept", US).values())) > 1
     assert set(filled.items("kept", US)) == KEYS and filled.replicas("kept", US) == {}
+
+
+def region_names(cluster):
+    return [region["name"] for region in cluster.json("status")["regions"]]
+
+
+def rejection(cluster, *words):
+    done = cluster.atoll(*words, check=False)
+    assert done.returncode == 1, done
+    return done.stderr
+
+
+def change_region(cluster, *words):
+    """Runs `atoll region`; a probe of a busy machine may leave the change unverified."""
+    cluster.expect_errors()
+    report = cluster.json("region", *words, check=False, timeout=240)
+    assert report["change"]["state"] in ("done", "unproved"), report
+
+
+def test_region_commands_have_the_guards_of_a_file_and_survive_a_restart(filled):
+    filled.create_table("alone", EU)
+    for words, reason in [
+        (["add", EU], "already in the cluster"),
+        (["add", "eu-wset-2"], "did you mean 'eu-west-2'"),
+        (["add", AP, "--nodes", "65"], "1 to 64"),
+        (["remove", AP], f"no region {AP}"),
+        (["remove", EU], f"{EU} has table alone, and no remaining region"),
+    ]:
+        assert reason in rejection(filled, "region", *words)
+    filled.atoll("table", "delete", "alone")
+    filled.atoll("node", "add", US, check=False)
+    change_region(filled, "add", AP)
+    change_region(filled, "remove", EU)
+    assert len(filled.nodes(US)) == 2 and set(filled.items("kept", AP)) == KEYS
+
+    # The unchanged file keeps both changes, and an edited one decides again.
+    filled.stop()
+    filled.start()
+    assert region_names(filled) == [US, AP] and set(filled.items("kept", AP)) == KEYS
+    start(filled, regions_text(US))
+    filled.atoll("cluster", "wait", check=False)
+    assert "last region" in rejection(filled, "region", "remove", US)
+
+
+def test_a_blocked_removal_of_a_region_loses_nothing_when_everything_is_killed(filled):
+    filled.fault("pause-replication", EU, "--one-way")
+    filled.put("kept", EU, "last-word")
+    with ThreadPoolExecutor() as pool:
+        removal = pool.submit(filled.atoll, "region", "remove", EU, check=False)
+        wait_until(lambda: filled.status("kept", EU) == "DELETING", 60, "the drain")
+        assert "last region" in rejection(filled, "region", "remove", US)
+        processes = filled.processes()
+        filled.stop(signal.SIGKILL)
+        assert removal.result().returncode == 1
+    wait_until(lambda: not any(map(is_running, processes)))
+    filled.start()
+    filled.atoll("cluster", "wait", check=False, timeout=240)
+    assert region_names(filled) == [US]
+    assert set(filled.items("kept", US)) == KEYS | {"last-word"}
+
+
+def test_concurrent_region_commands_lose_no_change(cluster_factory):
+    cluster = cluster_factory(text=regions_text(US))
+    with ThreadPoolExecutor() as pool:
+        adds = {
+            name: pool.submit(cluster.atoll, "region", "add", name, check=False)
+            for name in (EU, AP)
+        }
+    # The later one is rejected, unless the earlier one had finished.
+    rejected = {name for name, add in adds.items() if add.result().returncode == 1}
+    assert all("in progress" in adds[name].result().stderr for name in rejected)
+    assert len(rejected) < 2 and set(region_names(cluster)) == {US, EU, AP} - rejected
+
+
+def test_table_delete_checks_every_replica_first_and_resumes(filled):
+    def holders(table):
+        return [name for name in (US, EU) if table in filled.client(name).list_tables()["TableNames"]]
+
+    assert 'Did you mean "kept"' in rejection(filled, "table", "delete", "kepd")
+    for region in (US, EU):
+        filled.create_table("namesake", region)
+    assert "separate tables" in rejection(filled, "table", "delete", "namesake")
+    filled.atoll("table", "delete", "namesake", "--region", US)
+    assert holders("namesake") == [EU]
+
+    def protect(is_enabled):
+        filled.client(US).update_table(TableName="kept", DeletionProtectionEnabled=is_enabled)
+        wait_until(lambda: filled.status("kept", US) == "ACTIVE")
+
+    protect(True)
+    assert f"deletion protection in {US}" in rejection(filled, "table", "delete", "kept")
+    protect(False)
+    filled.fault("region-down", US)
+    assert US in rejection(filled, "table", "delete", "kept")
+    filled.heal()
+    assert filled.status("kept", EU) != "DELETING" and holders("kept") == [US, EU]
+
+    filled.fault("partition", US, EU)
+    with subprocess.Popen([BINARY, "table", "delete", "kept"], cwd=filled.directory, env=filled.environment) as first:
+        try:
+            wait_until(lambda: filled.status("kept", EU) == "DELETING")
+        finally:
+            first.kill()
+    filled.heal()
+    assert US in filled.json("table", "delete", "kept")["regions"]
+    assert holders("kept") == []
+
+
+def test_a_strong_table_is_created_and_deleted_by_commands(filled):
+    create = ["table", "create", "strong", "--key", "pk", "--consistency", "strong"]
+    assert "atoll region add" in rejection(filled, *create)
+    assert filled.client(US).list_tables()["TableNames"] == ["kept"]
+    change_region(filled, "add", AP, "--without-replicas")
+    assert filled.client(AP).list_tables()["TableNames"] == []
+    for options, replicas in [([], [US, EU, AP]), (["--witness", US], [EU, AP])]:
+        [table] = filled.json(*create, *options)["tables"]
+        assert (table["consistency"], table["regions"]) == ("strong", replicas)
+        assert filled.json(*create, *options)["tables"][0]["result"] == "there"
+        assert filled.describe("strong", EU)["MultiRegionConsistency"] == "STRONG"
+        filled.put("strong", EU, "key", n=1)
+        assert filled.get("strong", AP, "key") == {"pk": "key", "n": 1}
+        assert "MRSC" in rejection(filled, "region", "remove", AP)
+        assert "MRSC" in rejection(filled, "table", "delete", "strong", "--region", AP)
+        assert filled.json("table", "delete", "strong")["regions"] == replicas
+        for region in (US, EU, AP):
+            assert "strong" not in filled.client(region).list_tables()["TableNames"]
+
+
+def test_the_timeline_continues_across_changes(filled, browser):
+    url = f"http://127.0.0.1:{8090 + filled.offset}"
+
+    def timeline():
+        with urllib.request.urlopen(url + "/v1/film", timeout=30) as response:
+            return json.load(response)
+
+    filled.fault("kill", f"{US}-a")
+    outage = wait_until(lambda: [m for m in timeline()["moments"] if m["states"] == ["dead", "ready"]])[0]
+    filled.heal()
+    first = timeline()["moments"][0]["at"]
+    filled.atoll("node", "add", EU, check=False)
+    change_region(filled, "add", AP)
+    change_region(filled, "remove", US)
+
+    film = timeline()
+    changes = [(change["joined"], change["left"]) for change in film["membershipChanges"]]
+    assert changes == [([f"{EU}-b"], []), ([AP], []), ([], [US])]
+    assert film["moments"][0]["at"] == first and outage in film["membershipChanges"][0]["before"]["moments"]
+    [converted] = [moment for moment in film["moments"] if moment["at"] == outage["at"]]
+    assert converted["states"] == ["ready", "absent", "absent"]
+    assert [(fault["regions"], fault["nodes"]) for fault in film["faults"]] == [([], [])]
+    assert f"kill {US}-a" in filled.atoll("top", "--once").stdout
+
+    page = chromium.Page(browser, url)
+    page.open_all()
+    regions = page.tab.locator("#map .region .name")
+    expect(regions).to_have_text([EU, AP])
+    expect(page.tab.locator("#chart .membership title").last).to_have_text(f"−\N{NO-BREAK SPACE}{US}")
+    page.tab.locator("[data-kind=fault] > .event").click()
+    page.tab.get_by_label("Time", exact=True).fill(str(outage["at"]))
+    expect(regions).to_have_text([US, EU])
+    expect(page.tab.locator("#state")).to_contain_text(f"{US} down")
+    page.tab.keyboard.press("l")
+    expect(regions).to_have_text([EU, AP])
+    assert page.complaints == []
+    page.context.close()
+
+
+def test_lag_fits_100_columns_and_does_not_call_jitter_overhead(cluster_factory):
+    name = "orders-of-the-shop-in-production"
+    text = regions_text(AP, "ap-southeast-2", replication="{jitter: 3s}", partitions_per_table=1)
+    cluster = cluster_factory(text=text)
+    cluster.create_table(name, AP, regions=["ap-southeast-2"])
+    cluster.put(name, AP, "key")
+    printed = wait_until(lambda: "overhead" in (out := cluster.atoll("lag").stdout) and out, 60)
+    [link] = [line for line in printed.splitlines() if "→" in line]
+    assert re.search(r" to 3\.\d+ s +(not measurable|≥ \S+ \S+)$", link), printed
+    cluster.fault("region-down", AP)
+    lines = (printed + cluster.atoll("lag").stdout).splitlines()
+    assert max(map(len, lines)) <= 100, printed

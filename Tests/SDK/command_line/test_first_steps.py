@@ -94,6 +94,20 @@ def test_a_batch_file_goes_to_the_table_that_it_names(cluster, wrapper):
     assert "seed" not in cluster.client(US).list_tables()["TableNames"]
 
 
+def test_a_put_item_file_goes_to_the_table_that_it_names(cluster):
+    request = {"TableName": "named", "Item": {"age": {"N": "1"}, "pk": {"S": "order-1"}}}
+    (cluster.directory / "first.json").write_text(json.dumps(request))
+    cluster.atoll("table", "create", "named", "--key", "pk")
+    for options in (["--dry-run"], ["--key", "pk"], []):
+        assert cluster.json("table", "import", "first.json", *options)["table"] == "named"
+    assert list(cluster.items("named", US)) == ["order-1"]
+    assert "first" not in cluster.client(US).list_tables()["TableNames"]
+    # Without that table, released programs get one that is named after the file.
+    cluster.atoll("table", "delete", "named")
+    report = cluster.json("table", "import", "first.json")
+    assert report["table"] == "first" and "names the table named" in report["warnings"][0]
+
+
 def test_a_subfolder_finds_the_cluster_unless_it_has_its_own(cluster):
     inner = cluster.directory / "src/deep"
     inner.mkdir(parents=True)

@@ -69,7 +69,9 @@ struct ImportCommand {
         self.printPlan(input: input, source: source, mapping: mapping)
         let shown = source.warnings
         let tally = try self.convertRows(from: source, mapping: mapping, staging: load?.staging)
-        let warnings = source.warnings + tally.warnings
+        let warnings =
+            source.warnings + tally.warnings
+            + self.describeOtherDestination(of: source, table: mapping.table)
         self.printWarnings(warnings.filter { !shown.contains($0) })
         json["warnings"] = .array(warnings.map { .string($0) })
         self.reporter.printText(tally.render(self.reporter.style))
@@ -104,12 +106,7 @@ struct ImportCommand {
     ) {
         var options = try CSVOptions(self.command)
         let source = try self.openSource(input, options: options)
-        // These options each ask for a table of their own.
-        if let name = source.destination,
-            !["--into", "--name", "--key", "--mapping"].contains(where: self.command.hasOption)
-        {
-            self.existing = try? self.context?.findTable(name)
-        }
+        if let table = try self.findDestination(of: source) { self.existing = table }
         do { return (source, try self.loadOrProposeMapping(for: source)) } catch {
             // A mapping or a key may name the columns of a CSV file exactly as its header does.
             options.keepsNames = true
@@ -120,6 +117,36 @@ struct ImportCommand {
             else { throw error }
             return (literal, mapping)
         }
+    }
+
+    /// Returns the table that the file's requests name, unless the options ask for another one.
+    private func findDestination(of source: any ImportSource) throws(ClusterError)
+        -> DataCommandContext.Table?
+    {
+        guard let name = source.destination?.table,
+            name == ImportMappingProposer.sanitizeTableName(name),
+            !["--into", "--name", "--mapping", "--write-mapping"].contains(
+                where: self.command.hasOption
+            ),
+            // A dry run needs no cluster, but predicts the same table if there is one.
+            let context = self.context ?? (try? DataCommandContext(self.command, self.reporter))
+        else { return nil }
+        let regions = self.command.optionValue("--region").map { [$0] } ?? context.regions
+        guard let table = try context.findTableIfExists(name, among: regions) else { return nil }
+        let key = table.json.arrayMember("KeySchema").map { $0.stringMember("AttributeName") }
+        let wanted = self.command.optionValue("--key")
+        return wanted == nil || wanted == key.joined(separator: ",") ? table : nil
+    }
+
+    /// Returns a warning if the items go to a new table whose name is not the one in the file.
+    private func describeOtherDestination(of source: any ImportSource, table: String) -> [String] {
+        guard let named = source.destination?.table, named != table, self.existing == nil,
+            !["--name", "--mapping"].contains(where: self.command.hasOption)
+        else { return [] }
+        return [
+            "the file names the table \(named), but its items go to the new table \(table); to "
+                + "choose: --into TABLE, or --name NAME"
+        ]
     }
 
     private func openSource(_ input: ImportInput, options: CSVOptions) throws(ClusterError)
@@ -207,8 +234,12 @@ struct ImportCommand {
 
     private func targetTableName(for source: any ImportSource) throws(ClusterError) -> String {
         if let name = self.command.optionValue("--name") { return name }
-        if let name = source.destination { return ImportMappingProposer.sanitizeTableName(name) }
-        guard self.command.positionals[0] != "-" else {
+        let isPipe = self.command.positionals[0] == "-"
+        // Programs rely on a new table from a put-item file having the name of that file.
+        if let destination = source.destination, destination.isBatch || isPipe {
+            return ImportMappingProposer.sanitizeTableName(destination.table)
+        }
+        guard !isPipe else {
             throw ClusterError(
                 "importing from a pipe requires a table name",
                 hint: "Add --name NAME"

@@ -119,7 +119,8 @@ struct DataCommandContext {
         )
     }
 
-    func findTable(_ name: String, among regions: [String]) throws(ClusterError) -> Table {
+    /// Returns nil only if all of the regions respond, and none has the table.
+    func findTableIfExists(_ name: String, among regions: [String]) throws(ClusterError) -> Table? {
         var firstError: ClusterError?
         for region in regions {
             try InterruptSignal.throwIfReceived()
@@ -130,6 +131,11 @@ struct DataCommandContext {
             }
         }
         if let firstError { throw firstError }
+        return nil
+    }
+
+    func findTable(_ name: String, among regions: [String]) throws(ClusterError) -> Table {
+        if let table = try self.findTableIfExists(name, among: regions) { return table }
         var names: [String] = []
         for region in regions {
             var pages = ListTablesPaginator()

@@ -18,11 +18,14 @@ public enum TablesCommand {
         --sort ATTRIBUTE: with --key: its sort key
         --parameter NAME=VALUE: a parameter of the template; may be repeated
         --regions REGION,REGION: replica regions (default: those in the files, or all)
+        --consistency MODE: eventual, or strong in three regions (default: as in the files)
+        --witness REGION: with --consistency strong: this region votes, but stores no items
         \(ReplicaPolicy.optionHelp)
         --skip-unreadable: skip tables, replicas and items that cannot be read
         \(ParsedCommand.encodingOption)
         \(CommonOptions.clusterAndJSON)
         $ atoll table create users --key id # in every region; adds the replicas that it lacks
+        $ atoll table create accounts --key id --consistency strong # an MRSC table
         $ atoll table create orders.json # as it is on AWS: keys, indexes, replicas
         $ atoll table create template.yaml --parameter Stage=dev # all tables of a stack
         """
@@ -30,11 +33,18 @@ public enum TablesCommand {
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         let sketch = try self.parseSketch(command)
+        let consistency = try ConsistencyOption(command)
         var cluster = try ClusterDirectory.runningCluster(named: command.optionValue("--cluster"))
         if let standstill = cluster.suspendedError { throw standstill }
         var file = try self.readTableFiles(command, sketch: sketch, in: cluster)
         if let grown = try self.startLazyRegions(file.replacedRegions, in: cluster) {
             (cluster, file) = (grown, try self.readTableFiles(command, sketch: sketch, in: grown))
+        }
+        if let consistency {
+            let regions = cluster.regions.map(\.name)
+            file.tables = try file.tables.map {
+                try consistency.apply(to: $0, clusterRegions: regions)
+            }
         }
         let (outcomes, notes) = try MainLoop.run { [cluster, file] loop throws(ClusterError) in
             let creator = TableCreator(cluster, on: loop)
@@ -105,6 +115,7 @@ public enum TablesCommand {
         }
         settings.encoding = try command.parseEncoding()
         settings.hasOptions = true
+        settings.overridesConsistency = command.hasOption("--consistency")
         settings.replicaPolicy = try ReplicaPolicy.parseOption(of: command) ?? .auto
         settings.skipsUnreadable = command.hasOption("--skip-unreadable")
         settings.chosen = try command.optionValue("--regions").map { (text) throws(ClusterError) in
@@ -161,6 +172,10 @@ struct TableCreationReport {
             ])
         }
         var footer = ReportTable(indent: 2)
+        for (table, _) in self.tables where table.isStrong {
+            let witness = table.witness.map { ", with a witness in \($0)" } ?? ""
+            footer.addRow([.plain("\(table.name) is strongly consistent (MRSC)\(witness)")])
+        }
         for line in TableNotes.formatNotes(self.notes, tables: self.tables.map(\.0)) {
             footer.addRow([.dim(line)])
         }
@@ -200,6 +215,8 @@ struct TableCreationReport {
                         "name": .string(table.name),
                         "result": .string(Self.jsonName(outcome)),
                         "regions": .array(table.regions.map { .string($0) }),
+                        "consistency": .string(table.isStrong ? "strong" : "eventual"),
+                        "witness": table.witness.map { .string($0) } ?? .null,
                         "addedReplicas": .array(table.addedReplicas.map { .string($0) }),
                         "indexes": .array(Self.indexNames(of: table).map { .string($0) }),
                         "leftOut": .array(table.ignoredMembers.map { .string($0) }),

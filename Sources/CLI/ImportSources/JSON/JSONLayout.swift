@@ -48,7 +48,7 @@ struct JSONLayout {
     var models: [JSONValue] = []
     var warnings: [String] = []
     /// Whether the file is the input of `batch-write-item` or `transact-write-items`.
-    var holdsWriteRequests = false
+    var isBatch = false
 
     /// The layout of an export's data files.
     init() {}
@@ -72,10 +72,15 @@ struct JSONLayout {
             }
         } else if self.shape == .records {
             try Self.rejectNonItemExportFile(first, name: input.name)
-            if !isArray { try self.findItemList(in: first, isAlone: isAlone, name: input.name) }
+            if !isArray, JSONRecord(first, isTyped: nil).table == nil {
+                try self.findItemList(in: first, isAlone: isAlone, name: input.name)
+            }
+            if let warning = Self.describeOtherRequest(first) { self.warnings.append(warning) }
         }
-        self.holdsWriteRequests =
-            self.shape == .requestItems || self.shape == .records && first["Put"] != nil
+        self.isBatch =
+            self.shape == .requestItems
+            || self.shape == .records
+                && ["Put", "Update", "Delete", "ConditionCheck"].contains { first[$0] != nil }
             || self.shape == .envelopes
                 && ["RequestItems", "UnprocessedItems", "TransactItems"].contains {
                     first[$0] != nil
@@ -119,6 +124,18 @@ struct JSONLayout {
                 hint: "Import the folder that contains it."
             )
         }
+    }
+
+    /// Returns a warning for a request that is imported as data, because it holds no item.
+    private static func describeOtherRequest(_ first: JSONValue) -> String? {
+        let table = first["Table"] ?? first
+        if table["TableName"]?.string != nil, table["KeySchema"]?.array != nil {
+            return "this is a table's definition, and not its items; to create that table: "
+                + "atoll table create FILE"
+        }
+        let request = (first["Statements"] ?? first["TransactStatements"])?.array?.first ?? first
+        guard request["Statement"]?.string?.prefix(7).uppercased() == "INSERT " else { return nil }
+        return "PartiQL statements are imported as data, and are not run; to run them: atoll sql"
     }
 
     /// Decides whether a plain object wraps a list of items, or is an item that has a list.

@@ -23,7 +23,12 @@ final class JSONSource: ImportSource {
     /// The first attribute of a plain item that looks like DynamoDB JSON.
     private var typedAttribute: String?
 
-    var destination: String? { self.layout.holdsWriteRequests ? self.table : nil }
+    var destination: ImportDestination? {
+        // Responses and Workbench models name a table too, but only as the origin of their items.
+        guard let table = self.table, self.layout.isBatch || self.layout.shape != .envelopes
+        else { return nil }
+        return ImportDestination(table: table, isBatch: self.layout.isBatch)
+    }
 
     /// The warnings, which accumulate as the file is read.
     var warnings: [String] {
@@ -107,9 +112,13 @@ final class JSONSource: ImportSource {
                 return try take(SourceRow(line: line, cells: .failure(rejection)))
             case .record(let text, let outerTable):
                 let (cells, innerTable) = try self.parseCells(text, scanner: scanner)
-                if let table = outerTable ?? innerTable {
+                if let written = outerTable ?? innerTable {
+                    let table = Self.tableName(in: written)
                     Self.appendUniqueName(table, to: &tables)
-                    guard self.layout.table.map({ $0 == table }) ?? (tables.count == 1) else {
+                    guard
+                        self.layout.table.map({ [table, written].contains($0) })
+                            ?? (tables.count == 1)
+                    else {
                         return true
                     }
                     (self.table, isSelectedFound) = (table, true)
@@ -119,6 +128,14 @@ final class JSONSource: ImportSource {
             return true
         }
         if isAtEnd { try self.checkTableSelection(tables, isSelectedFound: isSelectedFound) }
+    }
+
+    /// Returns the name of a table that a request gives by its name or its ARN.
+    private static func tableName(in text: String) -> String {
+        guard text.hasPrefix("arn:"), let marker = text.firstRange(of: ":table/") else {
+            return text
+        }
+        return String(text[marker.upperBound...])
     }
 
     private static func appendUniqueName(_ name: String, to names: inout [String]) {
