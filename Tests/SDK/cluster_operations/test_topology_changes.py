@@ -390,7 +390,7 @@ def test_the_timeline_continues_across_changes(filled, browser):
     expect(regions).to_have_text([EU, AP])
     expect(page.tab.locator("#chart .membership title").last).to_have_text(f"−\N{NO-BREAK SPACE}{US}")
     page.tab.locator("[data-kind=fault] > .event").click()
-    page.tab.get_by_label("Time", exact=True).fill(str(outage["at"]))
+    page.tab.get_by_role("slider", name="Time", exact=True).fill(str(outage["at"]))
     expect(regions).to_have_text([US, EU])
     expect(page.tab.locator("#state")).to_contain_text(f"{US} down")
     page.tab.keyboard.press("l")
