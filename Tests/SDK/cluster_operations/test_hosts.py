@@ -117,7 +117,11 @@ def test_clocks_are_measured_and_lag_is_not_fooled_by_them(far):
 def test_the_page_shows_what_is_printed(far):
     page = (ROOT / "docs/how-to/hosts.md").read_text()
     printed = far.atoll("lag").stdout
-    assert is_alike(printed, dict(sessions(page))["atoll lag"]), printed
+    # Which columns fit depends on the widths of the measured values.
+    *table, notes = printed.split("\n", 3)
+    *shown_table, shown_notes = dict(sessions(page))["atoll lag"].split("\n", 3)
+    assert {"p99", "backlog", "clocks"} <= set(table[0].split()) & set(shown_table[0].split())
+    assert is_alike(notes, shown_notes) and max(map(len, table)) <= 100, printed
     (trips,) = [line for line in shape(page) if line.startswith("round trips measured")]
     # A busy machine may take longer than was asked.
     assert trips in shape(far.output().replace("✗ ", "")), far.output()
