@@ -84,7 +84,6 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             "{'TableName':'T','Item':\(a)}\n{'TableName':'T','Item':\(b)}",
             "{'TableName':'T','Item':{'pk':'a','lines':[{'n':1}]}}",
             "{'TableName':'arn:aws:dynamodb:us-east-1:1:table/T','Item':\(a)}",
-            "{'TableName':'T','Key':\(b)}\n{'TableName':'T','Item':\(a)}",
             "[{'Delete':{'TableName':'T','Key':\(b)}},{'Put':{'TableName':'T','Item':\(a)}}]",
             "{'TransactItems':[{'Put':{'TableName':'T','Item':\(a)}}]}",
             "{'T':[{'PutRequest':{'Item':\(a)}}]}",
@@ -105,7 +104,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             #expect(reading.destination == nil && reading.items.count == 1)
         }
         let update = try Reading("{'TableName':'T','Key':\(a),'UpdateExpression':'REMOVE n'}")
-        #expect(update.items.isEmpty && update.rejections.count == 1)
+        #expect(update.destination == nil && update.logEvents.contains("are not run"))
         #expect(try Reading("{'TableName':'T','KeySchema':[]}").logEvents.contains("table create"))
         #expect(try Reading("[{'Statement':'insert into T'}]").logEvents.contains("atoll sql"))
     }

@@ -133,6 +133,10 @@ struct JSONLayout {
             return "this is a table's definition, and not its items; to create that table: "
                 + "atoll table create FILE"
         }
+        if first["TableName"]?.string != nil, first["Key"]?.isTypedItem == true {
+            return "requests with a Key are imported as data, and are not run; to run them, use "
+                + "the AWS CLI"
+        }
         let request = (first["Statements"] ?? first["TransactStatements"])?.array?.first ?? first
         guard request["Statement"]?.string?.prefix(7).uppercased() == "INSERT " else { return nil }
         return "PartiQL statements are imported as data, and are not run; to run them: atoll sql"

@@ -8,11 +8,6 @@ struct JSONRecord {
         "Item", "TableName", "ReturnValues", "ReturnValuesOnConditionCheckFailure",
         "ConditionExpression", "ExpressionAttributeNames", "ExpressionAttributeValues",
     ]).subtracting(["Count"])
-    /// The members of UpdateItem, DeleteItem and GetItem.
-    private static let keyRequestMembers = requestMembers.subtracting(["Item"]).union([
-        "Key", "UpdateExpression", "AttributeUpdates", "Expected", "ConditionalOperator",
-        "ConsistentRead", "ProjectionExpression", "AttributesToGet",
-    ])
 
     var item: Result<JSONValue, RowRejection>
     var table: String?
@@ -38,13 +33,6 @@ struct JSONRecord {
                 )
                 return
             }
-        }
-        if let table = value["TableName"]?.string, value["Key"]?.isTypedItem == true,
-            value.members?.allSatisfy({ Self.keyRequestMembers.contains($0.name) }) == true
-        {
-            let reason = "a request with a Key is not applied: an import only puts items"
-            (self.table, self.item) = (table, .failure(RowRejection(reason)))
-            return
         }
         guard let item = request["Item"], item.members != nil else { return }
         let names = (request.members ?? []).map(\.name)
