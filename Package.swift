@@ -413,7 +413,7 @@ let controlPlane = folder(
                 "OperatingSystem", "Primitives", "Topology", "Tracing", "UserText",
             ]
         ),
-        module("Dashboard", ["HTTP", "JSON", "Primitives"], files: "Page"),
+        module("Dashboard", ["ControlAPI", "HTTP", "JSON", "Primitives"], files: "Page"),
         module(
             "DemoCatalog",
             ["CommandKit", "EventLoop", "HTTPClient", "JSON", "Primitives", "YAML"]
@@ -446,7 +446,10 @@ let controlPlane = folder(
         ),
         module("LoadEngine", ["CommandKit", "EventLoop", "HTTP", "HTTPClient", "JSON"]),
         tests("ClusterFilesTests", ["ClusterFiles", "CommandKit", "Topology"]),
-        tests("ClusterReportsTests", ["ClusterReports", "ControlAPI", "Primitives"]),
+        tests(
+            "ClusterReportsTests",
+            ["ClusterReports", "CommandKit", "ControlAPI", "Dashboard", "Primitives"]
+        ),
         tests("ControlAPITests", ["ControlAPI", "HTTP", "JSON"]),
         tests(
             "ControlServerTests",
@@ -455,7 +458,7 @@ let controlPlane = folder(
                 "JSON",
             ]
         ),
-        tests("DashboardTests", ["Dashboard", "JSON"]),
+        tests("DashboardTests", ["ControlAPI", "Dashboard", "JSON"]),
         tests("DemoCatalogTests", ["CommandKit", "DemoCatalog", "EventLoop", "JSON"]),
         tests(
             "FaultModelTests",
@@ -691,9 +694,9 @@ let lab = folder(
         module(
             "Replays",
             [
-                "Checkers", "CommandKit", "Dashboard", "ExperimentMetrics", "Experiments",
-                "History", "JSON", "Primitives", "RunReports", "RunSetAnalysis", "Simulation",
-                "SimulationHost", "UserText",
+                "Checkers", "CommandKit", "ControlAPI", "Dashboard", "ExperimentMetrics",
+                "Experiments", "History", "JSON", "Primitives", "RunReports", "RunSetAnalysis",
+                "Simulation", "SimulationHost", "UserText",
             ]
         ),
         module(
@@ -848,8 +851,8 @@ let cli = folder(
         module(
             "TopUI",
             [
-                "CommandKit", "ControlAPI", "Dashboard", "EventLoop", "HTTP", "HTTPClient", "JSON",
-                "OperatingSystem",
+                "ClusterReports", "CommandKit", "ControlAPI", "Dashboard", "EventLoop", "HTTP",
+                "HTTPClient", "JSON", "OperatingSystem",
             ]
         ),
         module(

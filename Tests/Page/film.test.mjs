@@ -118,11 +118,13 @@ test("a region without a majority is partly down while it leads partitions", () 
 });
 
 test("a region whose endpoint fails only some requests is up, while its nodes serve", () => {
-  const said = (outage, ...states) => sentence(film({
+  const said = (failure, ...states) => sentence(film({
     regions: [{ name: "here" }], ways: [], nodes: states.map(() => ({ region: 0 })),
-    moments: [{ at: second, outages: [outage], states }],
+    moments: [{ at: second, failures: [failure], states }],
   }), second);
-  assert.deepEqual(said("fails some requests", "ready"), { text: "1 region up, here fails some requests.", tone: "undecided" });
-  assert.equal(said("fails some requests", "ready", "dead", "dead").text, "0 of 1 regions up, here without a majority.");
-  assert.equal(said("answers InternalServerError", "ready").tone, "broken");
+  const partial = { shape: "errors", isPartial: true };
+  assert.deepEqual(said(partial, "ready"), { text: "1 region up, here fails some requests.", tone: "undecided" });
+  assert.equal(said(partial, "ready", "dead", "dead").text, "0 of 1 regions up, here without a majority.");
+  assert.equal(said({ shape: "errors" }, "ready").tone, "broken");
+  assert.equal(said({ shape: "cut" }, "ready").text, "0 of 1 regions up, here cut off.");
 });

@@ -6,6 +6,7 @@ import "./modules.mjs";
 
 const { outcomesOf, successText, totalOutcomes } = await import("atoll/client-outcomes.js");
 const { Film } = await import("atoll/film.js");
+const { arcBetween, clientsIn } = await import("atoll/load-clients.js");
 const { strandedWords } = await import("atoll/stranded.js");
 
 const film = new Film({ kind: "run", regions: [{ name: "here" }, { name: "there" }] });
@@ -31,4 +32,19 @@ test("one unknown region makes the total unknown", () => {
 test("stranded writes are never shown as zero", () => {
   const amounts = [7, 0, null].map((writes) => strandedWords(film, { region: 0, writes, knownAt: 0 }).amount);
   assert.deepEqual(amounts, ["7 writes", "none known", "unknown"]);
+});
+
+test("clients that have moved appear in both regions, and an unknown target stays unknown", () => {
+  const clients = [{ region: "a", servedBy: "b" }, { region: "b", servedBy: "b" }, { region: "c" }];
+  const rows = ["a", "b", "c", "d"].map((name) => clientsIn({ clients }, name).map(({ text }) => text));
+  assert.deepEqual(rows, [["clients → b"], ["clients", "from a"], ["clients → unknown"], []]);
+});
+
+test("the arrow of a move passes the link's label on the outside, in both directions", () => {
+  const [left, right] = [100, 700].map((x) => ({ x, y: 80, width: 200, height: 160 }));
+  for (const [from, to] of [[left, right], [right, left]]) {
+    const points = arcBetween(from, to, { width: 200, height: 60 }, { x: 400, y: 300 });
+    assert.ok(Math.abs(points.at(-1)[0] - to.x) < 110);
+    assert.ok(points.every(([x, y]) => x > 200 && x < 600 && (Math.abs(x - 400) > 100 || y < 50)));
+  }
 });

@@ -107,6 +107,9 @@ END
 BEGIN("page/live.js")
 #embed "../../ControlPlane/Dashboard/Page/live.js"
 END
+BEGIN("page/load-clients.js")
+#embed "../../ControlPlane/Dashboard/Page/load-clients.js"
+END
 BEGIN("page/main.js")
 #embed "../../ControlPlane/Dashboard/Page/main.js"
 END
@@ -118,6 +121,12 @@ BEGIN("page/menu.js")
 END
 BEGIN("page/messages.js")
 #embed "../../ControlPlane/Dashboard/Page/messages.js"
+END
+BEGIN("page/outage.css")
+#embed "../../ControlPlane/Dashboard/Page/outage.css"
+END
+BEGIN("page/outage.js")
+#embed "../../ControlPlane/Dashboard/Page/outage.js"
 END
 BEGIN("page/pace.js")
 #embed "../../ControlPlane/Dashboard/Page/pace.js"

@@ -1,4 +1,5 @@
-import JSON
+import ControlAPI
+public import JSON
 
 // Parses the parts of a timeline from JSON.
 
@@ -7,7 +8,7 @@ extension TimelineSample {
     init?(_ json: JSONValue, regions: Int, nodes: Int, links: Int) {
         guard let at = json["at"]?.uint64 else { return nil }
         self.init(at: at)
-        let columns = ColumnReader(json: json)
+        let columns = ColumnReader(json: Self.upgrade(json))
         self.regions = (0..<regions).map { index in
             var region = Region()
             region.reads = columns["reads", index]?.uint64
@@ -17,7 +18,8 @@ extension TimelineSample {
             region.rejected = columns["rejected", index]?.uint64
             region.isPortClosed = columns["portClosed", index] == true
             region.waiting = columns["waiting", index]?.uint64
-            region.outage = columns["outages", index]?.string
+            region.failure = try? columns["failures", index]?.decoded(as: RegionFailure.self)
+            region.releasedOutage = columns["outages", index]?.string
             return region
         }
         self.nodes = (0..<nodes).map { index in
@@ -45,6 +47,8 @@ extension TimelineSample {
         self.caches = (json["caches"]?.array ?? []).compactMap {
             DaxCacheState($0, regions: regions)
         }
+        self.clients = (try? json["clients"]?.decoded(as: [Clients].self)) ?? []
+        self.outage = try? json["outageResult"]?.decoded(as: OutageSummary.self)
         self.application = json["application"]
         self.route = json["route"].flatMap { GlobalEndpointState($0, regions: regions) }
         self.configuredLag = json["configuredLag"]
@@ -53,6 +57,18 @@ extension TimelineSample {
         self.strong = (json["strong"]?.array ?? []).map { MRSCTableState($0, regions: regions) }
         self.strongUnshown = json["strongUnshown"]?.int ?? 0
         self.conflicts = json["conflicts"]?.uint64
+    }
+
+    /// Adds `failures` to a sample of an earlier release, which has only the phrases in `outages`.
+    public static func upgrade(_ sample: JSONValue) -> JSONValue {
+        let phrases = sample["outages"]?.array?.map(\.string) ?? []
+        guard sample["failures"] == nil, phrases.contains(where: { $0 != nil }) else {
+            return sample
+        }
+        var sample = sample
+        let failures = phrases.map { $0.map(RegionFailure.init(releasedPhrase:)) }
+        sample["failures"] = JSONValue(encoding: failures)
+        return sample
     }
 
     private struct ColumnReader {

@@ -1,3 +1,4 @@
+public import ControlAPI
 public import JSON
 
 /// A cluster's metrics at one time, in columns by region, node and link.
@@ -28,8 +29,10 @@ public struct TimelineSample: Sendable {
         public var isPortClosed = false
         /// Requests that have waited for more than a second.
         public var waiting: UInt64?
-        /// The way in which a fault makes the region's endpoint fail.
-        public var outage: String?
+        /// How faults make the region fail its clients.
+        public var failure: RegionFailure?
+        /// The phrase for ``failure`` that released programs read; viewers must not use it.
+        public var releasedOutage: String?
 
         public init() {}
     }
@@ -82,6 +85,10 @@ public struct TimelineSample: Sendable {
     public var route: GlobalEndpointState?
     /// The services and the router of a running experiment.
     public var application: JSONValue?
+    /// The generated clients; empty while there is no generated traffic.
+    public var clients: [Clients] = []
+    /// The current outage under generated traffic, or one that ended recently.
+    public var outage: OutageSummary?
     /// The clock offsets; nil if the cluster runs on one machine.
     public var clocks: ClockOffsets?
     public internal(set) var strong: [MRSCTableState] = []
@@ -99,7 +106,7 @@ public struct TimelineSample: Sendable {
             "writes": Self.encodeMetricColumn(self.regions.map(\.writes)),
             "errors": Self.encodeMetricColumn(self.regions.map(\.errors)),
             "waiting": Self.encodeMetricColumn(self.regions.map(\.waiting)),
-            "outages": .array(self.regions.map { $0.outage.map { .string($0) } ?? .null }),
+            "outages": .array(self.regions.map { $0.releasedOutage.map { .string($0) } ?? .null }),
             "states": .array(self.nodes.map { .string($0.state) }),
             "leads": Self.encodeMetricColumn(self.nodes.map(\.leads)),
             "links": .array(self.links.map { .string($0.state.rawValue) }),
@@ -122,6 +129,11 @@ public struct TimelineSample: Sendable {
         if self.regions.contains(where: \.isPortClosed) {
             json["portClosed"] = .array(self.regions.map { .bool($0.isPortClosed) })
         }
+        if self.regions.contains(where: { $0.failure != nil }) {
+            json["failures"] = JSONValue(encoding: self.regions.map(\.failure))
+        }
+        if !self.clients.isEmpty { json["clients"] = JSONValue(encoding: self.clients) }
+        if let outage = self.outage { json["outageResult"] = JSONValue(encoding: outage) }
         if !self.stranded.isEmpty { json["stranded"] = .array(self.stranded) }
         if let configured = self.configuredLag { json["configuredLag"] = configured }
         if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }

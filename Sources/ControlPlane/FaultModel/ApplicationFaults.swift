@@ -1,3 +1,5 @@
+import ControlAPI
+
 /// The faults that reach an application's services: their part of the ``FaultPlan``.
 public struct ApplicationFaults: Sendable {
     /// The faults that name one copy, such as `api@us-east-1`.

@@ -74,7 +74,7 @@ extension FaultPlan {
     }
 
     /// A region that has left the cluster is permanently dead.
-    private func outageShapes(of region: String, in topology: Topology) -> Set<OutageKind> {
+    func outageShapes(of region: String, in topology: Topology) -> Set<OutageKind> {
         guard topology.presentRegions.contains(where: { $0.name == region }) else { return [.dead] }
         return Set(self.application.outages.filter { $0.region == region }.map(\.outage.shape))
     }

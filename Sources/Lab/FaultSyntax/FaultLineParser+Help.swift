@@ -243,7 +243,7 @@ extension FaultLineParser {
         [ID]: such as f1, from "atoll faults"
         --all: remove every fault
         \(clusterAndJSON)
-        $ atoll heal f1 # undo one fault
+        $ atoll heal f1 # undo one fault; under atoll load, print its RTO and RPO
         $ atoll heal --all # undo everything
         = the faults are healed
         = a problem remains, such as a partition without a leader

@@ -51,6 +51,7 @@ public struct SavedExperimentRun {
             throw ClusterError("\(self.directory.timeline) cannot be read", hint: "Run it again.")
         }
         timeline["kind"] = "run"
+        timeline["moments"] = .array(timeline.arrayMember("moments").map(TimelineSample.upgrade))
         timeline["title"] = .string(self.report.title)
         ReportTimelineAligner(self.report, timeline)?.alignTimelineToReport(&timeline)
         let faultAt = timeline["faults"]?.array?.first?["from"]

@@ -1,3 +1,4 @@
+import ControlAPI
 public import Dashboard
 import History
 import JSON
@@ -89,9 +90,10 @@ public struct SimulationTimelineBuilder {
     ) -> TimelineSample {
         let time = observation.at.nanoseconds
         var sample = TimelineSample(at: ReplayTime.microsecondsSinceStart(time))
-        for (region, outage) in observation.outages.enumerated() {
+        for (region, fault) in observation.endpointFaults.enumerated() {
             var metrics = traffic.regionMetrics(region, at: time)
-            metrics.outage = outage
+            metrics.failure = fault.map(Self.convertEndpointFault)
+            metrics.releasedOutage = fault?.name
             sample.regions.append(metrics)
         }
         sample.nodes = zip(observation.states, observation.leads).map { state, leads in
@@ -116,6 +118,15 @@ public struct SimulationTimelineBuilder {
     private static func metricJSON(_ count: UInt64?, isPartial: Bool) -> JSONValue {
         guard let count else { return .null }
         return isPartial ? .string("≥\(count)") : .integer(count)
+    }
+
+    private static func convertEndpointFault(_ fault: SimulatedEndpointFault) -> RegionFailure {
+        switch fault {
+        case .reject: RegionFailure(.reject)
+        case .silent, .holding: RegionFailure(.silent)
+        case .errors: RegionFailure(.errors)
+        case .slow: RegionFailure(.slow)
+        }
     }
 
     private static func convertLinkState(_ link: SimulationSample.LinkState)

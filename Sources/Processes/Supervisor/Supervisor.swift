@@ -22,6 +22,7 @@ import Timeline
     let changes: ClusterChangeController
     /// Lazy, because the hosts read the cluster's directory, which the start must prepare first.
     private(set) lazy var services = AWSServiceRouter.make(self.faults)
+    private(set) lazy var traffic = TrafficGenerator(self.processes)
     private(set) var server: HTTPServer?
     let parseFault: UpCommand.FaultParser
     private let remote: RemoteAPISettings?
@@ -128,6 +129,7 @@ import Timeline
             .note,
             DisplayFormat.pluralize(cluster.regionNames.count, "region") + " ready"
         )
+        self.timeline.loadStatus = { [traffic = self.traffic] in traffic.status }
         self.timeline.sampler.run { cluster.isStopping }
         self.startMonitors()
         services.startTicking { cluster.isStopping }

@@ -20,6 +20,8 @@ import Topology
     private let faults: FaultController
     /// Lazy, because it reads the cluster's directory, which the start must prepare first.
     public private(set) lazy var sampler = self.makeSampler()
+    /// Returns the state of the generated traffic.
+    public var loadStatus: (@MainLoop () -> SupervisorAPI.LoadGeneratorStatus)?
 
     public init(_ faults: FaultController) {
         self.faults = faults
@@ -60,10 +62,8 @@ import Topology
             self.telemetry.recordConfiguredLag()
             return TimelineSampleBuilder.SupervisorState(
                 states: members.nodes.map { self.processes.nodes[$0].makeNodeState(report: nil) },
-                outages: members.regions.map { region in
-                    let endpoint = self.processes.plan.endpointEffect(of: region)
-                    return endpoint.outage
-                        ?? (endpoint.latency > 0 ? DegradedEndpointMessages.respondsLate : nil)
+                failures: members.regions.map {
+                    self.processes.plan.failure(of: $0, in: self.cluster.topology)
                 },
                 links: self.processes.plan.linkStates(for: recording, members: members),
                 clocks: self.processes.hosts?.sampleClockOffsets(
@@ -71,6 +71,7 @@ import Topology
                     nodes: self.processes.nodes
                 ),
                 application: self.processes.application.status,
+                load: self.loadStatus?(),
                 configuredLag: {
                     self.telemetry.configuredLag(from: $0, to: $1, seconds: 1, maxUs: $2).bounds
                 }

@@ -19,13 +19,14 @@ struct TimelineSampleBuilder {
     struct SupervisorState {
         /// The state of each node.
         var states: [NodeState]
-        /// The outage of each region, if any.
-        var outages: [String?]
+        /// How each region fails, if it does.
+        var failures: [RegionFailure?]
         /// The link state of each region pair.
         var links: [TimelineSample.LinkState]
         /// The clock offsets, or nil on a single machine.
         var clocks: TimelineSample.ClockOffsets?
         var application: ApplicationStatus?
+        var load: SupervisorAPI.LoadGeneratorStatus?
         /// Returns the bounds, in nanoseconds, of the configured part of a link's latest lag.
         var configuredLag:
             ((_ from: String, _ to: String, _ lagUs: UInt64) -> ClosedRange<UInt64>?)?
@@ -83,7 +84,8 @@ struct TimelineSampleBuilder {
             // Any number of clients may fail at a closed port without the gateway's knowledge.
             if region.isPortClosed, region.errors == 0 { region.errors = nil }
             region.waiting = reported.map { UInt64(clamping: $0.waiting) }
-            region.outage = localState.outages[index]
+            region.failure = localState.failures[index]
+            region.releasedOutage = region.failure?.releasedPhrase
             return region
         }
         let reports = self.ids.map { summary.currentReport(of: $0) }
@@ -104,6 +106,11 @@ struct TimelineSampleBuilder {
         )
         sample.stranded = self.encodeStrandedData(in: summary, at: time, now: now)
         sample.clocks = localState.clocks
+        if let load = localState.load {
+            let regions = load.isRunning ? load.regions : []
+            sample.clients = regions.map { .init(region: $0.region, servedBy: $0.servedBy) }
+            sample.outage = load.recentOutage(now: LocalTimeFormat.now).map(OutageSummary.init)
+        }
         sample.configuredLag = self.encodeConfiguredLag(of: sample.links, in: localState)
         sample.setMRSCTableStates(
             summary.strongTableStates.map { $0.makeTimelineSampleState(regions: self.regions) }

@@ -51,11 +51,22 @@ import Topology
         #expect(
             plan.pausedDestinations(of: 0).isEmpty && plan.pausedKeys(of: 1).map(\.target) == [0]
         )
-        #expect([0, 1].map { plan.endpointEffect(of: $0).outage } == ["fails some requests", nil])
+        #expect([0, 1].map { plan.endpointEffect(of: $0).failure?.isPartial } == [true, nil])
         #expect([0, 1].map { plan.diskEffect(of: $0).latency } == [.seconds(10), .seconds(6)])
         #expect(plan.faults == Set(lines.indices))
         for id in lines.indices { plan.remove(fault: id) }
         #expect(plan.faults.isEmpty)
+    }
+
+    @Test("a region's failure has the shape of its fault", arguments: OutageKind.allCases)
+    func shape(shape: OutageKind) throws {
+        var plan = FaultPlan(self.topology)
+        let region = self.topology.regions[0].name
+        try self.fault("region-down \(region) --shape \(shape.rawValue)")
+            .addProcessAndEndpointEffects(1, into: &plan)
+        let failures = [0, 1].map { plan.failure(of: $0, in: self.topology) }
+        #expect(failures.map { $0?.shape } == [shape, nil])
+        #expect(failures[0]?.isTotal == (shape != .slow))
     }
 
     @Test("the nemesis injects valid faults, one at a time", arguments: [1, 7, 600, 86_400])

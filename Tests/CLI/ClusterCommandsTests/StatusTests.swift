@@ -2,7 +2,6 @@ import ClusterCommands
 import ClusterReports
 import CommandKit
 import ControlAPI
-import FaultModel
 import JSON
 import Testing
 
@@ -13,6 +12,7 @@ private struct Region {
     var leads: [[Int: Int]?]
     var unled: [UInt64] = []
     var outage: String?
+    var failure: RegionFailure?
     var wiped: Set<Int> = []
 
     private func partition(_ id: Int, _ term: Int?, _ node: Int) -> NodeAPI.Status.Partition {
@@ -39,7 +39,7 @@ private struct Region {
         }
         return .init {
             ($0.name, $0.nodes, $0.tables) = ("r", nodes, ["notes"])
-            ($0.outage, $0.unled) = (self.outage, self.unled)
+            ($0.outage, $0.failure, $0.unled) = (self.outage, self.failure, self.unled)
         }
     }
 
@@ -115,9 +115,9 @@ private struct Region {
     func outages() {
         let lines = Region(leads: self.all, outage: "never answers").lines
         #expect(lines[1] == "down for clients: r, whose endpoint is silent", "\(lines)")
-        #expect(EndpointFaultEffect(rejects: true).outage == "refuses connections")
-        #expect(EndpointFaultEffect(isSilent: true).outage == "never answers")
-        #expect(EndpointFaultEffect(error: "Foo").outage == "answers Foo")
-        #expect(EndpointFaultEffect(latency: 5).outage == nil)
+        let dead = Region(leads: self.all, failure: RegionFailure(.dead)).lines
+        #expect(dead[1] == "down for clients: r, whose processes were killed", "\(dead)")
+        let slow = Region(leads: self.all, failure: RegionFailure(.slow)).lines
+        #expect(!slow.contains { $0.contains("for clients") }, "\(slow)")
     }
 }

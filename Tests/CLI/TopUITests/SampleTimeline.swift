@@ -14,6 +14,8 @@ struct SampleTimeline {
     var triggers: [JSONValue] = []
     var caches: [JSONValue] = []
     var unshared: [JSONValue] = []
+    /// Further members of every sample.
+    var members: [String: JSONValue] = [:]
 
     static let length = 180
     /// A little after the last moment.
@@ -72,6 +74,7 @@ struct SampleTimeline {
         if !self.triggers.isEmpty { moment["triggers"] = .array(self.triggers) }
         if !self.caches.isEmpty { moment["caches"] = .array(self.caches) }
         if !self.unshared.isEmpty { moment["unshared"] = .array(self.unshared) }
+        for (name, value) in self.members { moment[name] = value }
         for (name, place, value) in self.changes where second >= self.changedAt {
             guard case .array(var values)? = moment[name] else { continue }
             values[place] =

@@ -1,3 +1,4 @@
+import ControlAPI
 import Dashboard
 import Foundation
 import JSON
@@ -24,7 +25,7 @@ import TopUI
         ("silent", screen(SampleTimeline()) { ($0.connection, $0.now) = (.silent, 191_000_000) }),
         ("ended", screen(SampleTimeline()) { $0.connection = .ended }),
         ("small", screen(SampleTimeline()) { $0.size = ScreenSize(columns: 40, rows: 10) }),
-        ("once", once),
+        ("once", once), ("outage", screen(Self.outage)),
     ]
 
     private static func screen(
@@ -58,6 +59,28 @@ import TopUI
             ]
         ]
         film.events = [SampleTimeline.event(170, "trigger", "orders → mailer waits in us-east-1")]
+        return film
+    }
+
+    /// us-east-1 is dead, and its generated clients have moved.
+    private static var outage: SampleTimeline {
+        var film = SampleTimeline()
+        for node in 0...2 { film.changes += [("states", node, "dead"), ("leads", node, .null)] }
+        film.faults = [SampleTimeline.fault("f1", "region-down", "us-east-1 dead", regions: [0])]
+        film.events = [SampleTimeline.event(139, "fault", "fault f1: region-down us-east-1 dead")]
+        var outage = OutageSummary(number: 1, state: .active)
+        (outage.progress, outage.cause) = (
+            "ongoing, measured for 41.0 s", "region-down us-east-1 dead"
+        )
+        outage.figures = [
+            ("Noticed", "12.0 ms"), ("RTO", "1.2 s"), ("RPO", "38.0 ms"), ("Stranded", "≥ 3"),
+            ("Lost", "unknown"), ("Converged", "unknown"),
+        ].map { .init(label: $0, text: $1, note: "a note", tone: .plain) }
+        outage.moves = ["Clients of us-east-1 moved to eu-west-1 at 1.2 s (noticed at 12.0 ms)."]
+        film.members = [
+            "failures": JSONValue(encoding: [RegionFailure(.dead), nil, nil]),
+            "outageResult": JSONValue(encoding: outage),
+        ]
         return film
     }
 
@@ -111,7 +134,7 @@ import TopUI
 
     @Test("every sample timeline renders at small and large terminal sizes") func sizes() {
         for sample in [
-            SampleTimeline(), SampleTimeline.cut, SampleTimeline.ten,
+            SampleTimeline(), SampleTimeline.cut, SampleTimeline.ten, Self.outage,
             SampleTimeline(regions: ["a"]),
         ] {
             var screen = Self.screen(sample)
@@ -137,6 +160,23 @@ import TopUI
         film.changes = [("outages", 1, "fails some requests")]
         for node in 3..<3 + dead { film.changes.append(("states", node, "dead")) }
         #expect(Self.screen(film).frame.text.contains(sentence))
+    }
+
+    @Test("a region's state is the shape of its failure", arguments: OutageKind.allCases)
+    func shape(shape: OutageKind) {
+        var film = SampleTimeline()
+        film.members["failures"] = JSONValue(encoding: [nil, RegionFailure(shape), nil])
+        let word = shape == .dead ? "down" : shape.rawValue
+        #expect(Self.screen(film).frame.text.contains("  eu-west-1      \(word) "))
+    }
+
+    @Test("a dead region of an earlier release is down, and one whose nodes run refuses")
+    func releasedPhrase() {
+        var film = SampleTimeline()
+        film.changes = [("outages", 1, "refuses connections")]
+        #expect(Self.screen(film).frame.text.contains("  eu-west-1      refuse "))
+        for node in 3...5 { film.changes.append(("states", node, "dead")) }
+        #expect(Self.screen(film).frame.text.contains("  eu-west-1      down "))
     }
 
     @Test("a fault does not shift the screen layout") func calm() {

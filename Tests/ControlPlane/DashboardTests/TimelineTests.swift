@@ -1,3 +1,4 @@
+import ControlAPI
 import Dashboard
 import JSON
 import Testing
@@ -29,6 +30,33 @@ import Testing
         let json = try self.json(self.film())
         #expect(json["kind"] == "cluster" && json["moments"] == [] && json["experiment"] == .null)
         #expect(json["ways"] == [[0, 1], [1, 0]])
+    }
+
+    @Test(
+        "the phrases of earlier releases become failures",
+        arguments: [
+            ("refuses connections", RegionFailure(.reject)), ("never answers", .init(.silent)),
+            ("answers 503", .init(.errors, error: "503")), ("answers late", .init(.slow)),
+            ("fails some requests", .init(.errors, isPartial: true)),
+        ]
+    )
+    func releasedPhrases(phrase: String, failure: RegionFailure) throws {
+        let sample = TimelineSample.upgrade(["outages": [.null, .string(phrase)]])
+        #expect(try sample["failures"]?.decoded(as: [RegionFailure?].self) == [nil, failure])
+        #expect(failure.releasedPhrase == phrase)
+    }
+
+    @Test("a sample that has failures keeps them")
+    func currentFailures() {
+        var sample = TimelineSample(at: 0)
+        sample.regions = [.init()]
+        sample.regions[0].failure = RegionFailure(.dead)
+        sample.regions[0].releasedOutage = "refuses connections"
+        #expect(
+            TimelineSample.upgrade(sample.json)["failures"] == [
+                ["shape": "dead", "isPartial": false]
+            ]
+        )
     }
 
     @Test("unknown values encode as null, and bounds stay bounds")

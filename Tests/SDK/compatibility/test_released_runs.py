@@ -88,6 +88,15 @@ def test_a_run_can_be_replayed(project, name):
     assert timeline["moments"]
 
 
+def test_a_replay_gives_the_outage_of_a_released_run_its_shape(project):
+    project.atoll("replay", "app-region-lost-1", "--output", "timeline.json", check=True)
+    moments = json.loads((project.folder / "timeline.json").read_text())["moments"]
+    failing = [moment for moment in moments if any(moment["outages"])]
+    assert failing
+    for moment in failing:
+        assert [bool(each) for each in moment["failures"]] == [bool(o) for o in moment["outages"]]
+
+
 def test_a_run_can_be_priced(project):
     # Prices change, so only the fields are compared.
     now, then = read(project, "cost", "app-1"), project.expected["cost"]

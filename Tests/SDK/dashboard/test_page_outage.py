@@ -80,6 +80,31 @@ def test_the_overview_charts_client_success(cluster: Cluster, bare_page: Page) -
     check_narrow(bare_page)
 
 
+def test_the_map_shows_where_clients_go_beside_the_result(
+    cluster: Cluster, bare_page: Page
+) -> None:
+    cluster.atoll("load", "--table", "shop", "--rate", "20", "--failover")
+    visit(cluster, bare_page, "overview")
+    tab = bare_page.tab
+    home, other = (control(tab, name).locator(".load-clients span") for name in (US, EU))
+    expect(home).to_have_text(["clients"])
+    expect(tab.locator(".client-move")).to_have_count(0)
+    cluster.fault("region-down", US)
+    expect(home).to_have_text([f"clients → {EU}"])
+    expect(other).to_have_text(["clients", f"from {US}"])
+    expect(tab.locator(".client-move path")).to_be_visible()
+    panel = control(tab, "Outage")
+    expect(panel).to_contain_text("ongoing")
+    expect(panel).to_contain_text(f"Clients of {US} moved to {EU}")
+    bare_page.check()
+    cluster.heal()
+    expect(panel).to_contain_text("final, ", timeout=90_000)
+    figures = cluster.json("load", "--stop")["outages"][-1]["figures"]
+    expect(panel.locator(".figure")).to_have_text([figure["text"] for figure in figures])
+    expect(home).to_have_count(0)
+    check_narrow(bare_page)
+
+
 def test_the_ring_opens_on_the_busiest_table_and_turns_gray(
     cluster: Cluster, bare_page: Page
 ) -> None:

@@ -56,6 +56,7 @@ def test_a_hot_partition_glows_and_its_split_appears(cluster, bare_page):
     control(view, "Hot key %").fill("90")
     press(view, "Start traffic")
     expect(view.locator(".is-hot")).to_have_count(1)
+    assert cluster.json("load", "status")["settings"]["failover"]
     [hot] = cluster.json("ring", "locate", "atoll-load", "load-hot")["regions"][0]["partitions"]
     expect(view.locator(f"[data-partition='{hot['id']}'] .is-hot")).to_have_count(1)
     cluster.atoll("partition", "split", "atoll-load", "--at", "load-hot")

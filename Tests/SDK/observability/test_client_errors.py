@@ -114,3 +114,59 @@ def test_a_request_that_the_global_endpoint_cannot_route_counts(cluster_factory:
     with pytest.raises(BotoCoreError):
         client.list_tables()
     assert counted(cluster) == 1
+
+
+@pytest.mark.parametrize(
+    ("shape", "word", "phrase"),
+    [
+        ("dead", "down", "refuses connections"),
+        ("refuse", "refuse", "refuses connections"),
+        ("cut", "cut", "never answers"),
+    ],
+)
+def test_an_outage_has_its_shape_and_its_released_phrase(
+    cluster: Cluster, shape: str, word: str, phrase: str
+) -> None:
+    cluster.fault("region-down", US, "--shape", shape)
+    failure = {"shape": shape, "isPartial": False}
+    region = get(cluster, "status")["regions"][0]
+    assert (region["failure"], region["outage"]) == (failure, phrase)
+    wait_until(lambda: latest(cluster).get("failures") == [failure, None])
+    assert latest(cluster)["outages"] == [phrase, None]
+    assert re.search(rf"^  {US} +{word} ", cluster.atoll("top").stdout, re.M)
+    assert f'atoll_region_outage{{region="{US}"}} 1' in cluster.metrics()
+
+
+def test_every_terminal_view_shows_the_result_of_an_outage(cluster: Cluster) -> None:
+    def shown(*command: str) -> str:
+        return " ".join(cluster.atoll(*command, check=False).stdout.split())
+
+    cluster.atoll("load", "--rate", "40", "--failover")
+    wait_until(lambda: get(cluster, "load")["regions"][0]["writes"] >= 20)
+    down = cluster.fault("region-down", US)["id"]
+    slow = cluster.fault("slow", US, EU, "--latency", "5ms")["id"]
+    views = [("status",), ("top",), ("load", "status")]
+    for view in views:
+        wait_until(lambda view=view: f"Clients of {US} moved to {EU}" in shown(*view))
+    assert f"{US} {EU} " in shown("load", "status")
+
+    # Another fault keeps the outage open, so this heal has only the figures so far.
+    text = shown("heal", slow)
+    assert "(ongoing, " in text and "For the final result, run: atoll load status" in text
+
+    healed = shown("heal", down)
+    is_final = "(final, " in healed
+    assert is_final != ("For the final result" in healed), healed
+    wait_until(lambda: get(cluster, "load")["outages"][-1]["state"] == "final", 90)
+    outage = get(cluster, "status")["latestOutage"]
+    labels = {"detection": "Noticed", "rto": "RTO", "lost": "Lost", "converged": "Converged"}
+    rows = [
+        f"{labels.get(row['name'], 'Stranded' if row['unit'] == 'count' else 'RPO')} {row['text']} "
+        for row in outage["figures"]
+    ]
+    assert len(rows) == 6
+    wait_until(lambda: latest(cluster)["outageResult"]["state"] == "final")
+    for text in [shown(*view) for view in views] + [healed] * is_final:
+        text = text.replace(">=", "≥")
+        assert f"Outage {outage['number']} (final, " in text
+        assert all(row in text for row in rows), text

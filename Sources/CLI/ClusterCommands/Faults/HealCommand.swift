@@ -2,7 +2,7 @@ import CommandKit
 import ControlAPI
 import JSON
 
-/// `atoll heal`: heals one fault or all, and waits for wiped nodes to be rebuilt.
+/// `atoll heal`: heals one fault or all, and waits for rebuilds and for the outage's result.
 enum HealCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
         let id = command.positional(at: 0)
@@ -16,6 +16,17 @@ enum HealCommand {
         let view = FaultView(console.style, clusterOption: command.clusterOption)
         let printsText = !command.hasOption("--json")
         let request = HealFaultsRequest { $0.id = id }
+        let requestedAt = LocalTimeFormat.now
+        func printOutage(after heal: HealFaultsResult, waits: Bool) {
+            guard printsText else { return }
+            HealedOutageView(
+                client: client,
+                console: console,
+                heal: heal,
+                requestedAt: requestedAt,
+                clusterOption: command.clusterOption
+            ).printResult(waits: waits)
+        }
         switch try client.callRouteForResult(
             SupervisorAPI.heal,
             request,
@@ -27,6 +38,7 @@ enum HealCommand {
             }
             if printsText { console.print(view.renderHealReport(report, isAll: id == nil)) }
             if !printsText { console.print(error.details) }
+            printOutage(after: report, waits: false)
             return ExitCode.failed
         case .success(var reply):
             if printsText { console.print(view.renderHealReport(reply.value, isAll: id == nil)) }
@@ -43,6 +55,7 @@ enum HealCommand {
                 reply.json["healed"] = [healed]
             }
             if !printsText { console.print(reply.json) }
+            printOutage(after: reply.value, waits: isRebuilt)
             return isRebuilt ? ExitCode.success : ExitCode.failed
         }
     }

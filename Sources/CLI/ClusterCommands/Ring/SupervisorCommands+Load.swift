@@ -1,3 +1,4 @@
+import ClusterReports
 import CommandKit
 import ControlAPI
 import UserText
@@ -53,18 +54,34 @@ extension SupervisorCommands {
         _ status: SupervisorAPI.LoadGeneratorStatus,
         style: TextStyle
     ) -> String {
+        let hasMoved =
+            status.isRunning && status.regions.contains { $0.servedBy ?? $0.region != $0.region }
         var table = ReportTable(
             indent: 2,
-            headings: ["region", "reads", "writes", "failed", "not sent", "last error"]
+            headings: ["region"] + (hasMoved ? ["served by"] : [])
+                + ["reads", "writes", "failed", "not sent"]
         )
+        var errors = ReportTable(indent: 2, headings: ["region", "last error"])
         for region in status.regions {
+            let target: [TableCell] = hasMoved ? [.plain(region.servedBy ?? "unknown")] : []
             let counts = [region.reads, region.writes, region.failed, region.skipped].map {
                 TableCell.number(DisplayFormat.groupThousands($0))
             }
-            table.addRow([.plain(region.region)] + counts + [.bad(region.lastError ?? "")])
+            table.addRow([.plain(region.region)] + target + counts)
+            if let error = region.lastError { errors.addRow([.plain(region.region), .bad(error)]) }
         }
-        return self.renderLoadSummary(status)
-            + (status.regions.isEmpty ? "" : table.rendered(style))
+        var text = self.renderLoadSummary(status)
+        if !status.regions.isEmpty { text += table.rendered(style) }
+        if status.regions.contains(where: { $0.lastError != nil }) {
+            text += "\n" + errors.rendered(style)
+        }
+        let outages = status.outages ?? []
+        let shown = outages.suffix(3)
+        if outages.count > shown.count {
+            let count = DisplayFormat.pluralize(outages.count - shown.count, "earlier outage")
+            text += "\n\(count): atoll load status --json\n"
+        }
+        return text + shown.map { "\n" + OutageView($0, style).text }.joined()
     }
 
     private static func renderLoadSummary(_ status: SupervisorAPI.LoadGeneratorStatus) -> String {

@@ -59,6 +59,9 @@ public struct StatusView {
                     self.status.faults
                 )
         }
+        if let outage = self.status.latestOutage {
+            text += "\n" + OutageView(outage, self.style).text + "\n"
+        }
         for event in self.status.events.suffix(5) {
             let ago = DisplayFormat.duration(event.agoMs * 1_000_000)
             let line = event.text.split(separator: "\n").first ?? ""
@@ -123,14 +126,17 @@ public struct StatusView {
     /// One line for each region whose endpoint fails clients, even if its nodes are healthy.
     private var outages: String {
         self.status.regions.compactMap { region in
-            guard let outage = region.outage else { return nil }
-            // The values of `outage` are stable JSON; people see the names of `--shape`.
+            guard let failure = region.requestFailure else { return nil }
             let effect =
-                outage == "never answers"
-                ? "is silent" : outage.replacing("answers ", with: "returns error ")
-            let isPartial = outage == DegradedEndpointMessages.failsSome
-            return self.style.red(isPartial ? "errors for clients: " : "down for clients: ")
-                + "\(region.name), whose endpoint \(effect)\n"
+                switch failure.shape {
+                case _ where failure.isPartial: "whose endpoint \(failure.text)"
+                case .dead: "whose processes were killed"
+                case .cut: "which is cut off"
+                case .silent, .slow: "whose endpoint is \(failure.text)"
+                case .reject, .errors: "whose endpoint \(failure.text)"
+                }
+            return self.style.red(failure.isPartial ? "errors for clients: " : "down for clients: ")
+                + "\(region.name), \(effect)\n"
         }.joined()
     }
 

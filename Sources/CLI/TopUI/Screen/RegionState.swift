@@ -1,4 +1,4 @@
-import CommandKit
+import ControlAPI
 import Dashboard
 
 /// A region's health, classified as in the dashboard.
@@ -11,8 +11,8 @@ enum RegionState: Equatable {
     /// Too few nodes are ready, but some partitions still have their leaders.
     case partlyDown
     case down
-    /// The endpoint has the fault that the text describes.
-    case failing(String)
+    /// A fault makes the region fail or delay its clients' requests.
+    case failing(RegionFailure)
 
     init(of region: Int, in timeline: DashboardViewerTimeline) {
         guard let sample = timeline.last else {
@@ -39,18 +39,21 @@ enum RegionState: Equatable {
             self =
                 isMajority ? .partly(ready, of: states.count) : .minority(ready, of: states.count)
         }
-        guard let outage = sample.regions[region].outage else { return }
-        // A mild endpoint fault must not hide that the nodes are unavailable.
-        if self.isServed || !Self.failing(outage).isServed { self = .failing(outage) }
+        guard let failure = sample.regions[region].failure else { return }
+        // Earlier releases and simulations report a dead region as one that refuses connections.
+        if failure.shape == .dead || states.allSatisfy({ $0 == "dead" }) {
+            self = .down
+        } else if self.isServed || failure.isTotal {
+            // A mild endpoint fault must not hide that the nodes are unavailable.
+            self = .failing(failure)
+        }
     }
 
     /// Whether clients are served, even if slowly or only partly.
     var isServed: Bool {
         switch self {
         case .up, .partly: true
-        case .failing(let outage):
-            outage == DegradedEndpointMessages.respondsLate
-                || outage == DegradedEndpointMessages.failsSome
+        case .failing(let failure): !failure.isTotal
         case .unknown, .starting, .minority, .partlyDown, .down: false
         }
     }
@@ -64,10 +67,7 @@ enum RegionState: Equatable {
         case .up: "up"
         case .partly(let ready, let count), .minority(let ready, let count): "\(ready) of \(count)"
         case .down: "down"
-        case .failing("never answers"): "silent"
-        case .failing(DegradedEndpointMessages.respondsLate): "slow"
-        case .failing(DegradedEndpointMessages.failsSome): "partly"
-        case .failing(let outage): outage.hasPrefix("refuse") ? "refuse" : "errors"
+        case .failing(let failure): failure.isPartial ? "partly" : failure.shape.rawValue
         }
     }
 
@@ -81,10 +81,7 @@ enum RegionState: Equatable {
         case .partlyDown: "partly down"
         case .minority: "without a majority"
         case .down: "down"
-        // The values of `outage` are stable JSON; the screen uses the names of `--shape`.
-        case .failing("never answers"): "silent"
-        case .failing(DegradedEndpointMessages.respondsLate): "slow"
-        case .failing(let outage): outage.replacing("answers ", with: "returns error ")
+        case .failing(let failure): failure.text
         }
     }
 

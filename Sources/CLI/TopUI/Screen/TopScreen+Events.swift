@@ -9,7 +9,8 @@ extension TopScreen {
     private static let conflictsFrom = 16
 
     func drawEvents(in area: ScreenArea, _ frame: inout ScreenBuffer) {
-        guard !area.isEmpty else { return }
+        // A heading alone would say that there are no events.
+        guard area.rows.count > (self.timeline.events.isEmpty ? 0 : 1) else { return }
         let conflicts = self.timeline.events.filter { $0.kind == .conflict }
         guard area.rows.count >= Self.conflictsFrom, !conflicts.isEmpty else {
             return self.drawEventList(

@@ -1,3 +1,4 @@
+import ClusterReports
 import CommandKit
 public import Dashboard
 
@@ -55,9 +56,11 @@ public struct TopScreen: Sendable {
             timeline.activeFaults.reduce(0) { $0 + $1.proof.count + 1 },
         ]
         let caches = timeline.last?.caches.count ?? 0
+        let outage = self.makeOutageView(timeline, columns: columns, charset: charset)
         let rows =
             (caches > 0 ? 4 + caches : 3) + lists.reduce(0) { $0 + $1 + 2 }
             + (timeline.last?.statusLineCount ?? 0) + min(timeline.events.count, 10) + 2
+            + (outage.map { $0.lines.count + 1 } ?? 0)
         var screen = TopScreen(
             timeline: timeline,
             size: ScreenSize(columns: columns, rows: max(rows, Self.sizeMin.rows)),
@@ -86,7 +89,8 @@ public struct TopScreen: Sendable {
         self.drawStatusLines(in: layout.statusLines, &frame)
         self.drawLinks(in: layout.links, &frame)
         self.drawLagChart(in: layout.chart, &frame)
-        let rest = self.drawFaults(in: layout.faultsAndEvents, &frame)
+        let belowOutage = self.drawOutage(in: layout.faultsAndEvents, &frame)
+        let rest = self.drawFaults(in: belowOutage, &frame)
         self.drawEvents(in: rest, &frame)
         if self.connection != .live {
             // Dim the data, because it may be out of date.

@@ -34,14 +34,22 @@ public struct ClusterStatus: ControlAPIMessage {
     public struct Region: ControlAPIMessage {
         public var name = ""
         public var port: UInt16 = 0
-        /// How a fault makes the region's endpoint fail.
+        /// The released phrase for `failure`; nil if the region is only slow.
         public var outage: String?
+        /// How faults make the region fail its clients; absent if they do not.
+        @OmitIfNil public var failure: RegionFailure?
         public var nodes: [Node] = []
         /// The IDs of the Raft groups that have no leader; zero is the catalog.
         public var unled: [UInt64] = []
         /// The tables that the region last reported.
         public var tables: [String] = []
         public init() {}
+
+        /// The failure, also from a supervisor of an earlier release; nil if all requests succeed.
+        public var requestFailure: RegionFailure? {
+            let failure = self.failure ?? self.outage.map(RegionFailure.init(releasedPhrase:))
+            return failure?.shape == .slow ? nil : failure
+        }
     }
 
     public struct Node: ControlAPIMessage {
@@ -141,6 +149,8 @@ public struct ClusterStatus: ControlAPIMessage {
     public var leaderless: [LeaderlessPartitions] = []
     public var shortStreams: [SupervisorAPI.Stream] = []
     public var faults: [FaultStatus] = []
+    /// The current outage under generated traffic, or one that ended in the last five minutes.
+    @OmitIfNil public var latestOutage: OutageResult?
     public var events: [Event] = []
     public init() {}
 

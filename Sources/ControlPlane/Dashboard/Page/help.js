@@ -11,6 +11,7 @@ const notes = [
   "Click a region, a node or a link to inject a fault. Click an event to see the cluster's state at that time.",
   "Pause a link's replication to see its pending changes, and click one to deliver it.",
   "Dots are replicated changes: the larger ones stand for 10, 100 and 1,000.",
+  "Under generated traffic, a colored arrow shows the clients that have left their region.",
   "★ marks the primary DAX node. The hit rate covers the last ten seconds.",
   "“About” and “at least” mark uncertain counts. Hover over one, or focus it, for the reason.",
   "Stripes, and a rate such as 50+, mean that a region's port is closed, so more requests may have failed.",

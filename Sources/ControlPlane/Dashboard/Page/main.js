@@ -16,6 +16,7 @@ import { makeHeader } from "atoll/header.js";
 import { listen, request } from "atoll/live.js";
 import { makeMap } from "atoll/map.js";
 import { makeMenu } from "atoll/menu.js";
+import { makeOutage } from "atoll/outage.js";
 import { makePending } from "atoll/pending.js";
 import { makePlayer } from "atoll/player.js";
 import { makeRequests } from "atoll/requests.js";
@@ -71,6 +72,7 @@ const components = [
   makeExperiment(part("experiment")), makeMap(part("map"), actions), beginning,
   makePlayer(part("player"), actions), makeChart(part("chart"), actions), makeSimulation(part("simulation"), actions),
   makeStandings(part("standings")), makeStaleItems(part("stale")), makeStrip(part("strip"), actions), events, menu,
+  makeOutage(part("outage")),
   makeClientChart(part("clients"), actions), makeStranded(part("stranded")), makeConnect(part("connect"), actions), makeTip(),
 ];
 

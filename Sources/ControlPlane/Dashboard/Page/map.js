@@ -6,12 +6,14 @@ import { build, make, shape } from "atoll/elements.js";
 import { makeDots } from "atoll/dots.js";
 import { layOut } from "atoll/layout.js";
 import { makeLine } from "atoll/line.js";
+import { makeClientArrows } from "atoll/load-clients.js";
 import { makeRegion } from "atoll/region.js";
 import { linesOf } from "atoll/triggers.js";
 
 export function makeMap(root, actions) {
   const strokes = shape("svg", { "aria-hidden": "true" });
   const canvas = make("canvas", { "aria-hidden": "true" });
+  let arrows = null;
   const dots = makeDots(canvas);
   let [regions, lines, size, shownAt, room] = [[], [], "", null, 0];
   build(root, {}, strokes, canvas);
@@ -20,7 +22,8 @@ export function makeMap(root, actions) {
   function begin(film) {
     regions = film.regions.map((_, region) => makeRegion(film, region, actions));
     lines = film.ways.filter(([a, b]) => a < b).map(([a, b]) => makeLine(film, a, b, actions));
-    strokes.replaceChildren(...lines.map((line) => line.strokes));
+    arrows = makeClientArrows(root, regions, lines);
+    strokes.replaceChildren(...lines.map((line) => line.strokes), arrows.group);
     const ofRegion = (a) => lines.filter((line) => line.a === a).map((line) => line.box);
     build(root, {}, regions.map(({ box }, region) => [box, ofRegion(region)]));
     root.dataset.count = regions.length;
@@ -55,6 +58,7 @@ export function makeMap(root, actions) {
       regions[i].box.style.transform = `translate(${Math.round(left)}px, ${Math.round(top)}px)`;
     });
     for (const line of lines) line.place(layout);
+    arrows.place();
     const density = Math.min(2, devicePixelRatio);
     Object.assign(canvas, { width: width * density, height: layout.height * density });
     dots.clear();
@@ -96,9 +100,11 @@ export function makeMap(root, actions) {
     root.style.setProperty("--triggers", Math.max(...film.regions.map((_, region) => linesOf(moment, region))));
     root.style.setProperty("--copies", Math.max(...film.regions.map((_, region) => applicationRows(moment, region))));
     root.style.setProperty("--caches", Math.max(...film.regions.map((_, region) => clustersOf(moment, region))));
+    root.classList.toggle("has-clients", Boolean(moment?.clients));
     for (const part of [...regions, ...lines]) part.draw(film, moment);
     root.style.setProperty("--pending", `${Math.max(...regions.map(({ tray }) => tray.offsetHeight))}px`);
     place();
+    arrows.draw(film, moment);
     travel(film, moment);
   }
   return { draw };

@@ -5,6 +5,7 @@ import { makeCaches } from "atoll/caches.js";
 import { closedPortNote, rateText } from "atoll/client-outcomes.js";
 import { make, put, regionColour } from "atoll/elements.js";
 import { isKnown, offsetText } from "atoll/film.js";
+import { makeClientRow } from "atoll/load-clients.js";
 import { makeTray } from "atoll/pending.js";
 import { nodeTone, regionState } from "atoll/state.js";
 import { explain } from "atoll/tips.js";
@@ -29,13 +30,14 @@ export function makeRegion(film, region, actions) {
   const figures = rates.map(([key, label, meaning]) => makeRate(key, label, meaning, region));
   const [caches, triggers] = [makeCaches(region, open), makeTriggers(region, open)];
   const application = makeApplication(film, region, actions);
+  const clients = makeClientRow(film, region);
   const tray = makeTray(2, actions, title);
   const box = make("section", { class: "region", "aria-label": name },
     make("div", { class: "head" }, title, word),
     make("div", { class: "slot" }), make("dl", { class: "readings" }), application.box,
     make("div", { class: "nodes" }, nodes.map((node) => node.box)),
     make("dl", { class: "rates" }, figures.map((figure) => figure.box)),
-    caches.box, triggers.box, make("div", { class: "pending-room" }, tray.box));
+    clients.box, caches.box, triggers.box, make("div", { class: "pending-room" }, tray.box));
   explain(title, `${port ? `${name} listens on port ${port}. ` : ""}Click for its faults.`);
 
   function draw(film, moment) {
@@ -43,7 +45,7 @@ export function makeRegion(film, region, actions) {
     put(word, state.word);
     word.className = `tone ${state.tone}`;
     box.dataset.tone = state.tone;
-    for (const part of [...nodes, ...figures, caches, triggers, application]) part.draw(moment);
+    for (const part of [...nodes, ...figures, caches, triggers, application, clients]) part.draw(moment);
     tray.draw(actions.pending.at({ region }));
   }
   return { box, tray: tray.box, draw };

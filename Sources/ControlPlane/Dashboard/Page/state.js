@@ -8,12 +8,10 @@ const nodeTones = {
 };
 export const nodeTone = (state) => isKnown(state) ? nodeTones[state] ?? "broken" : "unknown";
 
-/** How an endpoint fails, by how the word for it begins. */
-const outages = [
-  [/^refuse/, "refuses connections", "broken"], [/^(silent|never)/, "silent", "broken"],
-  [/^(slow|answers late)/, "slow", "undecided"], [/^fails some/, "some errors", "undecided"],
-  [/./, "returns errors", "broken"],
-];
+/** The word for each shape of a sample's `failures`. */
+const shapeWords = {
+  dead: "down", cut: "cut off", refuse: "refuses connections", silent: "silent", errors: "returns errors", slow: "slow",
+};
 
 /** How a region is: a word or two, and their tone. Clients come first, then its nodes. */
 export function regionState(film, moment, region) {
@@ -23,9 +21,10 @@ export function regionState(film, moment, region) {
   // What its processes do explains what clients meet.
   if (states.length && states.every((each) => each === "dead")) return state("down", "broken");
   if (states.length && states.every((each) => each === "frozen")) return state("silent", "broken");
-  const outage = outages.find(([word]) => word.test(moment?.outages?.[region] ?? ""));
+  const failure = moment?.failures?.[region];
+  if (failure && !failure.isPartial && failure.shape !== "slow") return state(shapeWords[failure.shape], "broken");
   // A lesser fault of the endpoint does not hide that the nodes serve nobody.
-  if (outage && (outage[2] === "broken" || ready * 2 > states.length)) return state(outage[1], outage[2]);
+  if (failure && ready * 2 > states.length) return state(failure.isPartial ? "some errors" : shapeWords.slow, "undecided");
   if (!states.some(isKnown)) return state("unknown", "unknown");
   if (ready === states.length) return state("up", "held");
   if (states.every((each) => each === "starting")) return state("starting", "unknown");

@@ -5,7 +5,7 @@ import Telemetry
 extension Supervisor {
     func addRingRoutes(to router: inout Router) {
         let reporter = RingReporter(partitions: self.telemetry.partitions)
-        let load = TrafficGenerator(self.processes)
+        let load = self.traffic
         router.add(SupervisorAPI.ring) { (filter, _) async throws(APIError) in
             try await reporter.reportHashRing(filter)
         }

@@ -23,7 +23,9 @@ extension Supervisor {
         return await router.respond(to: request)
     }
 
-    var reporter: StatusReporter { StatusReporter(faults: self.faults, changes: self.changes) }
+    var reporter: StatusReporter {
+        StatusReporter(faults: self.faults, changes: self.changes, traffic: self.traffic)
+    }
 
     func makeRouter() -> Router {
         var router = Router()

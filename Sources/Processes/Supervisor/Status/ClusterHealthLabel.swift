@@ -12,7 +12,7 @@ public enum ClusterHealthLabel {
         let states = status.nodes.map(\.state) + (status.dax ?? []).flatMap(\.nodes).map(\.state)
         let isHealthy =
             status.gateway.state == "ready" && !isImpaired && states.allSatisfy { $0 == "ready" }
-            && status.regions.allSatisfy { $0.outage == nil }
+            && status.regions.allSatisfy { $0.requestFailure == nil }
         return phase == "ready" && !isHealthy ? "degraded" : phase
     }
 }

@@ -14,6 +14,7 @@ import Topology
 @MainLoop struct StatusReporter {
     let faults: FaultController
     let changes: ClusterChangeController
+    let traffic: TrafficGenerator
     private var telemetry: Telemetry { self.faults.telemetry }
     private var processes: ClusterProcessManager { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
@@ -48,7 +49,8 @@ import Topology
                 ($0.name, $0.port, $0.nodes) = (
                     region.name, self.cluster.ports.regions[rank], nodes
                 )
-                $0.outage = self.processes.plan.endpointEffect(of: rank).outage
+                $0.failure = self.processes.plan.failure(of: rank, in: self.cluster.topology)
+                $0.outage = $0.requestFailure?.releasedPhrase
                 $0.unled = copies.unavailableGroupIDs(in: region.name)
                 $0.tables = self.telemetry.replication.summary.tableNames(in: region.name)
             }
@@ -82,6 +84,7 @@ import Topology
         status.shortStreams = await streams.shortStreams
         await hits
         status.faults = self.faults.activeFaults
+        status.latestOutage = self.traffic.status.recentOutage(now: LocalTimeFormat.now)
         status.events = cluster.log.events.suffix(10).map { event in
             .init { ($0.agoMs, $0.text) = ((cluster.loop.now - event.at) / 1_000_000, event.text) }
         }

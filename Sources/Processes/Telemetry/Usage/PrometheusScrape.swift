@@ -144,26 +144,22 @@ public struct PrometheusScrape {
     }
 
     private func writeClusterMetrics(to page: inout PrometheusWriter) {
-        let outages = self.status.regions.map { (region: $0.name, text: $0.outage) }
+        let failures = self.status.regions.map { ($0.name, $0.requestFailure) }
         page.beginMetric(
             "region_outage",
             kind: .gauge,
             help: "1 if a fault makes the region's endpoint fail all requests."
         )
-        for (region, text) in outages {
-            let isOut = text != nil && text != DegradedEndpointMessages.failsSome
-            page.writeSample([("region", region)], value: isOut ? 1 : 0)
+        for (region, failure) in failures {
+            page.writeSample([("region", region)], value: failure?.isTotal == true ? 1 : 0)
         }
         page.beginMetric(
             "region_partial_outage",
             kind: .gauge,
             help: "1 if a fault makes the region's endpoint fail some requests."
         )
-        for (region, text) in outages {
-            page.writeSample(
-                [("region", region)],
-                value: text == DegradedEndpointMessages.failsSome ? 1 : 0
-            )
+        for (region, failure) in failures {
+            page.writeSample([("region", region)], value: failure?.isPartial == true ? 1 : 0)
         }
         let faults = self.status.faults
         page.beginMetric("faults", kind: .gauge, help: "Number of active faults.")

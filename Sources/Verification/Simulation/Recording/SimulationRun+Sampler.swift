@@ -14,7 +14,7 @@ extension SimulationRun {
             self.sampleStoredItems(machine)
         }
         var sample = self.world.sampleClusterState(paused: self.injector.pausedDestinations(of:))
-        sample.outages = self.clients.endpointFaults.map { $0?.name }
+        sample.endpointFaults = self.clients.endpointFaults
         self.world.nextSampleAt = sampler.addSample(sample)
         if let ending = self.options.sampling?.ending, self.world.now >= ending.at {
             self.recordFailure(.process, ending.text)

@@ -28,7 +28,7 @@ public struct SimulationSample: Sendable {
     public var states: [NodeState]
     /// The number of partitions that each node leads.
     public var leads: [UInt64]
-    /// The name of each region's endpoint fault, if any.
-    public var outages: [String?] = []
+    /// Each region's endpoint fault, if any.
+    public var endpointFaults: [SimulatedEndpointFault?] = []
     public var links: [RegionLink] = []
 }

@@ -2,23 +2,9 @@ import CommandKit
 public import ControlAPI
 import JSON
 public import Primitives
-import Topology
+public import Topology
 
-/// How a region, or only its endpoint, fails; all outage faults share these names.
-public enum OutageKind: String, CaseIterable, Sendable {
-    /// The region's processes are killed.
-    case dead
-    /// The region is partitioned from clients and other regions.
-    case cut
-    /// Connections are refused.
-    case reject = "refuse"
-    /// Connections are accepted, but no request gets a response.
-    case silent
-    /// Every request gets an error.
-    case errors
-    /// Every response is delayed.
-    case slow
-
+extension OutageKind {
     /// The shapes that an endpoint can have while its nodes stay healthy.
     public static let ofEndpoints: [OutageKind] = [.reject, .silent, .errors, .slow]
 
@@ -141,19 +127,30 @@ public struct Outage: Equatable, Sendable {
 }
 
 extension EndpointFaultEffect {
-    /// Describes how some or all requests fail; nil if they succeed, even if slowly.
-    public var outage: String? {
-        if self.rejects { return "refuses connections" }
-        if self.isSilent { return "never answers" }
-        if let error = self.error { return "answers \(error)" }
-        let failing = self.partial.filter { $0.effect != OutageKind.slow.rawValue }
-        guard let rule = failing.first(where: \.selector.selectsAll) else {
-            return failing.isEmpty ? nil : DegradedEndpointMessages.failsSome
+    /// How some or all requests fail or are delayed; nil if the endpoint is healthy.
+    public var failure: RegionFailure? {
+        if self.rejects { return RegionFailure(.reject) }
+        if self.isSilent { return RegionFailure(.silent) }
+        if let error = self.error { return RegionFailure(.errors, error: error) }
+        let failing = self.partial.compactMap { rule -> RegionFailure? in
+            guard let shape = OutageKind(rawValue: rule.effect), shape != .slow else { return nil }
+            return RegionFailure(shape, isPartial: !rule.selector.selectsAll, error: rule.error)
         }
-        return EndpointFaultEffect(
-            rejects: rule.effect == OutageKind.reject.rawValue,
-            isSilent: rule.effect == OutageKind.silent.rawValue,
-            error: rule.error
-        ).outage
+        return failing.first(where: \.isTotal) ?? failing.first
+            ?? (self.latency > 0 ? RegionFailure(.slow) : nil)
+    }
+}
+
+extension FaultPlan {
+    /// Returns how the faults make the region with that rank fail its clients, if they do.
+    public func failure(of region: Int, in topology: Topology) -> RegionFailure? {
+        let failure = self.endpointEffect(of: region).failure
+        // At the endpoint, `dead` looks like `refuse`, and `cut` like `silent`.
+        let shapes = self.outageShapes(of: topology.regions[region].name, in: topology)
+        return switch failure?.shape {
+        case .reject where shapes.contains(.dead): RegionFailure(.dead)
+        case .silent where shapes.contains(.cut) && !shapes.contains(.silent): RegionFailure(.cut)
+        default: failure
+        }
     }
 }
