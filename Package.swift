@@ -427,7 +427,7 @@ let controlPlane = folder(
             "ClusterReports",
             [
                 "CommandKit", "ControlAPI", "DNSFailover", "Dashboard", "JSON", "Primitives",
-                "UserText",
+                "RunReports", "UserText",
             ]
         ),
         module(

@@ -1,6 +1,7 @@
 import CommandKit
 public import ControlAPI
 public import Dashboard
+import RunReports
 
 extension SupervisorAPI.LoadGeneratorStatus {
     /// How long the live views show a final result, in seconds.
@@ -26,13 +27,13 @@ extension OutageSummary {
         let end = result.causes.compactMap(\.until).max()
         self.progress =
             switch result.state {
-            case .active: "ongoing, measured for \(measured)"
-            case .recovering: "recovering, measured for \(measured)"
+            case .active: "ongoing, as of \(measured)"
+            case .recovering: "recovering, as of \(measured)"
             case .final:
                 if let end, result.causes.allSatisfy({ $0.until != nil }) {
                     "final, ended after \(Self.formatSeconds(end))"
                 } else {
-                    "final, measured for \(measured)"
+                    "final, as of \(measured)"
                 }
             }
         self.cause = NameListFormatter.format(result.causes.map(\.title), max: 3)
@@ -101,7 +102,6 @@ extension OutageSummary {
     }
 
     private static func formatSeconds(_ seconds: Double) -> String {
-        let nanoseconds = UInt64(min(max(0, seconds), 1e9) * 1e9)
-        return nanoseconds == 0 ? "0 s" : DisplayFormat.duration(nanoseconds)
+        MetricUnit.seconds.format(min(max(0, seconds), MetricBounds.valueMax))
     }
 }

@@ -36,7 +36,7 @@ public struct OutageSummary: Codable, Equatable, Sendable {
 
     public var number: Int
     public var state: OutageResult.State
-    /// The state and the length, such as `ongoing, measured for 12.0 s`.
+    /// The state and the length, such as `ongoing, as of 12.0 s`.
     public var progress = ""
     /// The faults and crashes.
     public var cause = ""

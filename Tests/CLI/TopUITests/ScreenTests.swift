@@ -70,13 +70,13 @@ import TopUI
         film.events = [SampleTimeline.event(139, "fault", "fault f1: region-down us-east-1 dead")]
         var outage = OutageSummary(number: 1, state: .active)
         (outage.progress, outage.cause) = (
-            "ongoing, measured for 41.0 s", "region-down us-east-1 dead"
+            "ongoing, as of 41.0 s", "region-down us-east-1 dead"
         )
         outage.figures = [
-            ("Noticed", "12.0 ms"), ("RTO", "1.2 s"), ("RPO", "38.0 ms"), ("Stranded", "≥ 3"),
+            ("Noticed", "12 ms"), ("RTO", "1.2 s"), ("RPO", "38 ms"), ("Stranded", "≥ 3"),
             ("Lost", "unknown"), ("Converged", "unknown"),
         ].map { .init(label: $0, text: $1, note: "a note", tone: .plain) }
-        outage.moves = ["Clients of us-east-1 moved to eu-west-1 at 1.2 s (noticed at 12.0 ms)."]
+        outage.moves = ["Clients of us-east-1 moved to eu-west-1 at 1.2 s (noticed at 12 ms)."]
         film.members = [
             "failures": JSONValue(encoding: [RegionFailure(.dead), nil, nil]),
             "outageResult": JSONValue(encoding: outage),

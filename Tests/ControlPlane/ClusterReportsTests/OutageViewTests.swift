@@ -20,7 +20,7 @@ import Testing
         outage.causes = [.init { ($0.fault, $0.title) = ("f1", "region-down us-east-1 dead") }]
         outage.figures = [
             Self.figure("rto", "≥ 12.0 s", why: "service had not returned"),
-            Self.figure("rpo", "38.0 ms"), Self.figure("rpo", "3", unit: .count),
+            Self.figure("rpo", "38 ms"), Self.figure("rpo", "3", unit: .count),
             Self.figure("lost", "unknown", unit: .count, value: nil, why: "not healed yet"),
         ]
         outage.moves = [
@@ -43,9 +43,9 @@ import Testing
     func live() {
         #expect(
             OutageView(self.outage, .plain).text == """
-                Outage 2 (ongoing, measured for 12.0 s): region-down us-east-1 dead
+                Outage 2 (ongoing, as of 12.0 s): region-down us-east-1 dead
                   RTO       ≥ 12.0 s  service had not returned
-                  RPO       38.0 ms   age of the oldest stranded write
+                  RPO       38 ms     age of the oldest stranded write
                   Stranded  3         acknowledged writes not yet replicated
                   Lost      unknown   not healed yet
                   Clients of us-east-1 moved to eu-west-1 at 2.5 s (noticed at 1.0 s).
@@ -54,7 +54,7 @@ import Testing
         )
         #expect(
             OutageView(self.outage, .plain).lines(fitting: 4)[1]
-                == "  RTO ≥ 12.0 s  RPO 38.0 ms  Stranded 3  Lost unknown"
+                == "  RTO ≥ 12.0 s  RPO 38 ms  Stranded 3  Lost unknown"
         )
     }
 

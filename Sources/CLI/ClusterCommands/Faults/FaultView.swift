@@ -63,7 +63,8 @@ public struct FaultView {
             let left = report.left
             text +=
                 left.isEmpty
-                ? self.style.green("No active faults. ")
+                ? self.style.green("No active faults.")
+                    + (self.style.width ?? 100 < 100 ? "\n" : " ")
                     + "Links, clocks, replication, processes and endpoints match the topology.\n"
                 : left.map { self.style.red("not recovered: ") + $0 + "\n" }.joined()
         }

@@ -161,9 +161,10 @@ public enum UnreplicatedDataView {
         }
         guard least > 0 else {
             guard !entry.answers else { return "" }
+            let gap = style.width == nil ? " " : "\n  "
             let rest =
                 entry.hasGlobalTables
-                ? "; its writes to global tables until then have replicated" : ""
+                ? ";\(gap)its writes to global tables until then have replicated" : ""
             return style.yellow("\(region) does not respond") + ", \(lastSeen)\(rest)\n"
         }
         let noun = least == 1 ? "change exists" : "changes exist"

@@ -6,8 +6,8 @@ import Dashboard
 // The result of the current or latest outage under generated traffic.
 
 extension TopScreen {
-    /// The rows that remain for the faults: a heading and one fault.
-    private static let faultRowsMin = 2
+    /// The rows that remain for a heading and one fault, or else for the latest event.
+    private var rowsBelowOutageMin: Int { self.timeline.activeFaults.isEmpty ? 3 : 2 }
 
     /// Returns the view of the outage for an area with that many columns, if there is an outage.
     static func makeOutageView(_ timeline: DashboardViewerTimeline, columns: Int, charset: Charset)
@@ -29,7 +29,7 @@ extension TopScreen {
                 charset: self.charset
             )
         else { return area }
-        let lines = view.lines(fitting: area.rows.count - Self.faultRowsMin)
+        let lines = view.lines(fitting: area.rows.count - self.rowsBelowOutageMin)
         let heading: ScreenStyle = self.timeline.last?.outage?.state == .final ? .bold : .warning
         for (row, line) in zip(area.rows, lines) {
             let style = row == area.rows.lowerBound ? heading : .plain
@@ -41,7 +41,7 @@ extension TopScreen {
                 width: area.width - 3
             )
         }
-        let hasSpacer = area.rows.count - lines.count > Self.faultRowsMin + 2
+        let hasSpacer = area.rows.count - lines.count > self.rowsBelowOutageMin + 2
         return area.droppingTopRows(lines.count + (hasSpacer ? 1 : 0))
     }
 }

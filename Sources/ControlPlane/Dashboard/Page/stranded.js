@@ -23,7 +23,10 @@ export function makeStranded(root) {
     tables && make("dd", { class: "broken" }, tables))));
 
   function draw(film, at) {
-    const regions = film.momentAt(at)?.stranded ?? [];
+    const { stranded = [], outageResult } = film.momentAt(at) ?? {};
+    // "None known" would seem to contradict the stranded writes that the generated clients have counted.
+    const isMeasured = outageResult?.state === "active";
+    const regions = stranded.filter(({ writes, regionalTables }) => !isMeasured || writes !== 0 || regionalTables > 0);
     root.hidden = regions.length === 0;
     render(regions.map((region) => strandedWords(film, region)));
   }
