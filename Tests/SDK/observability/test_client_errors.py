@@ -167,6 +167,7 @@ def test_every_terminal_view_shows_the_result_of_an_outage(cluster: Cluster) -> 
     assert len(rows) == 6
     wait_until(lambda: latest(cluster)["outageResult"]["state"] == "final")
     for text in [shown(*view) for view in views] + [healed] * is_final:
-        text = text.replace(">=", "≥")
+        # Without a UTF-8 locale, top writes bounds in ASCII.
+        text = re.sub(r"-(?=[\d.]+ m?s )", "–", text.replace(">=", "≥"))
         assert f"Outage {outage['number']} (final, " in text
         assert all(row in text for row in rows), text
