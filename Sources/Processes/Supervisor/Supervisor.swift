@@ -131,6 +131,7 @@ import Timeline
             .note,
             DisplayFormat.pluralize(cluster.regionNames.count, "region") + " ready"
         )
+        self.timeline.loadStatus = { [traffic = self.traffic] in traffic.status }
         self.timeline.sampler.run { cluster.isStopping }
         self.startMonitors()
         services.startTicking { cluster.isStopping }
