@@ -42,17 +42,24 @@ public struct OutageMeasurement: Sendable {
             measures = Self.measure(window, lookback: lookback, until: end, setting)
         }
         let isCutOff = reachesStart()
+        let hasDowntime = measures.measureDowntimes().contains { $0.unfinished != nil }
         self.readings = Self.subjects.map { subject in
             let reading = measures.measureMetric(subject)
-            guard subject.metric != .detection, subject.metric != .rto else { return reading }
-            if let gap = setting.traceGap { return .unknown(gap) }
-            guard let value = subject.metric == .lost ? Self.countLosses(measures) : reading.value,
-                reading.value != nil
-            else { return reading }
+            switch (subject.metric, reading) {
+            case (.rto, .atLeast(let value, _)) where hasDowntime:
+                return .atLeast(value, "some clients have not recovered")
+            case (.rto, _), (.detection, _): return reading
+            case _ where setting.traceGap != nil: return .unknown(setting.traceGap!)
+            case (.converged, .atLeast(let value, _)):
+                return .atLeast(value, "some writes have not reached every region")
+            default: break
+            }
+            guard let measured = reading.value else { return reading }
+            let value = subject.metric == .lost ? Self.countLosses(measures) : measured
             let cutOff = isCutOff ? "older writes may have been unreplicated too" : nil
             return (reading.caveat ?? cutOff).map { .atLeast(value, $0) } ?? .known(value)
         }
-        self.hasDowntime = measures.measureDowntimes().contains { $0.unfinished != nil }
+        self.hasDowntime = hasDowntime
         self.isReplicated = measures.unreplicatedCount == 0
         if case .atLeast = measures.measureMetric(MetricSelector(.converged)) {
             self.hasConverged = false

@@ -206,6 +206,12 @@ def test_a_regional_outage_agrees_with_the_ledgers(monkeypatch, fault, moves_cli
         writes, _ = recorded_writes(cluster)
 
     assert moves(outage) == [(US, US, EU), (US, EU, US)] * moves_clients
+    if moves_clients:
+        assert (
+            exact(outage, "detection")
+            <= outage["moves"][0]["noticedAt"]
+            <= outage["moves"][0]["at"]
+        )
     start = outage["startedAt"]
     assert figure(outage, "rto")["value"] == pytest.approx(client.downtime(start), abs=TOLERANCE)
     assert (figure(outage, "rto")["value"] > 0.8) == ("silent" in fault)

@@ -16,6 +16,12 @@ import RunReports
     /// The requests after the heal that show whether the clients have recovered.
     private static let afterHealMin: Nanoseconds = .seconds(1)
 
+    private static let partialFaultNote =
+        "No fault took a whole region. The RPO is what the loss of one would have cost."
+    private static let detectionDefinition =
+        "time from the fault until clients saw the first failure that made them move, or until "
+        + "their success rate over one second fell below 99 %"
+
     private(set) var causes: [OutageCause]
     private(set) var result = OutageResult()
     /// The start of the last request that counts; nil until the cluster has recovered.
@@ -26,6 +32,8 @@ import RunReports
     /// The measurements since a cause began or ended.
     var measurementCount = 0
     private var lastHeal: UInt64?
+    /// The first failure that led to a move.
+    private var firstNoticedAt: UInt64?
 
     init(number: Int, causes: [OutageCause], now: UInt64) {
         self.causes = causes.sorted { $0.from < $1.from }
@@ -50,6 +58,7 @@ import RunReports
 
     func add(_ move: RegionClients.Move) {
         guard move.at >= self.start, self.result.moves.count < Self.movesMax else { return }
+        self.firstNoticedAt = self.firstNoticedAt ?? move.noticedAt
         self.result.moves.append(
             .init {
                 $0.clients = move.clients
@@ -99,7 +108,15 @@ import RunReports
         now: UInt64
     ) -> Bool {
         self.result.measuredUntil = self.seconds(until)
-        self.result.figures = zip(OutageMeasurement.subjects, measurement.readings).map(Self.figure)
+        self.result.figures = zip(OutageMeasurement.subjects, measurement.readings).map {
+            Self.figure($0, $0.metric == .detection ? self.detection(measured: $1) : $1)
+        }
+        self.result.notes.removeAll { $0 == Self.partialFaultNote }
+        if measurement[.rpo].value ?? 0 > 0,
+            setting.causes.allSatisfy({ $0.fault.wholeRegions.isEmpty })
+        {
+            self.result.notes.append(Self.partialFaultNote)
+        }
         self.result.elections = measurement.replacements.map { replacement in
             .init {
                 $0.region = setting.regions[Int(replacement.stopped.region)]
@@ -123,6 +140,14 @@ import RunReports
             self.end = now
         }
         return false
+    }
+
+    /// Clients can notice a failure and move without losing a request, because they repeat it.
+    private func detection(measured reading: MetricReading) -> MetricReading {
+        guard let noticed = self.firstNoticedAt.map({ $0 - min($0, self.start) }) else {
+            return reading
+        }
+        return .known(min(noticed, reading.value ?? noticed))
     }
 
     private var haveClientsReturned: Bool {
@@ -174,7 +199,8 @@ import RunReports
             }
             $0.unit = unit
             $0.why = reading.caveat
-            $0.definition = subject.metric.definition
+            $0.definition =
+                subject.metric == .detection ? Self.detectionDefinition : subject.metric.definition
         }
     }
 }

@@ -19,6 +19,8 @@ import Topology
     /// The age at which a request has been served or has timed out.
     private static let settleTime = ClientAttempt.timeout + .milliseconds(50)
     /// The pause after a measurement as a multiple of its duration, which bounds their cost.
+    ///
+    /// A slow build pauses for at most a third of the outage's age, so that its figures stay recent.
     private static let pauseFactor: UInt64 = 50
     /// The measurements after a fault or a heal that follow each other without that pause.
     private static let promptMeasurements = 4
@@ -170,8 +172,8 @@ import Topology
         let end = self.cluster.loop.now
         outage.measurementCount += 1
         let isPrompt = outage.measurementCount < Self.promptMeasurements
-        outage.nextMeasurementAt =
-            end + (isPrompt ? .milliseconds(500) : max(.seconds(1), (end - now) * Self.pauseFactor))
+        let pause = max(.seconds(1), min((end - now) * Self.pauseFactor, (end - outage.start) / 3))
+        outage.nextMeasurementAt = end + (isPrompt ? .milliseconds(500) : pause)
         self.save()
     }
 
