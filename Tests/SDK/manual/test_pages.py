@@ -97,6 +97,9 @@ class Clone:
                         applied.setdefault((region["name"], part["id"]), set()).add(part["applied"])
         return all(len(counts) == 1 for counts in applied.values())
 
+    def load(self):
+        return json.loads(self.run("atoll load status --json"))
+
     def type(self, command):
         """Runs a command when what earlier ones wrote has spread, as it has when people type."""
         if command.startswith("pytest "):
@@ -104,6 +107,15 @@ class Clone:
         if command.startswith("atoll explore"):
             plugin = f"PYTHONPATH={ROOT}/scripts/python PYTEST_PLUGINS=pytest_atoll.plugin"
             command = f"{plugin} PYTHONDONTWRITEBYTECODE=1 {command}"
+        if command == "atoll load --failover":
+            printed = self.run(command)
+            wait_until(lambda: all(one["writes"] > 20 for one in self.load()["regions"]), 60)
+            return printed
+        if command == "atoll heal --all" and self.load()["isRunning"]:
+            wait_until(lambda: self.load()["outages"][-1]["measuredUntil"] > 2, 60)
+            printed = self.run(command)
+            self.run("atoll load --stop")
+            return printed
         if command == "atoll lag":
             self.run("atoll diff --wait 30s")
         if command.startswith("atoll sql") and "SELECT" in command:
