@@ -97,6 +97,7 @@ import VerdictViews
         self.screen.drawFinalDiagram(lines)
         var slide = Slide(text: text)
         slide.rows = rows
+        if rows.isEmpty { slide.picture = lines }
         slide.ring = await view.readRing()
         return slide
     }

@@ -9,6 +9,8 @@ public struct Slide: Sendable {
     public var result = ""
     /// The items or readings of each region.
     public var rows: [[String]] = []
+    /// Lines of fixed width, for a demo without ``rows``; only `--json` shows them.
+    public var picture: [String] = []
     /// The control API's responses `ring` and `location`, for a demo that draws the hash ring.
     public var ring = JSONValue.null
     /// The events that the step adds to the diagram.
@@ -19,7 +21,8 @@ public struct Slide: Sendable {
     public var json: JSONValue {
         [
             "text": .string(self.text), "log": .strings(self.log), "result": .string(self.result),
-            "rows": .array(self.rows.map(JSONValue.strings)), "ring": self.ring,
+            "rows": .array(self.rows.map(JSONValue.strings)), "picture": .strings(self.picture),
+            "ring": self.ring,
             "events": .array(self.events.map(\.json)),
         ]
     }
