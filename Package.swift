@@ -21,12 +21,11 @@ enum Optimization {
             "LoadEngine", "OutageAnalysis", "ServiceRouting":
             self = .compact
         case "CommandKit", "DataCommands", "DemoScripts", "EmulatorRules", "Emulators",
-            "ObjectStore", "Telemetry", "Timeline", "UserText":
+            "ObjectStore", "Supervisor", "Telemetry", "Timeline", "UserText":
             self = .cold
         case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
             "ClusterProcesses", "DaxControl", "ExploreAnalysis", "FISService", "Faults",
-            "KMSService", "Pricing", "RunReports", "RunSetAnalysis", "Salvage", "Supervisor",
-            "YAML":
+            "KMSService", "Pricing", "RunReports", "RunSetAnalysis", "Salvage", "YAML":
             self = .off
         case "Tracing":
             self = .full

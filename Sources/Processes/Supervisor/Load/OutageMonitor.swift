@@ -5,6 +5,7 @@ import EventLoop
 import ExperimentMetrics
 import Faults
 import JSON
+import OperatingSystem
 import OutageAnalysis
 import Primitives
 import Topology
@@ -18,10 +19,10 @@ import Topology
     private static let tickMilliseconds: UInt64 = 250
     /// The age at which a request has been served or has timed out.
     private static let settleTime = ClientAttempt.timeout + .milliseconds(50)
-    /// The pause after a measurement as a multiple of its duration, which bounds their cost.
+    /// The pause after a measurement as a multiple of its CPU time, which bounds their cost.
     ///
-    /// A slow build pauses for at most a third of the outage's age, so that its figures stay recent.
-    private static let pauseFactor: UInt64 = 50
+    /// The pause is at most half of the outage's age, so that the figures stay recent.
+    private static let pauseFactor: UInt64 = 150
     /// The measurements after a fault or a heal that follow each other without that pause.
     private static let promptMeasurements = 4
 
@@ -36,6 +37,8 @@ import Topology
     private var causes: [OutageCause] = []
     /// The time of each node's last known crash.
     private var crashes: [Int: UInt64] = [:]
+    /// The processor time of the last measurement.
+    private var lastCost: Nanoseconds = 0
     /// Held during a measurement.
     private let lock = AsyncMutex()
 
@@ -172,7 +175,10 @@ import Topology
         let end = self.cluster.loop.now
         outage.measurementCount += 1
         let isPrompt = outage.measurementCount < Self.promptMeasurements
-        let pause = max(.seconds(1), min((end - now) * Self.pauseFactor, (end - outage.start) / 3))
+        let pause = max(
+            .seconds(1),
+            min(self.lastCost * Self.pauseFactor, (end - outage.start) / 2)
+        )
         outage.nextMeasurementAt = end + (isPrompt ? .milliseconds(500) : pause)
         self.save()
     }
@@ -183,9 +189,12 @@ import Topology
     {
         self.trace.read(into: &traffic.window)
         let (window, setting) = (traffic.window, self.makeSetting(of: outage, traffic))
-        let measurement = await BackgroundThreadRunner.run(on: self.cluster.loop) {
-            OutageMeasurement(window, until: until, setting: setting)
+        let (measurement, cost) = await BackgroundThreadRunner.run(on: self.cluster.loop) {
+            let start = readClock(CLOCK_THREAD_CPUTIME_ID)
+            let measurement = OutageMeasurement(window, until: until, setting: setting)
+            return (measurement, readClock(CLOCK_THREAD_CPUTIME_ID) - start)
         }
+        self.lastCost = cost
         return outage.record(
             measurement,
             until: until,

@@ -1,7 +1,8 @@
 import JSON
+import Primitives
 
 /// Generates the reads and writes of `atoll load` for one table.
-struct Workload {
+final class Workload {
     static let ownTable = "atoll-load"
     /// Marks generated items, so that a write never replaces another item.
     private static let marker = "atollLoad"
@@ -16,6 +17,8 @@ struct Workload {
     private let keys: [(name: String, type: String)]
     private let readPercent: Int
     private let hotPercent: Int
+    /// The system's generator would make a system call for each number.
+    private var random = SplitMix64(seed: .random(in: 0...UInt64.max))
 
     /// `description` is the table's, from DescribeTable.
     init(_ description: JSONValue, readPercent: Int, hotPercent: Int) {
@@ -42,13 +45,13 @@ struct Workload {
     ///
     /// `write` is the number that the request gets if it is a write.
     func makeRandomRequest(inRegion number: Int, write: UInt64) -> (isRead: Bool, body: JSONValue) {
-        let isHot = Int.random(in: 0..<100) < self.hotPercent
-        var item = self.makeKey(id: isHot ? 0 : Self.randomID(inRegion: number))
+        let isHot = self.draw(below: 100) < self.hotPercent
+        var item = self.makeKey(id: isHot ? 0 : self.randomID(inRegion: number))
         var body: JSONValue = ["TableName": .string(self.table)]
-        if Int.random(in: 0..<100) < self.readPercent {
+        if self.draw(below: 100) < self.readPercent {
             return (true, body.addingMembers(["Key": item]))
         }
-        item[Self.marker] = ["N": .string("\(Int.random(in: 0..<1_000_000))")]
+        item[Self.marker] = ["N": .string("\(self.draw(below: 1_000_000))")]
         if self.namesWrites { item[Self.writeName] = ["S": .string("\(write)")] }
         if self.table != Self.ownTable {
             body["ConditionExpression"] = .string(
@@ -63,13 +66,15 @@ struct Workload {
     func makeHealthCheck() -> JSONValue {
         [
             "TableName": .string(self.table), "ConsistentRead": true,
-            "Key": self.makeKey(id: Self.randomID(inRegion: 0)),
+            "Key": self.makeKey(id: self.randomID(inRegion: 0)),
         ]
     }
 
-    private static func randomID(inRegion number: Int) -> Int {
-        number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)
+    private func randomID(inRegion number: Int) -> Int {
+        number * Self.keysPerRegion + 1 + self.draw(below: Self.keysPerRegion)
     }
+
+    private func draw(below limit: Int) -> Int { Int(self.random.next(below: UInt64(limit))) }
 
     private func makeKey(id: Int) -> JSONValue {
         .object(
