@@ -27,7 +27,7 @@ public struct ModuloComparison: Equatable, Sendable {
         let old = before.members.map(\.node)
         let new =
             (before.members.compactMap { former in after.members.first { $0.name == former.name } }
-            + after.members.filter { member in !before.members.contains { $0.name == member.name } })
+            + after.members.filter { node in !before.members.contains { $0.name == node.name } })
             .map(\.node)
         self.ringShare = Self.reassignedShare(from: before.allPoints, to: after.allPoints)
         // Both remainders repeat after this many hashes.

@@ -67,5 +67,7 @@ def test_the_index_has_every_page():
 def test_user_pages_need_no_sources():
     """The wheel has no Sources or Tests. The compatibility page also addresses contributors."""
     pages = [page for page in PAGES if "internals" not in page.parts]
-    pointing = {page.stem for page in pages if re.search(r"\b(Sources|Tests)/", page.read_text())}
+    # The README says that its link to the map of the sources needs a clone.
+    pattern = r"\b(Sources|Tests)/(?!README\.md\) in your clone)"
+    pointing = {page.stem for page in pages if re.search(pattern, page.read_text())}
     assert pointing <= {"compatibility"}

@@ -85,10 +85,15 @@ import Topology
         await hits
         status.faults = self.faults.activeFaults
         status.latestOutage = self.traffic.status.recentOutage(now: LocalTimeFormat.now)
-        status.events = cluster.log.events.suffix(10).map { event in
-            .init { ($0.agoMs, $0.text) = ((cluster.loop.now - event.at) / 1_000_000, event.text) }
-        }
+        self.addRecentEvents(to: &status)
         return status
+    }
+
+    private func addRecentEvents(to status: inout ClusterStatus) {
+        let now = self.cluster.loop.now
+        status.events = self.cluster.log.events.suffix(10).map { event in
+            .init { ($0.agoMs, $0.text) = ((now - event.at) / 1_000_000, event.text) }
+        }
     }
 
     /// Combines the state of a node's process with the node's own report.
