@@ -57,7 +57,9 @@ public struct OutageMeasurement: Sendable {
             guard let measured = reading.value else { return reading }
             let value = subject.metric == .lost ? Self.countLosses(measures) : measured
             let cutOff = isCutOff ? "older writes may have been unreplicated too" : nil
-            return (reading.caveat ?? cutOff).map { .atLeast(value, $0) } ?? .known(value)
+            let isOpen = subject.metric == .lost && measures.healedAt == nil
+            let active = isOpen ? "a fault is still active" : nil
+            return (reading.caveat ?? cutOff ?? active).map { .atLeast(value, $0) } ?? .known(value)
         }
         self.hasDowntime = hasDowntime
         self.isReplicated = measures.unreplicatedCount == 0

@@ -38,6 +38,7 @@ import Testing
         let result = OutageMeasurement(outage.window, until: outage.move - 1, setting: setting)
         #expect(result.hasDowntime && !result.hasConverged)
         #expect(result[.converged].value == nil && result[.rto].caveat != nil)
+        #expect(result[.lost].caveat != nil)
     }
 
     @Test("without a complete trace, only the clients' metrics are known") func gap() {

@@ -63,6 +63,9 @@ import Topology
         self.settings.failover == true && self.processes.state.globalPort != nil
     }
 
+    /// Whether the clients of several regions write the same key.
+    var sharesKeys: Bool { self.settings.hotPercent ?? 0 > 0 && self.clients.count > 1 }
+
     var status: SupervisorAPI.LoadGeneratorStatus {
         .init {
             $0.isRunning = self.timer != nil

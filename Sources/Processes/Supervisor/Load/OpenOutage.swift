@@ -156,6 +156,8 @@ import RunReports
         }
     }
 
+    func addNote(_ note: String) { self.result.notes.append(note) }
+
     /// Stops the measurements; `reason` completes "The figures are incomplete, because".
     func freeze(because reason: String) {
         self.isFrozen = true

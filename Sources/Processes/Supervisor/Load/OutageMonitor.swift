@@ -233,6 +233,9 @@ import Topology
     private func openOutage(_ causes: [OutageCause]) -> OpenOutage {
         let number = (self.finished.last?.number ?? 0) + 1
         let outage = OpenOutage(number: number, causes: causes, now: self.cluster.loop.now)
+        if let traffic = self.traffic, traffic.sharesKeys {
+            outage.addNote("Lost writes include conflicts on the hot key, which need no fault.")
+        }
         self.open = outage
         return outage
     }
