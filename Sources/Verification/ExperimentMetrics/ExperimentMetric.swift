@@ -35,9 +35,12 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     case exposure
     case missing, dropped
     case discardedRecords = "discarded records"
+    case wrongAnswers = "wrong answers"
 
     /// The metrics that must be zero in every run, unless an expectation limits them.
-    public static let implicit: [ExperimentMetric] = [.missing, .dropped, .discardedRecords]
+    public static let implicit: [ExperimentMetric] = [
+        .missing, .dropped, .discardedRecords, .wrongAnswers,
+    ]
 
     /// Whether the metric counts lost writes, and can be restricted to a key prefix.
     public var countsLosses: Bool { [.lost, .discarded, .overwritten].contains(self) }
@@ -79,7 +82,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .late, .rpo, .exposure: [.time, .count]
         case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
-        case .discarded, .missing, .dropped, .discardedRecords: [.count]
+        case .discarded, .missing, .dropped, .discardedRecords, .wrongAnswers: [.count]
         case .tookEffect: [.longTime]
         }
     }
@@ -137,7 +140,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
             .corruptItems, .hits:
             false
         case .rpo, .exposure: false
-        case .missing, .discardedRecords: true
+        case .missing, .discardedRecords, .wrongAnswers: true
         // A queue can still deliver a write that failed.
         case .dropped: false
         // A later failure can turn degraded time into downtime.
@@ -191,7 +194,8 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .disassociation: "time from a Disassociate request until the table stands alone"
         case .hits: "cache hit rate: share of reads served from the cache"
         case .staleReads:
-            "cache hits older than an acknowledged write that had reached the region's table"
+            "journeys' reads that lacked confirmed data at first; without a journey, cache hits "
+                + "older than an acknowledged write that had reached the region's table"
         case .staleness: "longest time by which a cache hit was out of date"
         case .staleAfterFailover:
             "time from a failover until the last cache hit that was already stale at the failover"
@@ -228,93 +232,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .missing: "confirmed journeys that a region does not have after convergence"
         case .dropped: "calls that succeeded while one of their writes failed permanently"
         case .discardedRecords: "stream records that triggers discarded without processing them"
+        case .wrongAnswers:
+            "journeys in which the service reported success, but not as a step expects"
         case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
         }
-    }
-}
-
-/// A metric with its scope: a region, a route, a kind of request or a percentile.
-public struct MetricSelector: Equatable, Sendable {
-    public var metric: ExperimentMetric
-    public var unit: ExperimentMetric.Unit
-    /// The region, or nil for the worst region or all together.
-    public var region: String?
-    /// The destination region, for ``ExperimentMetric/lag``.
-    public var destination: String?
-    public var kind: RequestKind?
-    /// In thousandths: 990 for p99, 1000 for the greatest.
-    public var percentile: Int
-    /// Whether downtime or degraded time takes the requests to all regions together.
-    public var isOverall: Bool
-    /// The alarm's name, for ``ExperimentMetric/alarm``.
-    public var alarm: String?
-    /// The table whose requests count, or nil for all tables.
-    public var table: String?
-    /// The start of the keys whose losses count.
-    public var keyPrefix: String?
-    /// Whether only the probe's calls count, whatever the DynamoDB requests show.
-    public var isProbeOnly = false
-    /// Whether only the router's calls count.
-    public var isRouterOnly = false
-    /// With ``isRouterOnly``, the calls that count, such as `POST /orders`.
-    public var route: String?
-    /// The service whose DynamoDB requests count.
-    public var service: String?
-
-    public init(
-        _ metric: ExperimentMetric,
-        unit: ExperimentMetric.Unit? = nil,
-        region: String? = nil,
-        destination: String? = nil,
-        kind: RequestKind? = nil,
-        percentile: Int = 990,
-        isOverall: Bool = false
-    ) {
-        self.metric = metric
-        self.unit = unit ?? metric.units[0]
-        self.region = region
-        self.destination = destination
-        self.kind = kind
-        self.percentile = percentile
-        self.isOverall = isOverall
-    }
-}
-
-/// A measured value and its certainty.
-public enum MetricReading: Equatable, Sendable {
-    case known(UInt64)
-    /// A lower bound, with the reason why the measurement was unfinished.
-    case atLeast(UInt64, String)
-    /// The value is within these bounds, and why it is not known more precisely.
-    case between(UInt64, UInt64, String)
-    /// A recovery that never came, after waiting this long. It exceeds every limit.
-    case never(UInt64, String)
-    case unknown(String)
-
-    /// The value, or the upper of two bounds.
-    public var value: UInt64? {
-        switch self {
-        case .known(let value), .atLeast(let value, _), .between(_, let value, _),
-            .never(let value, _):
-            value
-        case .unknown: nil
-        }
-    }
-
-    var lowerBound: UInt64? { if case .between(let low, _, _) = self { low } else { self.value } }
-
-    /// Why the value is not exact; nil if it is.
-    public var caveat: String? {
-        switch self {
-        case .known: nil
-        case .atLeast(_, let why), .between(_, _, let why), .never(_, let why), .unknown(let why):
-            why
-        }
-    }
-
-    /// Returns another value that is as certain as this one.
-    func replacingValue(_ value: UInt64) -> MetricReading {
-        guard self.value != nil else { return self }
-        return self.caveat.map { .atLeast(value, $0) } ?? .known(value)
     }
 }

@@ -308,6 +308,8 @@ public struct RunMeasurements: Sendable {
         case .partialVisibility: return self.maxPartialTransactionTime()
         case .lost, .discarded, .overwritten: return self.countLosses(subject)
         case .missing: return self.observation.missing ?? .unknown("no journey was rechecked")
+        case .wrongAnswers: return self.countWrongAnswers()
+        case .staleReads where self.playsJourneys: return self.countStaleAnswers(subject)
         case .dropped: return self.countDroppedWrites(subject)
         case .discardedRecords: return self.countDiscardedRecords(subject)
         case .conflicts: return self.writeCountMetric(count: self.conflicts.count)
