@@ -68,6 +68,10 @@ struct ExperimentRunEvents: Sendable {
     var applicationProblem: String?
     var verify: VerifyOutcome?
     var journeys: RunReport.Journeys?
+    /// The number of items that TTL deleted just before the recheck and `verify`, by table.
+    ///
+    /// A table without such an item has no entry.
+    var expiredItems: [String: Int] = [:]
     /// The time after which the history is ignored, because services or `verify` go on.
     var measuredUntil: Nanoseconds?
     var programEnd: ManagedChildProcess.ExitReason?
