@@ -31,6 +31,22 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case stoppedCopy = "stopped-copy"
         case stuckConnections = "stuck-connections"
         case unreplicatedWrites = "unreplicated-writes"
+
+        case crossRegionCall = "cross-region-call"
+        case expiredItem = "expired-item"
+        case failedCondition = "failed-condition"
+        case indexLag = "index-lag"
+        case noRequest = "no-request"
+        case pausedIndex = "paused-index"
+        case repeatedCall = "repeated-call"
+        case replicatedWriteConflict = "replicated-write-conflict"
+        case replicationLag = "replication-lag"
+        case requestErrors = "request-errors"
+        case staleRead = "stale-read"
+        case throttling
+        case transactionConflict = "transaction-conflict"
+        case twoWinners = "two-winners"
+        case undetermined
     }
 
     public var kind: Kind
@@ -42,6 +58,11 @@ public struct FailureCause: Codable, Equatable, Sendable {
     ///
     /// Users' text in it is not escaped.
     public var sentence: String
+    /// One sentence on what to change; nil if the cause is no explanation.
+    public var remedy: String?
+    /// The reason why the failures lasted, if ``kind`` tells why they began and moving the
+    /// customers would have ended them.
+    public var prolongedBy: Kind?
     /// Whether the sentence reports the failure of `verify`; nil in reports of earlier releases.
     public var includesAudit: Bool? = false
 
@@ -59,6 +80,12 @@ public struct FailureCause: Codable, Equatable, Sendable {
     /// evidence, the sentence only repeats what failed.
     public static func explain(_ report: RunReport) -> FailureCause? {
         guard report.verdict != .passed else { return nil }
+        var cause = self.findCause(in: report)
+        cause.remedy = cause.remedy ?? cause.kind.remedy
+        return cause
+    }
+
+    private static func findCause(in report: RunReport) -> FailureCause {
         let run = RunEvidence(report)
         guard report.verdict == .failed else {
             let check = report.expectations.first { $0.text == report.inconclusiveExpectation }
@@ -111,6 +138,8 @@ public struct FailureCause: Codable, Equatable, Sendable {
     }
 
     func appending(_ text: String) -> FailureCause {
-        FailureCause(kind: self.kind, subject: self.subject, sentence: self.sentence + text)
+        var cause = self
+        cause.sentence += text
+        return cause
     }
 }

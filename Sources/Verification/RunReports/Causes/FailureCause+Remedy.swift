@@ -1,0 +1,60 @@
+extension FailureCause.Kind {
+    /// One sentence on what to change, for a cause that has no more specific one.
+    var remedy: String? {
+        switch self {
+        case .expectation, .audit, .crash, .inconclusive: nil
+        case .checksPassed:
+            "Make the health check fail when calls do, by giving it the same requests."
+        case .clockSkew: "Write each item in one region, because timestamps decide between regions."
+        case .concurrentUpdates:
+            "Write each item in one region, or give each region an item of its own."
+        case .conditionRace:
+            "Send the conditional writes of an item to one region, or use an MRSC table."
+        case .crossRegionCall:
+            "Let each region serve calls by itself, or stop waiting for the other one."
+        case .crossRegionDependency: "Give each copy the DynamoDB endpoint of its own region."
+        case .discardedRecords: "Fix the function, or give its trigger more retries."
+        case .expiredItem: "Remove or extend the TTL attribute when you confirm an item."
+        case .failedCondition:
+            "Let the region that gets the customers take over the lock or the lease sooner."
+        case .failingBeforeFault: "Make the application pass with --scenario no-fault first."
+        case .hangingRequests: "Give the SDK a short timeout and few retries."
+        case .hiddenErrors: "Report success only after the write has succeeded."
+        case .indexLag, .pausedIndex: "Read the table by its key where the answer must be current."
+        case .missingJourneys: "Store what you confirm in a global table, before you respond."
+        case .missingTable: "Give the table a replica in every region that serves customers."
+        case .noFailover:
+            "Move to another region when requests fail, by a health check or in the client."
+        case .noHealthyRegion: "Let a health check depend only on its own region."
+        case .noRequest:
+            "Check the service's caches and its other state that DynamoDB does not hold."
+        case .repeatedCall:
+            "Send an idempotency key with the call, or make it from one region only."
+        case .repeatedWrite:
+            "Make the write idempotent, with a condition or a client request token."
+        case .replicatedWriteConflict:
+            "Retry the write after a random pause, or write each item in one region."
+        case .replicationBacklog: "Allow for this lag in the limit, or use an MRSC table."
+        case .replicationLag:
+            "Keep an item's calls in one region, or use strong reads of an MRSC table."
+        case .requestErrors, .severalRegionsFailed:
+            "Retry with backoff, because moving to another region does not help."
+        case .runbookFailed: "Fix the runbook, and let it depend only on the regions that survive."
+        case .slowDetection: "Shorten the interval of the health checks, or lower their threshold."
+        case .slowOperator: "Let the operator act sooner, or add a health check."
+        case .slowRedirection: "Shorten the TTL of the DNS record."
+        case .staleFailback: "Return the traffic only after replication has caught up."
+        case .staleRead: "Set ConsistentRead on the read."
+        case .standbyFailed: "Make the standby ready to serve before its health check passes."
+        case .stoppedCopy: "Run a copy in another region that takes over the work."
+        case .stuckConnections: "Reconnect after an error, or shorten the router's keep-alive."
+        case .throttling: "Spread the requests over more keys, or raise the table's capacity."
+        case .transactionConflict:
+            "Retry a cancelled transaction, or take the contended item out of it."
+        case .twoWinners:
+            "Claim the value with a conditional write to an item that has it as its key."
+        case .undetermined: "Read the service's log for the time of the failed calls."
+        case .unreplicatedWrites: "Use an MRSC table for the writes that must survive their region."
+        }
+    }
+}
