@@ -36,10 +36,13 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
     case missing, dropped
     case discardedRecords = "discarded records"
     case wrongAnswers = "wrong answers"
+    /// The breaches of an outside service's `once`.
+    case repeated
+    case unhandledRecords = "unhandled records"
 
     /// The metrics that must be zero in every run, unless an expectation limits them.
     public static let implicit: [ExperimentMetric] = [
-        .missing, .dropped, .discardedRecords, .wrongAnswers,
+        .missing, .dropped, .discardedRecords, .wrongAnswers, .repeated,
     ]
 
     /// Whether the metric counts lost writes, and can be restricted to a key prefix.
@@ -83,6 +86,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
         case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
         case .discarded, .missing, .dropped, .discardedRecords, .wrongAnswers: [.count]
+        case .repeated, .unhandledRecords: [.count]
         case .tookEffect: [.longTime]
         }
     }
@@ -140,7 +144,9 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
             .corruptItems, .hits:
             false
         case .rpo, .exposure: false
-        case .missing, .discardedRecords, .wrongAnswers: true
+        case .missing, .discardedRecords, .wrongAnswers, .repeated: true
+        // A surviving region can still process a record.
+        case .unhandledRecords: false
         // A queue can still deliver a write that failed.
         case .dropped: false
         // A later failure can turn degraded time into downtime.
@@ -184,7 +190,7 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .partialVisibility:
             "longest time that a transaction was only partly visible in another region"
         case .deliveredTwice:
-            "changes delivered to trigger functions more than once, in one region or several"
+            "changes that trigger functions processed in several regions, or again in one region"
         case .spread: "longest time that a corrupt write took to reach every region"
         case .restore: "time from the restore request until the new table is active"
         case .replicasReady:
@@ -234,6 +240,10 @@ public enum ExperimentMetric: String, CaseIterable, Sendable {
         case .discardedRecords: "stream records that triggers discarded without processing them"
         case .wrongAnswers:
             "journeys in which the service reported success, but not as a step expects"
+        case .repeated:
+            "calls to outside services that took effect for a key that had already had its one call"
+        case .unhandledRecords:
+            "surviving changes that no trigger function processed, because their region was lost"
         case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
         }
     }

@@ -21,6 +21,8 @@ public struct ExperimentRunMetadata: Sendable {
     /// The result of rechecking the journeys; nil before that, and without journeys.
     public var missing: MetricReading?
     public var triggers: [TriggerOutcome] = []
+    /// The calls to each outside service.
+    public var outside: [OutsideCallLog] = []
     /// The regions that never come back.
     public var lostRegions: [String] = []
     /// The primary region of the run's scenario; nil without a scenario.

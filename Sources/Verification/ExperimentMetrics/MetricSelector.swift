@@ -23,7 +23,7 @@ public struct MetricSelector: Equatable, Sendable {
     public var isRouterOnly = false
     /// With ``isRouterOnly``, the calls that count, such as `POST /orders`.
     public var route: String?
-    /// The service whose DynamoDB requests count.
+    /// The service whose DynamoDB requests count, or the outside service whose calls count.
     public var service: String?
 
     public init(

@@ -1,5 +1,5 @@
 import Checkers
-import History
+public import History
 
 /// The state of one trigger at the end of a run.
 public struct TriggerOutcome: Sendable {
@@ -11,6 +11,12 @@ public struct TriggerOutcome: Sendable {
     public var problem: String?
     public var lastError: String?
     public var isEnabled = true
+    /// Whether the trigger's region never came back, so that only its settings are known.
+    public var isLost = false
+    /// The filter patterns, of which a record must match one; empty for none, and nil if unknown.
+    public var filters: Set<String>?
+    /// The time of the last change that the run waited for triggers to process.
+    public var awaitedUntil = HistoryTime.max
 
     public init(table: String, region: String) {
         self.table = table
@@ -18,6 +24,13 @@ public struct TriggerOutcome: Sendable {
     }
 
     public var name: String { "the trigger of \(self.table) in \(self.region)" }
+
+    /// Whether the filters certainly accept every record that another trigger's filters accept.
+    func acceptsAllRecords(of other: TriggerOutcome) -> Bool {
+        guard let filters = self.filters else { return false }
+        return filters.isEmpty
+            || other.filters.map { !$0.isEmpty && $0.isSubset(of: filters) } == true
+    }
 }
 
 extension RunMeasurements {
@@ -25,7 +38,9 @@ extension RunMeasurements {
     static let triggerService = "atoll-trigger"
 
     /// Returns the triggers of the tables that the run wrote, or those of one such table.
-    public func exercisedTriggers(on table: String? = nil) -> [TriggerOutcome] {
+    public func exercisedTriggers(on table: String? = nil, includingLost: Bool = false)
+        -> [TriggerOutcome]
+    {
         guard !self.observation.triggers.isEmpty else { return [] }
         let writes = self.rawHistory.evidence.applied.filter { $0.time ?? 0 >= self.span.from }
         let written = Set(writes.map { self.names.tableNumber(of: $0.key) }).map {
@@ -33,6 +48,7 @@ extension RunMeasurements {
         }
         return self.observation.triggers.filter {
             written.contains($0.table) && $0.table == table ?? $0.table
+                && (includingLost || !$0.isLost)
         }
     }
 

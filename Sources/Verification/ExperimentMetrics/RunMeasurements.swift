@@ -53,7 +53,10 @@ public struct RunMeasurements: Sendable {
     let unattributedLosses: Int
     let conflicts: [WriteConflict]
     private let rejections: Int
-    private let deliveredTwice: MetricReading
+    /// The changes that trigger functions processed during the measured period.
+    let deliveries: [TriggerDeliveryEvent]
+    /// The reason why trigger functions may not have received every change, if there is one.
+    let triggerBacklogReason: String?
     private(set) var unrecordedWrites: [UnrecordedWrite] = []
     /// The service that all of a program's requests show; nil for generated load.
     var service: ServiceAnalysis?
@@ -145,7 +148,8 @@ public struct RunMeasurements: Sendable {
         self.strandedCaveat = left?.inconclusiveReason
         self.unattributedLosses = losses.unattributed.count { $0 >= since }
         self.conflicts = history.conflicts(since: since).filter { !$0.isSkew }
-        self.deliveredTwice = log.countDuplicateDeliveries(since: since, undelivered: undelivered)
+        self.deliveries = log.deliveries.filter { $0.time >= since }
+        self.triggerBacklogReason = undelivered
         self.computeSharedResults(arrived: routes == nil ? [] : log.attempts, calls: calls)
     }
 
@@ -318,7 +322,9 @@ public struct RunMeasurements: Sendable {
         case .rejectedWrites:
             let lack = self.rejections == 0 ? self.noWritesReason : nil
             return lack.map { .unknown($0) } ?? .known(UInt64(self.rejections))
-        case .deliveredTwice: return self.deliveredTwice
+        case .deliveredTwice: return self.countDuplicateDeliveries()
+        case .unhandledRecords: return self.countUnhandledRecords(subject)
+        case .repeated: return self.countRepeatedCalls(subject)
         case .spread: return self.corruptWriteReplicationTime()
         case .tookEffect: return self.tableStepResults.watched
         case .restore: return self.tableStepResults[.restore] ?? .unknown("no table was restored")
