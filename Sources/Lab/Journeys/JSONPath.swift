@@ -1,16 +1,16 @@
-import JSON
+public import JSON
 
 /// The place of one value in a JSON document, such as `$.orders[0].id`.
-struct JSONPath: Sendable {
+public struct JSONPath: Sendable {
     private enum Step: Sendable {
         case member(String)
         case element(Int)
     }
 
-    let source: String
+    public let source: String
     private var steps: [Step] = []
 
-    init?(_ source: String) {
+    public init?(_ source: String) {
         self.source = source
         var rest = source[...]
         guard rest.popFirst() == "$" else { return nil }
@@ -27,8 +27,18 @@ struct JSONPath: Sendable {
         }
     }
 
+    /// The name of the same value in a form, such as `orders[0][id]`.
+    public var formName: String {
+        self.steps.reduce("") { name, step in
+            switch step {
+            case .member(let member): name.isEmpty ? member : "\(name)[\(member)]"
+            case .element(let index): "\(name)[\(index)]"
+            }
+        }
+    }
+
     /// Returns the string, number or Boolean at the path as text.
-    func text(in document: JSONValue) -> String? {
+    public func text(in document: JSONValue) -> String? {
         let value = self.steps.reduce(Optional(document)) { value, step in
             switch step {
             case .member(let name): value?[name]

@@ -11,6 +11,8 @@ public import Topology
 @MainLoop public final class RunningApplication {
     /// The router, once it has started.
     public private(set) var router: ServiceRouter?
+    /// More variables for the copies that start afterwards, by name and then by region.
+    public var regionalVariables: [String: [String: String]] = [:]
     private let cluster: TestClusterHandle
     private let registration: ApplicationRegistration
     private let log: (String) -> Void
@@ -180,6 +182,7 @@ public import Topology
             }
         }
         variables.merge(self.providerVariables(in: region)) { $1 }
+        variables.merge(self.regionalVariables.compactMapValues { $0[region] }) { $1 }
         for other in self.copies where other.outcome.region == region {
             variables[VariableText.urlName(other.outcome.service)] = other.url
         }

@@ -41,8 +41,8 @@ extension YAMLConfigReader {
         }
     }
 
-    private mutating func readService(_ entry: YAMLEntry, regions: [String]) -> ServiceSettings {
-        let name = "service \(Self.quoted(entry.key))"
+    /// Reports a key that cannot be part of a variable's name; `name` describes the entry.
+    public mutating func checkServiceName(_ entry: YAMLEntry, of name: String) {
         if entry.key.first?.isLetter != true || entry.key.utf8.count > 40
             || !VariableText.isName(entry.key.filter { $0 != "-" })
         {
@@ -51,6 +51,11 @@ extension YAMLConfigReader {
                 "\(name): a name starts with a letter and has at most 40 letters, digits, - and _"
             )
         }
+    }
+
+    private mutating func readService(_ entry: YAMLEntry, regions: [String]) -> ServiceSettings {
+        let name = "service \(Self.quoted(entry.key))"
+        self.checkServiceName(entry, of: name)
         var service = ServiceSettings(name: entry.key, command: "", regions: regions)
         if entry.value.text != nil {
             service.command = self.readString(entry.value, of: name, allowed: "a command") ?? ""

@@ -20,6 +20,7 @@ struct ReportView {
         text += report.parts.map { application.output(of: $0, includingSuccess: isVerbose) }
             .joined()
         text += report.parts.map { JourneyView.render($0, isVerbose: isVerbose) }.joined()
+        text += report.parts.map(OutsideView.render).joined()
         if isVerbose { text += RunDetailsView(style: self.style).render(report) }
         text += application.exports(
             of: report,

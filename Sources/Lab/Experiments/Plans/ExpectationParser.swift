@@ -12,7 +12,10 @@ struct ExpectationParser {
     private var alarms: [String] = []
     private var services: [String] = []
     private var hasRouter = false
+    private var hasJourney = false
     private var hasRecheck = false
+    /// The outside services that have the key `once`.
+    private var checkedOutside: [String] = []
 
     init(regions: [String]) { self.regions = regions }
 
@@ -21,6 +24,8 @@ struct ExpectationParser {
         self.alarms = plan.alarms.map(\.definition.name)
         self.services = plan.services.map(\.name)
         self.hasRouter = plan.router != nil
+        self.hasJourney = plan.journey != nil
+        self.checkedOutside = plan.outside.filter { $0.once != nil }.map(\.name)
         self.hasRecheck = plan.journey?.hasRecheck == true
     }
 
@@ -35,6 +40,9 @@ struct ExpectationParser {
             throw ExperimentSyntaxError(
                 message: "missing needs a journey with a step that has recheck: true"
             )
+        }
+        guard subject.metric != .wrongAnswers || self.hasJourney else {
+            throw ExperimentSyntaxError(message: "wrong answers needs a journey under customers")
         }
         guard subject.metric != .dropped || self.hasRouter else {
             throw ExperimentSyntaxError(message: "dropped needs the keys services and router")
@@ -66,6 +74,12 @@ struct ExpectationParser {
     {
         var words = words
         let metric = try self.parseMetric(&words)
+        guard metric != .repeated || !self.checkedOutside.isEmpty else {
+            throw ExperimentSyntaxError(
+                message: "repeated needs an outside service with once, "
+                    + "such as outside: {mail: {once: $.order}}"
+            )
+        }
         var subject = MetricSelector(metric)
         if metric == .alarm {
             subject.alarm = try self.parseAlarmName(words.isEmpty ? "" : words.removeFirst())
@@ -90,10 +104,12 @@ struct ExpectationParser {
             case "to" where metric == .lag: subject.destination = try self.parseRegion(value)
             case "of" where isService || metric == .latency:
                 try self.parseSource(&words, into: &subject)
+            case "of" where metric == .repeated: subject.service = try self.parseOutsideName(value)
             case "on"
             where
                 (isService || metric.countsLosses
-                || [.dropped, .discardedRecords].contains(metric)) && !value.isEmpty:
+                || [.dropped, .discardedRecords, .unhandledRecords].contains(metric))
+                && !value.isEmpty:
                 subject.table = value
             case "prefix" where metric.countsLosses && !value.isEmpty: subject.keyPrefix = value
             default:
@@ -172,7 +188,8 @@ struct ExpectationParser {
             "\(metric.displayName) in REGION, on TABLE, of OPERATION or of probe"
                 + (self.hasRouter ? "; also of SERVICE, of router or of POST /orders" : "")
         case .lost, .discarded, .overwritten: "\(metric.displayName) on TABLE prefix PREFIX"
-        case .dropped, .discardedRecords: "\(metric.displayName) on TABLE"
+        case .repeated: "repeated of SERVICE"
+        case .dropped, .discardedRecords, .unhandledRecords: "\(metric.displayName) on TABLE"
         case .alarm: "alarm NAME > 10s"
         case .lag: "lag p99 from REGION to REGION < 1s"
         default: metric.displayName + (metric.isRegional ? " in REGION" : " alone")
@@ -194,6 +211,16 @@ struct ExpectationParser {
     private func parseRegion(_ word: String) throws(ExperimentSyntaxError) -> String {
         if self.regions.contains(word) { return word }
         throw .unknownName(kind: "region", word, among: self.regions, heading: "regions are")
+    }
+
+    private func parseOutsideName(_ word: String) throws(ExperimentSyntaxError) -> String {
+        if self.checkedOutside.contains(word) { return word }
+        throw .unknownName(
+            kind: "outside service with once",
+            word,
+            among: self.checkedOutside,
+            heading: "choices are"
+        )
     }
 
     private func parseAlarmName(_ word: String) throws(ExperimentSyntaxError) -> String {

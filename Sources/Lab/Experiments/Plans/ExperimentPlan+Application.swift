@@ -52,6 +52,7 @@ extension ExperimentPlan {
     /// The first setting that a simulation would ignore, if any.
     public var realOnlySetting: String? {
         [
+            ("outside", !self.outside.isEmpty),
             ("services", !self.services.isEmpty), ("verify", self.verify != nil),
             ("--hold", self.isHeld), ("--keep", self.keepsCluster),
             ("a scenario", self.scenario != nil),
@@ -92,10 +93,11 @@ extension FaultTargetResolver {
 }
 
 extension ExperimentReader {
-    /// Reads `services`, `router`, `customers`, `operator`, `after-start` and `verify`.
+    /// Reads `services`, `outside`, `router`, `customers`, `operator`, `after-start` and `verify`.
     mutating func readApplication(_ fields: YAMLFields, into plan: inout ExperimentPlan) {
         let regions = plan.topology.regions.map(\.name)
         plan.services = self.readServices(fields["services"], regions: regions)
+        plan.outside = self.readOutside(fields["outside"], of: plan)
         let routed = plan.services.first { $0.name == fields["router"]?["service"]?.text }
         plan.router = self.readRouter(fields["router"], regions: routed?.regions ?? regions)
         for key in ["customers", "operator"] where fields[key] != nil && fields["router"] == nil {

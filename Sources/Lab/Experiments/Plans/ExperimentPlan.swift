@@ -117,6 +117,7 @@ public struct ExperimentPlan: Sendable {
     /// A shell command that prepares the run and is not measured.
     var setup: String?
     var services: [ServiceSettings] = []
+    var outside: [OutsideSettings] = []
     var router: RouterSettings?
     var failoverOperator: OperatorSettings?
     /// A shell command that runs once the services are up, and is not measured.

@@ -14,7 +14,7 @@ public struct ExperimentReader: YAMLConfigReader {
         "load", "steps", "expect",
         "alarms", "dax", "time", "global-endpoint", "replication", "probe", "skip-unreadable",
         "add-replicas", "parameters", "services", "router", "after-start", "verify", "customers",
-        "operator",
+        "operator", "outside",
         "template-parameters", "scenarios",
     ]
 

@@ -27,6 +27,10 @@ enum ExpectationFailureText {
                 "\(measured) \(measured == "1" ? "write was" : "writes were") \(name)"
             case "discarded":
                 "\(measured) \(measured == "1" ? "version was" : "versions were") discarded"
+            case _ where metric.first == "repeated":
+                "\(measured) \(measured == "1" ? "call" : "calls")"
+                    + (metric.count > 1 ? " to \(metric[metric.count - 1])" : "")
+                    + " repeated an earlier one"
             case _ where name.hasSuffix("s") && Int(measured) != nil:
                 "the number of \(name) was \(measured)"
             default: "\(name) was \(measured)"

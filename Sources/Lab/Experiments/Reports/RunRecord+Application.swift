@@ -14,6 +14,7 @@ extension RunRecord {
         }
         report.probe = self.plan.probe.map(self.makeProbe)
         report.journeys = self.events.journeys
+        report.outside = self.outsideServices
         report.verify = self.events.verify.map { audit in
             RunReport.Audit {
                 $0.command = audit.command

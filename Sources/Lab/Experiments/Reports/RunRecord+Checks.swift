@@ -76,6 +76,7 @@ extension RunRecord {
         check.figure = subject.metric.rawValue
         check.scope = RunReport.CheckScope {
             $0.percentile = subject.metric.hasPercentile ? subject.percentile : nil
+            $0.service = subject.service
             $0.isFromCalls =
                 self.measures.isFromRouter(subject) || self.measures.isFromProbe(subject)
         }
@@ -123,7 +124,7 @@ extension RunRecord {
             return "no fault was injected"
         case (.inconclusive(let why), _): return why + (advice.map { "; " + $0 } ?? "")
         case (.failed, _): return advice ?? reading.caveat
-        case (.passed, .between) where expectation.subject.metric != .dropped:
+        case (.passed, .between) where expectation.subject.unit != .count:
             return "even if every pause was an outage"
         case (.passed, _): return nil
         }

@@ -7,17 +7,35 @@ import RunReports
 extension RunRecord {
     /// Returns a limit of zero for each implicit metric that the experiment does not limit itself.
     func evaluateImplicitChecks() -> [RunReport.Check] {
-        ExperimentMetric.implicit.compactMap { metric in
-            let subject = MetricSelector(metric)
-            let isAudit = metric == .missing && self.plan.journey?.hasRecheck == true
+        ExperimentMetric.implicit.flatMap(self.unlimitedSubjects).compactMap { subject in
+            let metric = subject.metric
+            // The experiment asks for these checks, so they appear even if they pass.
+            let isRequested =
+                metric == .repeated || metric == .missing && self.plan.journey?.hasRecheck == true
             let reading = self.measures.measureMetric(subject)
-            guard !self.plan.expectations.contains(where: { $0.subject.metric == metric }),
-                metric != .dropped || !self.trustsResponses,
-                isAudit || reading.value != nil && reading != .known(0)
+            guard metric != .dropped || !self.trustsResponses,
+                isRequested || reading.value != nil && reading != .known(0)
             else { return nil }
-            var check = self.evaluate(Expectation("\(metric.rawValue) = 0", subject, .equal, 0))
-            check.kind = isAudit ? .metric : .harm
+            let name = metric.rawValue + (subject.service.map { " of \($0)" } ?? "")
+            var check = self.evaluate(Expectation("\(name) = 0", subject, .equal, 0))
+            check.kind = isRequested ? .metric : .harm
+            check.failure? += "; to accept them, expect \(name) <= \(reading.value ?? 0)"
             return check
+        }
+    }
+
+    /// Returns the parts of a metric that no expectation limits.
+    ///
+    /// A limit on one outside service leaves the rules of the others in force.
+    private func unlimitedSubjects(of metric: ExperimentMetric) -> [MetricSelector] {
+        let limited = self.plan.expectations.map(\.subject).filter { $0.metric == metric }
+        guard metric == .repeated else { return limited.isEmpty ? [MetricSelector(metric)] : [] }
+        return self.plan.outside.filter { settings in
+            settings.once != nil && !limited.contains { [nil, settings.name].contains($0.service) }
+        }.map { settings in
+            var subject = MetricSelector(metric)
+            subject.service = settings.name
+            return subject
         }
     }
 
@@ -77,18 +95,26 @@ extension RunRecord {
         }
     }
 
+    /// Names the route, table or trigger where most of a metric's harm occurred, if it has one.
+    func describeSource(of subject: MetricSelector) -> String? {
+        if subject.metric == .unhandledRecords {
+            return self.measures.orphanedTriggers().first?.name
+        }
+        return self.describeHarm(subject).map { harm in
+            harm.route.map { "\($0) to \(harm.table)" }
+                ?? TriggerOutcome(table: harm.table, region: harm.region ?? "").name
+        }
+    }
+
+    /// Describes what the run left untested, and what no metric counts.
     func describeUnjudgedHarm(in report: RunReport) -> [String] {
         var notes = self.measures.exercisedTriggers().filter { !$0.isEnabled }.map {
             "The run did not test \($0.name), which is disabled."
         }
+        notes += self.outsideWarnings
         if self.plan.journey?.hasRecheck == false {
             notes.append(
                 "The journey checks no confirmed data. Add recheck: true to a step that reads it."
-            )
-        }
-        if let count = self.events.journeys?.recheck?.staleReads, count > 0 {
-            notes.append(
-                "Some customers could not at once read their confirmed data (stale reads)."
             )
         }
         let hasFailedOnLosses = report.expectations.contains {
@@ -107,9 +133,6 @@ extension RunRecord {
         guard report.verdict == .passed else { return notes }
         if let reason = self.measures.unrelatedTablesReason() {
             notes.append("The regions \(reason).")
-        }
-        if let main = self.measures.droppedWrites().first {
-            notes.append("Calls to \(main.route) succeeded without their writes to \(main.table).")
         }
         // Generated load has no failover to test.
         if !self.plan.hasLoad, self.plan.expectations.contains(where: Self.limitsDowntime),

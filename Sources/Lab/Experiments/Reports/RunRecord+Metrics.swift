@@ -16,10 +16,12 @@ extension RunRecord {
 
     private var entries: [Entry] {
         var entries: [Entry] = []
+        // These rows exist only if they have a value, and follow all others.
+        let optional =
+            ExperimentMetric.implicit + (self.plan.journey == nil ? [] : [.staleReads])
+            + [.unhandledRecords]
         for metric in ExperimentMetric.allCases
-        where !([.latency, .alarm, .discarded, .exposure] + Self.last + ExperimentMetric.implicit)
-            .contains(metric)
-        {
+        where !([.latency, .alarm, .discarded, .exposure] + Self.last + optional).contains(metric) {
             // These are slow to compute.
             if metric.isConsistencyMetric, self.plan.consistency == nil { continue }
             // Most experiments have no such steps, and no cache.
@@ -54,10 +56,10 @@ extension RunRecord {
         if self.measures.isFromRouter(MetricSelector(.latency)) {
             entries.append(Entry(subject: MetricSelector(.latency), scope: "p99 router"))
         }
-        let implicit = ExperimentMetric.implicit.filter {
+        let known = optional.filter {
             self.measures.measureMetric(MetricSelector($0)).value != nil
         }
-        return entries + ([.discarded, .exposure] + implicit).flatMap(Self.entries(of:))
+        return entries + ([.discarded, .exposure] + known).flatMap(Self.entries(of:))
     }
 
     private static func entries(of metric: ExperimentMetric) -> [Entry] {
@@ -109,6 +111,7 @@ extension RunRecord {
             $0.value = $0.bounds?.value
             $0.unit = MetricUnit(subject.unit)
             $0.why = reading.caveat
+            $0.source = reading.value ?? 0 > 0 ? self.describeSource(of: subject) : nil
             $0.definition = definition
         }
     }

@@ -25,6 +25,12 @@ extension ExperimentRun {
             router: self.plan.router,
             logDirectory: self.directory.logs
         )
+        let regions = self.environment.topology.regions.map(\.name)
+        for settings in self.plan.outside {
+            let server = try OutsideServer(settings, regions: regions, on: self.loop)
+            self.outside.append(server)
+            application.regionalVariables[settings.variable] = server.urls
+        }
         let deployment =
             FunctionDeployment(self.plan.functionServices, of: application, in: self.cluster)
         self.deployment = deployment
@@ -145,12 +151,13 @@ extension ExperimentRun {
         if self.events.applicationProblem != nil { self.events.hasStalled = true }
     }
 
-    /// Adds the router's calls and switches so far to `events`.
+    /// Adds the router's calls and switches, and the outside calls, so far to `events`.
     func addingRouterObservations(to events: ExperimentRunEvents) -> ExperimentRunEvents {
+        var events = events
+        events.observation.outside = self.outside.map(\.log)
         guard let router = self.application?.router, events.observation.routedCalls == nil else {
             return events
         }
-        var events = events
         events.observation.routedCalls = router.calls
         events.routerEvents = router.events
         events.routes = RouteChange.fromRouterEvents(
@@ -164,6 +171,8 @@ extension ExperimentRun {
         guard let application = self.application else { return }
         await self.deployment?.stop(deletesTriggers: !self.cluster.isOwn || self.plan.keepsCluster)
         await application.stop()
+        for server in self.outside { server.stop() }
+        self.events.observation.outside = self.outside.map(\.log)
         self.events.notes += self.deployment?.assumptions ?? []
         self.events.warnings += self.deployment?.warnings ?? []
         self.application = nil

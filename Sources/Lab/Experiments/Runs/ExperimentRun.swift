@@ -44,6 +44,7 @@ import UserText
     var manualFaultAt: Nanoseconds?
     private(set) var probe: ServiceProbe?
     var journeys: JourneyPlayer?
+    var outside: [OutsideServer] = []
     let steps: StepExecutor
     private let barriers: GatewayRequestPauser
     let runbook: TableStepExecutor

@@ -2,6 +2,7 @@ import CommandKit
 import ControlAPI
 import EventLoop
 import ExperimentMetrics
+import Functions
 import Primitives
 import TemporaryClusters
 
@@ -10,6 +11,8 @@ import TemporaryClusters
     private let cluster: TestClusterHandle
     /// The triggers before the run's traffic.
     private var initial: [SupervisorAPI.Trigger] = []
+    /// The filters by trigger ID, which a region cannot report after it is lost.
+    private var filters: [String: Set<String>] = [:]
 
     /// The time without progress after which a trigger has stalled, if it fails and otherwise.
     private static let failingMax: Nanoseconds = .seconds(20), idleMax: Nanoseconds = .seconds(70)
@@ -20,6 +23,17 @@ import TemporaryClusters
     init(_ cluster: TestClusterHandle) async {
         self.cluster = cluster
         self.initial = await self.fetchTriggers() ?? []
+        self.filters = await self.addingFilters(of: self.initial)
+    }
+
+    private func addingFilters(of triggers: [SupervisorAPI.Trigger]) async -> [String: Set<String>]
+    {
+        var filters = self.filters
+        for trigger in triggers where filters[trigger.id] == nil {
+            filters[trigger.id] = await EventSourceMappingClient(self.cluster)
+                .filters(of: trigger.id, in: trigger.region)
+        }
+        return filters
     }
 
     func isNeeded() async -> Bool { await !(self.fetchTriggers() ?? self.initial).isEmpty }
@@ -29,10 +43,40 @@ import TemporaryClusters
             .triggers
     }
 
-    /// Returns the outcome of each trigger outside the lost regions.
+    /// Returns the outcome of each trigger.
     func run(lostRegions: [String], log: (String) -> Void, isInterrupted: () -> Bool) async
         -> [TriggerOutcome]
     {
+        let start = self.cluster.loop.now
+        let all = (await self.fetchTriggers() ?? []) + self.initial
+        var seen: Set<String> = []
+        let lost = all.filter {
+            lostRegions.contains($0.region) && seen.insert($0.id).inserted && !$0.deleted
+        }
+        let (survivors, elapsed) =
+            await self.awaitSurvivors(
+                lostRegions: lostRegions,
+                log: log,
+                isInterrupted: isInterrupted
+            )
+        let filters = await self.addingFilters(of: survivors.filter(\.known))
+        return (survivors + lost).map { trigger in
+            var outcome = TriggerOutcome(table: trigger.table, region: trigger.region)
+            outcome.isLost = lostRegions.contains(trigger.region)
+            outcome.isEnabled = trigger.enabled
+            outcome.filters = filters[trigger.id]
+            outcome.awaitedUntil = start
+            if !outcome.isLost { self.addProgress(of: trigger, after: elapsed, to: &outcome) }
+            return outcome
+        }
+    }
+
+    /// Returns the last state of the triggers outside the lost regions, and the time waited.
+    private func awaitSurvivors(
+        lostRegions: [String],
+        log: (String) -> Void,
+        isInterrupted: () -> Bool
+    ) async -> (triggers: [SupervisorAPI.Trigger], elapsed: Nanoseconds) {
         let loop = self.cluster.loop
         let start = loop.now
         var (progress, progressAt) = (UInt64?.none, start)
@@ -52,7 +96,7 @@ import TemporaryClusters
             let isFailing = pending.allSatisfy { $0.failures != 0 || !$0.known }
             guard !pending.isEmpty, !isInterrupted(), elapsed < Self.durationMax,
                 loop.now < progressAt + (isFailing ? Self.failingMax : Self.idleMax)
-            else { return triggers.map { self.makeOutcome($0, after: elapsed) } }
+            else { return (triggers, elapsed) }
             await loop.sleep(milliseconds: 100)
         }
     }
@@ -66,12 +110,13 @@ import TemporaryClusters
             && (elapsed < self.quietWait || trigger.oldestAgeNs ?? .max > elapsed / 2)
     }
 
-    private func makeOutcome(_ trigger: SupervisorAPI.Trigger, after elapsed: Nanoseconds)
-        -> TriggerOutcome
-    {
+    private func addProgress(
+        of trigger: SupervisorAPI.Trigger,
+        after elapsed: Nanoseconds,
+        to outcome: inout TriggerOutcome
+    ) {
         let former = self.initial.first { $0.id == trigger.id }
         let total = trigger.abandoned ?? 0
-        var outcome = TriggerOutcome(table: trigger.table, region: trigger.region)
         outcome.discarded = total - min(total, former?.abandoned ?? 0)
         outcome.lastError = trigger.lastError
         if Self.isPending(trigger, after: elapsed) {
@@ -80,7 +125,5 @@ import TemporaryClusters
         } else if trigger.missed, former?.missed != true {
             outcome.problem = "missed records that expired"
         }
-        outcome.isEnabled = trigger.enabled
-        return outcome
     }
 }

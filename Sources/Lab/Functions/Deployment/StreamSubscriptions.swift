@@ -20,8 +20,9 @@ import UserText
 
     private let cluster: TestClusterHandle
     private var servers: [RequestServer] = []
-    private var mappings: [(id: String, port: UInt16)] = []
+    private var mappings: [(id: String, region: String)] = []
     private var loop: EventLoop { self.cluster.loop }
+    private var api: EventSourceMappingClient { EventSourceMappingClient(self.cluster) }
 
     init(_ cluster: TestClusterHandle) { self.cluster = cluster }
 
@@ -29,7 +30,7 @@ import UserText
     func subscribe(_ source: StreamEventSource, in region: String, copyPort: UInt16)
         async throws(ClusterError) -> Bool
     {
-        let port = self.gatewayPort(of: region)
+        let port = self.api.gatewayPort(of: region)
         if self.servers.isEmpty, !self.cluster.isOwn { await self.deleteAbandonedTriggers() }
         let subject = "the stream event of \(source.function) in \(region)"
         let request = DynamoDBRequest(
@@ -60,7 +61,7 @@ import UserText
             "http://localhost:\(server.port)\(FunctionHost.invocationPrefix)"
                 + "\(source.function)\(Self.addressSuffix)"
         )
-        let response = await self.callMappingsAPI("POST", body: body, port: port)
+        let response = await self.api.call("POST", body: body, in: region)
         guard let id = response?["UUID"]?.string else {
             let reason = response?.errorMessage ?? "the region did not respond"
             throw ClusterError(
@@ -68,62 +69,33 @@ import UserText
                 hint: "Check the event's settings in the template."
             )
         }
-        self.mappings.append((id, port))
+        self.mappings.append((id, region))
         return true
     }
 
     /// Closes the ports, and deletes the triggers if the cluster outlives the run.
     func stop(deletesTriggers: Bool) async {
-        for (id, port) in self.mappings where deletesTriggers {
-            _ = await self.callMappingsAPI("DELETE", id: id, port: port)
+        for (id, region) in self.mappings where deletesTriggers {
+            _ = await self.api.call("DELETE", id: id, in: region)
         }
         for server in self.servers { server.close() }
         self.mappings = []
         self.servers = []
     }
 
-    private func gatewayPort(of region: String) -> UInt16 {
-        self.cluster.state.regions.first { $0.name == region }?.port
-            ?? self.cluster.state.gatewayPort
-    }
-
     /// Deletes the triggers that a killed run has left in a running cluster.
     private func deleteAbandonedTriggers() async {
         for region in self.cluster.state.regions {
-            let list = await self.callMappingsAPI("GET", port: region.port)
+            let list = await self.api.call("GET", in: region.name)
             for mapping in list?.arrayMember("EventSourceMappings") ?? [] {
                 guard let address = mapping["FunctionArn"]?.string,
                     address.hasSuffix(Self.addressSuffix),
                     let url = LocalhostURL(address), !hasListener(port: url.port),
                     let id = mapping["UUID"]?.string
                 else { continue }
-                _ = await self.callMappingsAPI("DELETE", id: id, port: region.port)
+                _ = await self.api.call("DELETE", id: id, in: region.name)
             }
         }
-    }
-
-    private func callMappingsAPI(
-        _ method: String,
-        id: String? = nil,
-        body: JSONValue? = nil,
-        port: UInt16
-    )
-        async -> JSONValue?
-    {
-        var request = HTTPRequestBuilder(
-            method: method,
-            target: "/2015-03-31/event-source-mappings" + (id.map { "/" + $0 } ?? ""),
-            host: "127.0.0.1:\(port)"
-        )
-        request.setHeader("Content-Type", "application/json")
-        request.setHeader("Authorization", "none")
-        request.setHeader(HTTPRequestBuilder.toolHeader, "1")
-        let results = await HTTPClient(self.loop).sendSerialized(
-            [(request.serialize(body: body?.serialized() ?? []), port)],
-            timeoutMilliseconds: 10_000,
-            until: nil
-        )
-        return try? results[0].get().json
     }
 
     private func forward(_ request: IncomingRequest, _ pending: PendingResponse, to port: UInt16) {

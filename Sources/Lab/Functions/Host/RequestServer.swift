@@ -1,14 +1,14 @@
-import EventLoop
+public import EventLoop
 import HTTP
-import JSON
+public import JSON
 
 /// An HTTP request with its own copy of all parts.
-struct IncomingRequest {
+public struct IncomingRequest {
     var method: String
     /// The path and the query, as sent.
     var path, query: String
     var headers: [(name: String, value: String)]
-    var body: [UInt8]
+    public var body: [UInt8]
 
     init(_ request: HTTPRequest, bytes: [UInt8]) {
         func text(_ part: ArraySlice<UInt8>) -> String { String(decoding: part, as: UTF8.self) }
@@ -24,12 +24,12 @@ struct IncomingRequest {
     }
 
     /// Returns the first value of a header; `name` must be in lower case.
-    func header(_ name: String) -> String? {
+    public func header(_ name: String) -> String? {
         self.headers.first { $0.name.lowercased() == name }?.value
     }
 }
 
-struct OutgoingResponse {
+public struct OutgoingResponse {
     var status: Int
     /// The names must be tokens, and the values must have no control characters.
     var headers: [(name: String, value: String)] = []
@@ -37,7 +37,7 @@ struct OutgoingResponse {
 }
 
 extension OutgoingResponse {
-    init(_ status: Int, json: JSONValue) {
+    public init(_ status: Int, json: JSONValue) {
         self.init(
             status: status,
             headers: [("Content-Type", "application/json")],
@@ -47,7 +47,7 @@ extension OutgoingResponse {
 }
 
 /// A request that awaits its response.
-final class PendingResponse {
+public final class PendingResponse {
     private let connection: TCPConnection
     private var send: ((OutgoingResponse) -> Void)?
 
@@ -60,33 +60,41 @@ final class PendingResponse {
     var isAwaited: Bool { self.send != nil && self.connection.isOpen }
 
     /// Sends the response; later calls have no effect.
-    func respond(_ response: OutgoingResponse) { self.send.take()?(response) }
+    public func respond(_ response: OutgoingResponse) { self.send.take()?(response) }
 }
 
 /// A loopback HTTP server that passes on any method and all headers.
 ///
 /// It handles the requests of one connection in order, one at a time.
-final class RequestServer {
-    typealias Handler = (IncomingRequest, PendingResponse) -> Void
+public final class RequestServer {
+    public typealias Handler = (IncomingRequest, PendingResponse) -> Void
 
     private static let connectionsMax = 4_096
-    /// API Gateway's limit on a request's body.
-    private static let bodyBytesMax = 10 << 20
 
+    /// Called for each request that is malformed or too large, and that the handler never sees.
+    public var onInvalidRequest: (() -> Void)?
+    private let bodyBytesMax: Int
     private let handler: Handler
     private var listener: TCPListener?
     private var writer: ResponseWriter
     private var connections: [ObjectIdentifier: TCPConnection] = [:]
 
-    var port: UInt16 { self.listener?.port ?? 0 }
+    public var port: UInt16 { self.listener?.port ?? 0 }
 
-    init(on loop: EventLoop, port: UInt16 = 0, _ handler: @escaping Handler) throws(LoopError) {
+    /// Starts to listen; the default limit on a body is API Gateway's.
+    public init(
+        on loop: EventLoop,
+        port: UInt16 = 0,
+        bodyBytesMax: Int = 10 << 20,
+        _ handler: @escaping Handler
+    ) throws(LoopError) {
+        self.bodyBytesMax = bodyBytesMax
         self.handler = handler
         self.writer = ResponseWriter(seed: loop.now)
         self.listener = try loop.listen(port: port) { self.accept($0) }
     }
 
-    func close() {
+    public func close() {
         self.listener?.close()
         for connection in self.connections.values { connection.abort() }
     }
@@ -95,7 +103,7 @@ final class RequestServer {
         guard self.connections.count < Self.connectionsMax else { return tcp.abort() }
         self.connections[ObjectIdentifier(tcp)] = tcp
         var limits = HTTPLimits()
-        limits.bodyBytesMax = Self.bodyBytesMax
+        limits.bodyBytesMax = self.bodyBytesMax
         var parser = RequestParser(limits: limits)
         var (isBusy, isParsing) = (false, false)
         func processRequests() {
@@ -120,6 +128,7 @@ final class RequestServer {
                 }
                 if parser.pendingBytes > limits.headBytesMax { tcp.pauseReading() }
             } catch {
+                self.onInvalidRequest?()
                 tcp.appendOutput { self.writer.appendErrorResponse(error, to: &$0) }
                 tcp.closeGracefully()
             }

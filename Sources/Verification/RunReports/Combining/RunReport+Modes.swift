@@ -65,7 +65,7 @@ extension RunReport {
         self.isOverloaded = worst.isOverloaded
         self.warnings = self.mergeNotices(\.warnings)
         self.assumptions = self.mergeNotices(\.assumptions)
-        self.updateLossWarning()
+        self.updateHarmWarnings()
     }
 
     private func mergeNotices(_ notices: (RunReport) -> [ReportNotice]) -> [ReportNotice] {

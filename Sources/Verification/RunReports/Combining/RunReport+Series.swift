@@ -47,14 +47,14 @@ extension RunReport {
             )
         }
         self.addWarnings(ofOtherRuns: reports)
-        self.updateLossWarning()
+        self.updateHarmWarnings()
     }
 
     private static let otherWarningsMax = 5
 
     private mutating func addWarnings(ofOtherRuns reports: [RunReport]) {
         let others = reports.flatMap(\.warnings)
-            .filter { $0.kind != .losses && !self.warnings.contains($0) }.groupedInOrder { $0 }
+            .filter { !$0.isAboutHarm && !self.warnings.contains($0) }.groupedInOrder { $0 }
         self.warnings += others.prefix(Self.otherWarningsMax).map {
             ReportNotice($0[0].kind, "In \($0.count) of \(reports.count) runs: \($0[0].text)")
         }

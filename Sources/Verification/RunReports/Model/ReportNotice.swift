@@ -1,8 +1,12 @@
+public import JSON
+
 /// A warning or an assumption, which every view shows beside the verdict.
 public struct ReportNotice: Codable, Hashable, Sendable {
     public enum Kind: String, ReportEnum {
-        /// The run passed, but lost data that its expectations allow or ignore.
+        /// The run lost data that its expectations allow or ignore.
         case losses
+        /// A metric shows other harm that the expectations allow or ignore.
+        case harm
         /// The replication lag that the run assumed.
         case replication
         case fastReplication = "fast-replication"
@@ -24,9 +28,16 @@ public struct ReportNotice: Codable, Hashable, Sendable {
     ///
     /// Users' text in them is not escaped.
     public var text: String
+    /// The text without the run's numbers, so that a set states it once for all its rows.
+    @OmitIfNil public var summary: String?
+
+    /// Whether the notice follows from the report's metrics and expectations alone.
+    var isAboutHarm: Bool { self.kind == .losses || self.kind == .harm }
 
     public init(_ kind: Kind, _ text: String) {
         self.kind = kind
         self.text = text
     }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(self.text) }
 }

@@ -51,6 +51,8 @@ extension RunReport {
         public var percentile: Int?
         /// Whether the value comes from the calls of the router or the probe.
         public var isFromCalls = false
+        /// The service or the outside service that the expectation selects.
+        @OmitIfNil public var service: String?
 
         public init() {}
     }
@@ -67,6 +69,8 @@ extension RunReport {
         public var unit = MetricUnit.seconds
         /// The reason why the value is not exact.
         public var why: String?
+        /// The route, table or trigger where most of the harm occurred.
+        @OmitIfNil public var source: String?
         public var definition = ""
         public var previous: String?
         public var previousValue: Double?

@@ -87,6 +87,7 @@ public struct RunReport: ReportPart {
     public var router: Router?
     public var verify: Audit?
     @OmitIfNil public var journeys: Journeys?
+    @OmitIfNil public var outside: [OutsideService]?
 
     // MARK: Other runs
 

@@ -60,7 +60,8 @@ public struct RunSummary: Equatable, Sendable {
         }
         // The set has one line for all rows that lost writes, and one for own expectations.
         let hasLost = self.metrics[.lost]?.low ?? 0 > 0
-        self.warnings = report.warnings.filter { $0.kind != .losses || !hasLost }.map(\.text)
+        self.warnings = report.warnings.filter { $0.kind != .losses || !hasLost }
+            .map { $0.summary ?? $0.text }
         self.assumptions = report.assumptions.filter { $0.kind != .ownExpectations }.map(\.text)
     }
 

@@ -127,6 +127,27 @@ function showRoutes() {
     ], changes));
 }
 
+function showOutside() {
+  const calls = (region) => ({
+    title: `From ${region}`, kind: "number", cell: (row) => count(row.regions.find((one) => one.region === region)?.calls ?? 0),
+  });
+  const example = ({ name, once, example: { key, calls, callCount } }) => [
+    make("h3", {}, `${visible(name)} acted ${count(callCount)} times for one key`),
+    make("p", {}, code(visible(once)), " was ", code(visible(key)), "."),
+    table(`Calls to ${visible(name)} for one key`, [
+      { title: "Time", kind: "number", cell: (row) => moment(row.at) },
+      { title: "From", cell: (row) => row.region },
+      { title: "Idempotency key", kind: "text", cell: (row) => row.idempotencyKey && visible(row.idempotencyKey) },
+    ], calls)];
+  fill("outside", table("Outside services", [
+    { title: "Service", cell: (row) => nameText(row.name) },
+    { title: "Calls", kind: "number", cell: (row) => count(row.calls) },
+    ...report.regions.map(calls),
+    { title: "Replayed", kind: "number", cell: (row) => row.idempotent && count(row.replayed) },
+    { title: "Repeated", kind: "number", cell: (row) => row.once && count(row.repeated) },
+  ], report.outside), report.outside.filter((service) => service.example).map(example));
+}
+
 export function showVerify() {
   const { command, text, lastOutput, log } = report.verify;
   fill("verify", make("p", {}, code(visible(command)), `: ${visible(text)}. `, log && ["Its output is in ", fileLink(log), "."]), outputBlock(lastOutput));
@@ -136,6 +157,10 @@ export function applicationFolds() {
   const { services = [], router } = report;
   const exited = services.filter((copy) => copy.exitCount > 0).length;
   return [
+    report.outside && {
+      id: "outside", title: "Outside services", show: showOutside, isOpen: report.outside.some((service) => service.example),
+      note: plural(report.outside.reduce((sum, service) => sum + service.calls, 0), "call"),
+    },
     services.length > 0 && {
       id: "services", title: "Services", show: showServices, isOpen: exited > 0,
       note: `${services.length} ${services.length > 1 ? "copies" : "copy"}${exited ? `, ${exited} exited` : ""}`,

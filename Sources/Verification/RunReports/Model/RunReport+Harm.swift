@@ -1,0 +1,108 @@
+import ExperimentMetrics
+
+/// The warnings about harm, which follow from one rule over all metrics.
+///
+/// A metric is a warning if ``ExperimentMetric/harm`` classifies it as harm, it may be above zero,
+/// and no unmet expectation shows all of it. Every outage causes downtime, so downtime is a warning
+/// only if it is certain and no expectation limits it.
+extension RunReport {
+    mutating func updateHarmWarnings() {
+        self.warnings.removeAll(where: \.isAboutHarm)
+        var (losses, others) = ([String](), [ReportNotice]())
+        for run in self.parts {
+            let mode = self.kinds == nil ? "" : " on \(run.modeName) tables"
+            let rows = run.harmRows
+            let counts = rows.compactMap(\.lossCount)
+            if !counts.isEmpty { losses.append(counts.joined(separator: ", ") + mode) }
+            others += rows.compactMap { $0.makeWarning(mode: mode) }
+            // A run that did not pass claims nothing about the harm that it left open.
+            guard self.verdict == .passed else { continue }
+            others += run.unfinishedHarmRows.groupedInOrder(by: \.why).map { rows in
+                let names = rows.compactMap(\.metric?.displayName).joined(separator: ", ")
+                let text = "Atoll could not rule out harm\(mode) (\(names)): \(rows[0].why ?? "")."
+                return ReportNotice(.harm, text)
+            }
+        }
+        let heading = self.verdict == .passed ? "Passed with losses" : "Losses"
+        let loss = ReportNotice(.losses, "\(heading): \(losses.joined(separator: "; ")).")
+        self.warnings.insert(contentsOf: (losses.isEmpty ? [] : [loss]) + others, at: 0)
+    }
+
+    /// The metrics whose harm the expectations do not report.
+    private var harmRows: [Metric] {
+        self.figures.filter { row in
+            // The median of a series can be zero although some runs had harm.
+            guard let metric = row.metric, let value = row.worstValue ?? row.value, value > 0
+            else { return false }
+            let checks = self.checks(onHarmOf: metric)
+            switch metric.harm {
+            case .loss, .damage:
+                return !checks.contains {
+                    $0.result != .passed && $0.worstValue ?? $0.value ?? 0 >= value
+                }
+            case .downtime:
+                // Generated load has no failover, so its downtime is only the length of the fault.
+                return checks.isEmpty && !self.expectations.isEmpty && self.traffic?.by != .load
+                    && row.bounds?.low ?? 0 > 0
+            case .aspect, nil: return false
+            }
+        }
+    }
+
+    /// The counts of harm that are zero so far, but whose measurement did not finish.
+    private var unfinishedHarmRows: [Metric] {
+        self.figures.filter { row in
+            switch row.metric?.harm {
+            case .loss, .damage:
+                row.why != nil && row.bounds?.low == 0 && row.bounds?.high == nil
+            case .downtime, .aspect, nil: false
+            }
+        }
+    }
+
+    /// Returns the expectations on a metric, and on the others that measure the same harm.
+    private func checks(onHarmOf metric: ExperimentMetric) -> [Check] {
+        self.expectations.filter { $0.metric?.mainMetric == metric.mainMetric }
+    }
+}
+
+extension ExperimentMetric {
+    /// The metric that stands for all those that measure the same harm.
+    fileprivate var mainMetric: ExperimentMetric {
+        switch self.harm {
+        case .loss: .lost
+        case .downtime: .rto
+        case .aspect(let whole): whole.mainMetric
+        case .damage, nil: self
+        }
+    }
+}
+
+extension RunReport.Metric {
+    private var worstText: String { self.worst.map { "up to " + $0 } ?? self.text }
+
+    /// Such as `43 versions discarded`; nil unless the metric counts losses.
+    fileprivate var lossCount: String? {
+        guard case .loss(let noun) = self.metric?.harm else { return nil }
+        let plural = self.worstValue ?? self.value == 1 ? "" : "s"
+        return "\(self.worstText) \(noun)\(plural) \(self.name)"
+    }
+
+    /// Returns nil for a loss, which shares one warning with the other losses.
+    fileprivate func makeWarning(mode: String) -> ReportNotice? {
+        guard let metric = self.metric else { return nil }
+        let finding: String
+        switch metric.harm {
+        case .damage(let text), .downtime(let text): finding = text + mode
+        case .loss, .aspect, nil: return nil
+        }
+        let lead = self.bounds?.low == 0 ? "Possible harm: " : ""
+        let source = self.source.map { "; \($0)" } ?? ""
+        var notice = ReportNotice(
+            .harm,
+            "\(lead)\(finding) (\(metric.displayName): \(self.worstText)\(source))."
+        )
+        notice.summary = "\(lead)\(finding) (\(metric.displayName))."
+        return notice
+    }
+}
