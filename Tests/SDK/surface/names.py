@@ -49,6 +49,7 @@ add-replicas: ?
 probe: {?: 1}
 services: {api: {command: x, ?: 1}}
 verify: {command: x, ?: 1}
+outside: {mail: {?: 1}}
 expect: [? = 0]
 tables: [{name: shop, key: id, ?: 1}]
 services: {api: {handler: app.main, payload: ?}}

@@ -9,6 +9,7 @@ struct Record {
     private(set) var lastID: UInt64 = 0
     private var sequence: UInt64 = 0
     var caches = CacheAccessLog()
+    var observation = ExperimentRunMetadata()
 
     static func ms(_ value: UInt64) -> UInt64 { value * 1_000_000 }
 
@@ -164,6 +165,7 @@ struct Record {
             self.history.names,
             undelivered: undelivered,
             caches: self.caches,
+            observation: self.observation,
             since: Self.ms(since)
         )
     }

@@ -1,6 +1,8 @@
 """An API that stores orders, and a stream consumer that counts them in one item."""
 
+import json
 import os
+import urllib.request
 from pathlib import Path
 
 import boto3
@@ -25,6 +27,8 @@ def order(event, context):
 def count(event, context):
     keys = [record["dynamodb"]["Keys"]["id"]["S"] for record in event["Records"]]
     note("batches", *keys)
+    for key in keys if os.environ.get("MAIL") else []:
+        urllib.request.urlopen(os.environ["MAIL"], json.dumps({"order": key}).encode()).close()
     if os.environ.get("COUNTS"):
         table.update_item(
             Key={"id": "total"},
