@@ -128,6 +128,8 @@ public struct FailureCause: Codable, Equatable, Sendable {
             return nil
         }
         return switch check.metric {
+        case .repeated:
+            RepeatedCallCauses(report: run.report).explain(service: check.scope?.service)
         case .missing: data.explainMissingJourneys()
         case .dropped, .discardedRecords: evidence.harm.map(DataCauses.describeHarm)
         case .lost, .discarded: LossCauses(run: run).explain(includingVanished: true)
