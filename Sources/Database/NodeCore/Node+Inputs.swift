@@ -66,6 +66,7 @@ extension Node {
                 self.runOutputsAndScheduleFlush(of: group)
             }
         case .rollShards(let shards): self.context.groups.rollOverShards(shards, &self.context.turn)
+        case .advanceTTLSweep(let sweep): ReplicaMaintenance.advanceTTLSweep(sweep, &self.context)
         case .archive(let event):
             ArchiveController.handleEvent(
                 event,

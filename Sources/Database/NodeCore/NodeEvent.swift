@@ -51,6 +51,8 @@ public enum NodeEvent: Sendable {
     indirect case functionReturned(UInt64, TriggerInvocationResult)
     /// Closes these stream shards and opens their successors.
     case rollShards([OpenShard])
+    /// Advances a requested TTL sweep by one slice in the partitions that this node leads.
+    indirect case advanceTTLSweep(TTLSweepRequest)
     /// Updates cluster membership; ignored unless the layout is newer than the current one.
     indirect case layout(ClusterLayout)
     /// Applies the settings that can change at run time.

@@ -2,6 +2,7 @@ public import DataModel
 public import GlobalReplication
 import PartitionStore
 public import Primitives
+import Raft
 
 /// The cursor and next run of a sweep through a partition's items.
 struct ItemSweepCursor {
@@ -9,6 +10,27 @@ struct ItemSweepCursor {
     var nextAt: Instant = .zero
     /// The partition's newest hybrid timestamp at least half a period before ``nextAt``.
     var settledTimestamp: UInt64 = 0
+}
+
+/// A request to delete all expired items now, instead of at the next periodic sweep.
+public struct TTLSweepRequest: Equatable, Sendable {
+    /// A request with the ID of the previous one continues its sweep.
+    public var id: UInt64
+    /// Whether to delete the items that another region would delete first, too.
+    public var includesOtherRegions: Bool
+
+    public init(id: UInt64, includesOtherRegions: Bool) {
+        (self.id, self.includesOtherRegions) = (id, includesOtherRegions)
+    }
+}
+
+/// A replica's progress through the sweep of a ``TTLSweepRequest``.
+struct RequestedTTLSweep {
+    var id: UInt64
+    var after: ItemKey?
+    var deletedCount = 0
+    /// The index of the last log entry when the scan ended; nil until then.
+    var lastEntry: UInt64?
 }
 
 /// A TTL deletion, recorded for history checkers.
@@ -42,12 +64,8 @@ extension PartitionReplica {
         guard self.acceptsWrites, !self.isStrong, self.ttlSweep.nextAt <= turn.now else {
             return false
         }
-        let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
-        var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
-        if turn.settings.expiresInAnyRegion {
-            let regions = Set(self.subscribers.regions.map(\.region) + [turn.settings.region])
-            expiry.deletingRegions = regions.sorted()
-        }
+        let grace = Self.expiryGrace(turn.settings)
+        var expiry = self.makeExpiryRule(attribute, grace: grace, &turn)
         if keepsRecentWrites {
             let now = turn.clocks.writeTime.nanoseconds
             expiry.writtenUntil = max(
@@ -55,26 +73,84 @@ extension PartitionReplica {
                 self.ttlSweep.settledTimestamp
             )
         }
-        do throws(StoreError) {
-            let found = try self.partition.expiredKeys(
-                expiry,
-                after: self.ttlSweep.after,
-                turn.store
-            )
-            for key in found.keys {
-                guard self.deleteExpiredItem(key, expiry: expiry, grace: Int(grace), &turn) else {
-                    return true
-                }
-            }
-            self.ttlSweep.after = found.next
-            if found.next == nil {
-                self.ttlSweep.nextAt = turn.now + turn.settings.expiryPeriod
-                if keepsRecentWrites { self.recordSettledTimestamp(&turn) }
-            }
-        } catch {
-            turn.failure = error
+        var after = self.ttlSweep.after
+        let isAtEnd = self.deleteExpiredSlice(after: &after, expiry: expiry, grace: grace, &turn)
+        self.ttlSweep.after = after
+        if isAtEnd {
+            self.ttlSweep.nextAt = turn.now + turn.settings.expiryPeriod
+            if keepsRecentWrites { self.recordSettledTimestamp(&turn) }
         }
         return true
+    }
+
+    /// Advances a requested sweep by one slice; the periodic sweep keeps its schedule.
+    ///
+    /// - Returns: Whether a slice was left.
+    public func advanceTTLSweep(
+        _ request: TTLSweepRequest,
+        by attribute: [UInt8],
+        _ turn: inout EventLoopContext
+    ) -> Bool {
+        guard self.acceptsWrites, !self.isStrong else { return false }
+        var sweep = RequestedTTLSweep(id: request.id)
+        if let begun = self.requestedTTLSweep, begun.id == request.id { sweep = begun }
+        guard sweep.lastEntry == nil else { return false }
+        let grace = request.includesOtherRegions ? 0 : Self.expiryGrace(turn.settings)
+        let expiry = self.makeExpiryRule(attribute, grace: grace, &turn)
+        let countBefore = turn.expiredCount
+        if self.deleteExpiredSlice(after: &sweep.after, expiry: expiry, grace: grace, &turn) {
+            sweep.lastEntry = self.lastProposed
+        }
+        sweep.deletedCount += turn.expiredCount - countBefore
+        self.requestedTTLSweep = sweep
+        return true
+    }
+
+    /// Returns this replica's deletes in a requested sweep, and whether it has applied the last.
+    public func progress(ofTTLSweep id: UInt64) -> (deletedCount: Int, isComplete: Bool) {
+        guard let sweep = self.requestedTTLSweep, sweep.id == id else { return (0, self.isStrong) }
+        let isApplied = sweep.lastEntry.map { $0 <= self.applied.value } ?? false
+        return (sweep.deletedCount, isApplied && self.acceptsWrites)
+    }
+
+    /// The seconds for which a region leaves an expired item to the region that deletes it first.
+    private static func expiryGrace(_ settings: RaftGroupSettings) -> Int {
+        Int(2 * settings.expiryPeriod / 1_000_000_000 + 30)
+    }
+
+    private func makeExpiryRule(_ attribute: [UInt8], grace: Int, _ turn: inout EventLoopContext)
+        -> ExpiryRule
+    {
+        var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: grace)
+        if turn.settings.expiresInAnyRegion {
+            let regions = Set(self.subscribers.regions.map(\.region) + [turn.settings.region])
+            expiry.deletingRegions = regions.sorted()
+        }
+        return expiry
+    }
+
+    /// Deletes the expired items of the next slice, and returns whether it was the last one.
+    ///
+    /// `after` stays as it is if a delete could not be proposed.
+    private func deleteExpiredSlice(
+        after: inout ItemKey?,
+        expiry: ExpiryRule,
+        grace: Int,
+        _ turn: inout EventLoopContext
+    ) -> Bool {
+        do throws(StoreError) {
+            let found = try self.partition.expiredKeys(expiry, after: after, turn.store)
+            for key in found.keys {
+                guard self.deleteExpiredItem(key, expiry: expiry, grace: grace, &turn) else {
+                    return false
+                }
+            }
+            after = found.next
+            return found.next == nil
+        } catch {
+            turn.failure = error
+            return false
+        }
     }
 
     /// Records which writes will be at least half a period old at the next TTL sweep.

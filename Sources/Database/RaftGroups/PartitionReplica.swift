@@ -41,6 +41,7 @@ public final class PartitionReplica: RaftGroupReplica {
     /// The horizon of the current tombstone sweep, set once the sweep finds old tombstones.
     @exclusivity(unchecked) var horizon: TombstonePurgeBarrier?
     @exclusivity(unchecked) var ttlSweep = ItemSweepCursor()
+    @exclusivity(unchecked) var requestedTTLSweep: RequestedTTLSweep?
     /// Cursor and next run of the sweep that deletes old transaction records.
     @exclusivity(unchecked) var transactionSweep: (after: [UInt8]?, nextAt: Instant) = (nil, .zero)
 

@@ -33,6 +33,7 @@ extension NodeHost {
         routes.serve(NodeAPI.triggers, self.reportTriggers)
         routes.serve(NodeAPI.streams, self.reportStreams)
         routes.serve(NodeAPI.rollShards, self.rollOverStreamShards)
+        routes.serve(NodeAPI.advanceTTLSweep, self.advanceTTLSweep)
         if routes.query.contains(where: { $0.name == "partition" }) {
             routes.serve(NodeAPI.digestKeys, self.reportKeyDigests)
         } else {
@@ -99,6 +100,19 @@ extension NodeHost {
             throw APIError(500, error.message)
         }
         return Acknowledgment()
+    }
+
+    private func advanceTTLSweep(_ step: NodeAPI.TTLSweepStep) -> NodeAPI.TTLSweepStatus {
+        let request = TTLSweepRequest(id: step.id, includesOtherRegions: step.includesOtherRegions)
+        self.submitEvent(.advanceTTLSweep(request))
+        return .init {
+            $0.partitions = self.core.node.reporter.progress(ofTTLSweep: step.id).map { progress in
+                .init {
+                    ($0.table, $0.id) = (progress.table, progress.partition.number)
+                    ($0.deleted, $0.complete) = (progress.deletedCount, progress.isComplete)
+                }
+            }
+        }
     }
 
     // MARK: Faults

@@ -45,13 +45,31 @@ enum ReplicaMaintenance {
         }
     }
 
-    /// The maximum number of partitions that one call of `sweepExpiredItems` advances.
+    /// The maximum number of partitions whose TTL sweeps advance in one step.
     private static let expirySlotsMax = 32
 
     /// Advances the TTL sweeps of the partitions that this node leads.
     static func sweepExpiredItems(_ context: inout NodeContext) {
+        guard context.timers.isPeriodicWorkDue(everySlots: 5) else { return }
+        let isImmediate = context.settings.isImmediate
+        Self.sweepPartitionsWithTTL(&context) { group, attribute, turn in
+            // A sweep must not race with a test that writes an expired item and reads it back.
+            if isImmediate { group.deferFirstTTLSweep(&turn) }
+            return group.sweepExpiredItems(by: attribute, keepsRecentWrites: isImmediate, &turn)
+        }
+    }
+
+    static func advanceTTLSweep(_ request: TTLSweepRequest, _ context: inout NodeContext) {
+        Self.sweepPartitionsWithTTL(&context) { $0.advanceTTLSweep(request, by: $1, &$2) }
+    }
+
+    /// Calls `sweep`, which returns whether it had work, with each replica and its TTL attribute.
+    private static func sweepPartitionsWithTTL(
+        _ context: inout NodeContext,
+        _ sweep: (PartitionReplica, [UInt8], inout EventLoopContext) -> Bool
+    ) {
         // Without a catalog leader, this node cannot know that TTL is still enabled.
-        guard context.timers.isPeriodicWorkDue(everySlots: 5), context.isReady else { return }
+        guard context.isReady else { return }
         var left = Self.expirySlotsMax
         // Iterate by index to avoid copying thousands of tables without TTL.
         for position in context.catalog.tables.indices
@@ -61,16 +79,8 @@ enum ReplicaMaintenance {
                 table.isServing(in: context.settings.region)
             else { continue }
             for partition in context.catalog.partitions(of: table.id) where left > 0 {
-                let group = context.groups[partition: partition.id]
-                // A sweep must not race with a test that writes an expired item and reads it back.
-                let isImmediate = context.settings.isImmediate
-                if isImmediate { group?.deferFirstTTLSweep(&context.turn) }
-                let hasSwept = group?.sweepExpiredItems(
-                    by: attribute,
-                    keepsRecentWrites: isImmediate,
-                    &context.turn
-                )
-                if hasSwept == true { left -= 1 }
+                guard let group = context.groups[partition: partition.id] else { continue }
+                if sweep(group, attribute, &context.turn) { left -= 1 }
             }
             context.admission.usage.recordTTLDeletions(
                 context.turn.takeExpiredItemCount(),
