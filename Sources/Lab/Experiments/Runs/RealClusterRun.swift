@@ -57,6 +57,8 @@ struct RealClusterRun {
         identity: RunMetadata,
         on loop: EventLoop
     ) async -> Result<Outcome, ClusterError> {
+        let machine = BusyMachineMonitor(on: loop)
+        defer { machine.stop() }
         do throws(ClusterError) {
             let since = loop.now
             let cluster: TestClusterHandle
@@ -65,18 +67,7 @@ struct RealClusterRun {
                 cluster = try await TestClusterHandle.attach(toCluster: name, on: loop)
                 replication = try await self.checkSettings(of: cluster)
             } else {
-                let count = DisplayFormat.pluralize(self.plan.topology.regions.count, "region")
-                self.progress.log("starting \(count)")
-                try self.prepareRunDirectory(directory)
-                cluster = try await TestClusterHandle.start(
-                    self.plan.topology,
-                    in: directory,
-                    isImmediate: self.plan.isImmediate,
-                    replication: self.plan.chosenReplication,
-                    avoiding: self.plan.probe?.port
-                        ?? self.plan.services.flatMap(\.fixedPorts.values).max(),
-                    on: loop
-                )
+                cluster = try await self.startCluster(in: directory, on: loop)
             }
             self.progress.log("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
             let export = LostWriteExport(cluster)
@@ -98,6 +89,7 @@ struct RealClusterRun {
                 var report = await BackgroundThreadRunner.run(on: loop) {
                     record.makeReport(identity)
                 }
+                report.warnOfBusyMachine(hasMetSaturation: machine.hasMetSaturation)
                 report.lostWriteExport = await export.write(
                     record.measures,
                     events: events,
@@ -118,6 +110,23 @@ struct RealClusterRun {
         } catch {
             return .failure(error)
         }
+    }
+
+    @MainLoop private func startCluster(in directory: RunDirectory, on loop: EventLoop)
+        async throws(ClusterError) -> TestClusterHandle
+    {
+        let count = DisplayFormat.pluralize(self.plan.topology.regions.count, "region")
+        self.progress.log("starting \(count)")
+        try self.prepareRunDirectory(directory)
+        return try await TestClusterHandle.start(
+            self.plan.topology,
+            in: directory,
+            isImmediate: self.plan.isImmediate,
+            replication: self.plan.chosenReplication,
+            avoiding: self.plan.probe?.port
+                ?? self.plan.services.flatMap(\.fixedPorts.values).max(),
+            on: loop
+        )
     }
 
     private func keep(_ cluster: ClusterState, in directory: RunDirectory) {

@@ -16,8 +16,6 @@ public final class ChildRun {
     let directory: String
     /// The most runs that went at a time while this one did, including itself.
     var peakJobs = 1
-    /// Whether the machine's processors were saturated at any time during the run.
-    var hasMetSaturation = false
     private(set) var isHung = false
     private var exit: (status: Int64, signal: Int32)?
     private var process: ChildProcess?

@@ -1,3 +1,4 @@
+import Experiments
 import RunReports
 
 /// The evidence in a run's own results that the machine's load or another run disturbed it.
@@ -5,14 +6,7 @@ struct RunDisturbance {
     let report: RunReport?
     let output: String
 
-    /// The delay of a fault from which the machine counts as overloaded.
-    private static let delayMax: Seconds = 0.5
-
-    var isOverloaded: Bool {
-        guard let report = self.report else { return false }
-        return report.isOverloaded
-            || report.steps.contains { max($0.startDelay ?? 0, $0.endDelay ?? 0) > Self.delayMax }
-    }
+    var isOverloaded: Bool { self.report?.showsOverload ?? false }
 
     /// Whether a program found its port taken before any fault could be the cause.
     var hasPortConflict: Bool {

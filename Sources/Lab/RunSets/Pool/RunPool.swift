@@ -25,7 +25,6 @@ final class RunPool: RunExecutor {
     private let progress: RunSetProgress
     private let loop: EventLoop
     private let machine: MachineCapacity
-    private var load = MachineLoad()
     private var queue: [RunRequest] = []
     private var running: [ChildRun] = []
     private var attempts: [String: Attempts] = [:]
@@ -96,13 +95,7 @@ final class RunPool: RunExecutor {
     private func wait() {
         _ = self.loop.startTimer(afterNanoseconds: .milliseconds(100)) { self.loop.stop() }
         self.loop.run()
-        if let length = HostSystem.runQueueLength {
-            self.load.add(runQueueLength: length, at: self.loop.now)
-        }
-        for run in self.running {
-            run.enforceDeadlines(now: self.loop.now)
-            if self.load.isSaturated { run.hasMetSaturation = true }
-        }
+        for run in self.running { run.enforceDeadlines(now: self.loop.now) }
         guard InterruptSignal.wasReceived else { return }
         InterruptSignal.reset()
         if self.isInterrupted {
@@ -179,10 +172,6 @@ final class RunPool: RunExecutor {
                 return nil
             }
             self.jobs = min(self.jobs, run.peakJobs - 1)
-        }
-        // Atoll's own timers can be punctual while the application starves.
-        if report.verdict == .failed, disturbance.isOverloaded || run.hasMetSaturation {
-            result.notes.append("\(result.key) failed on a busy machine; confirm it alone.")
         }
         return result
     }

@@ -1,8 +1,9 @@
+import Experiments
 import Primitives
-import RunSets
+import RunReports
 import Testing
 
-@Suite("The load of a set's machine") struct MachineLoadTests {
+@Suite("The load of a run's machine") struct MachineLoadTests {
     /// Returns the load after ten samples a second for each phase.
     private func load(_ phases: (length: Double, seconds: Int)...) -> MachineLoad {
         var (load, now) = (MachineLoad(), Nanoseconds.seconds(1))
@@ -23,6 +24,14 @@ import Testing
     @Test func aLongQueueSaturatesUntilItHasDrained() {
         #expect(self.load((0.5, 60), (9, 8)).isSaturated)
         #expect(!self.load((9, 60), (0.5, 11)).isSaturated)
+    }
+
+    @Test(arguments: [RunVerdict.passed, .failed, .inconclusive], [false, true])
+    func onlyAFailureUnderSaturationGetsAWarning(verdict: RunVerdict, isSaturated: Bool) {
+        var report = RunReport()
+        report.verdict = verdict
+        report.warnOfBusyMachine(hasMetSaturation: isSaturated)
+        #expect(report.warnings.count == (verdict == .failed && isSaturated ? 1 : 0))
     }
 
     @Test func fullProcessorsAreNoSaturation() {
