@@ -145,16 +145,30 @@ public struct FailoverRouter: Sendable {
         return member?.hasEmptyRecord == false ? member?.name : nil
     }
 
+    /// Whether a region's own name has an address for a client in `origin`, given its DNS cache.
+    public mutating func hasAddress(_ region: String, from origin: String, now: Instant) -> Bool {
+        self.resolveThroughCache(.regional(region), from: origin, now: now) != nil
+    }
+
+    private mutating func resolveThroughCache(
+        _ name: EndpointDNSName,
+        from origin: String,
+        now: Instant
+    ) -> String? {
+        var resolver = self.resolver
+        defer { self.resolver = resolver }
+        return resolver.resolve(name, from: origin, using: &self, now: now)
+    }
+
     /// Returns the region to which the proxy sends a request, according to its DNS cache.
     ///
     /// If the record is empty, an established connection keeps its region and a new one gets nil.
     public mutating func chooseRegion(from origin: String, connectedTo: String?, now: Instant)
         -> String?
     {
-        var resolver = self.resolver
-        let resolved = resolver.resolve(.global, from: origin, using: &self, now: now)
-        self.resolver = resolver
-        guard let region = resolved else { return connectedTo }
+        guard let region = self.resolveThroughCache(.global, from: origin, now: now) else {
+            return connectedTo
+        }
         guard let index = self.members.firstIndex(where: { $0.name == origin }) else {
             return region
         }

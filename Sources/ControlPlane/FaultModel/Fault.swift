@@ -129,7 +129,7 @@ public struct Fault: Sendable {
         self.recorded = self.makeRecord(targets)
     }
 
-    /// Empties the DNS record of a region, which requires a global endpoint.
+    /// Empties the DNS record of a region, which only a global endpoint and services look up.
     private mutating func clearDNSRecord(of region: String, targets: FaultTargetResolver)
         throws(FaultError)
     {
@@ -137,7 +137,7 @@ public struct Fault: Sendable {
         effect.hasEmptyRecord = true
         self.endpoint = (try targets.resolveRegion(region), effect)
         self.title += " \(region)"
-        guard targets.topology.routing != nil else {
+        guard targets.topology.routing != nil || !targets.serviceCopies.isEmpty else {
             let error = APIError.noGlobalEndpoint
             throw FaultError(error.message, hint: error.hint ?? "")
         }

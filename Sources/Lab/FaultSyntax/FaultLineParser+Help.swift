@@ -220,7 +220,7 @@ extension FaultLineParser {
         $ atoll fault endpoint us-east-1 --shape errors --share 5% # intermittent errors
 
         fault empty-dns: return empty DNS responses for a region; open connections keep working
-        REGION: a region of a cluster with a global endpoint
+        REGION: a region of a cluster with a global endpoint or an experiment's services
         \(duration)
         \(clusterAndJSON)
         $ atoll fault empty-dns us-east-1 --for 1m # like the DynamoDB outage of October 2025

@@ -64,7 +64,7 @@ extension ClientConnection {
         self.startTraceAndHistory(in: region)
     }
 
-    /// Counts the request, and applies a service copy's link and then the faults of the endpoint.
+    /// Counts the request, and applies a service copy's DNS and link, then the endpoint's faults.
     func passToRegionEndpoint(of region: Region) {
         if !self.isRoutingHealthCheck, !self.isFromDashboard {
             region.countRequest(at: self.receivedAt)
@@ -73,6 +73,7 @@ extension ClientConnection {
         guard !self.isClosed else { return self.dropRequest() }
         guard !self.isFromDashboard else { return self.authenticate(for: region) }
         guard let caller = self.caller else { return self.applyEndpointDelay(in: region) }
+        guard caller.resolveName(of: region, for: self) else { return }
         caller.sendRequest(of: self, to: region) { self.applyEndpointDelay(in: region) }
     }
 

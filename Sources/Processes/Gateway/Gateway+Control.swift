@@ -192,6 +192,7 @@ extension Gateway {
             $0.assumedTimeouts = region.assumedTimeouts > 0 ? region.assumedTimeouts : nil
             ($0.error, $0.errorRules) = (faults.errorResponse?.type, faults.rules.count)
             $0.latencyUs = faults.latency / 1_000
+            $0.emptyRecord = faults.hasEmptyRecord ? true : nil
             $0.nodes = region.nodes.map { node in
                 .init {
                     ($0.node, $0.health) = (node.name, node.health.rawValue)

@@ -102,6 +102,11 @@ final class GlobalEndpoint {
         return self.router.chooseRegion(from: origin, connectedTo: connectedTo?.name, now: self.now)
     }
 
+    /// Whether a region's own name has an address for a client in `origin`.
+    func hasAddress(_ region: Region, from origin: String) -> Bool {
+        self.router.hasAddress(region.name, from: origin, now: self.now)
+    }
+
     var status: JSONValue {
         self.router.statusJSON(now: self.now)
             .addingMembers(["proxyPort": .integer(self.port), "dnsPort": .integer(self.dnsPort)])

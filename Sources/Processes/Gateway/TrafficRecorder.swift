@@ -36,6 +36,9 @@ public protocol RequestRecord: AnyObject {
     /// Records that no node received the request.
     func recordRejection(_ reason: String)
 
+    /// Records that the client found no address for the region.
+    func recordFailedLookup()
+
     /// Records that the request was sent to a node, but the response was lost.
     func recordLostResponse(_ reason: String)
 

@@ -55,6 +55,8 @@ final class RecordedRequest: RequestRecord {
         self.recorder.recordRejection(of: self, error: reason)
     }
 
+    func recordFailedLookup() { self.recordRejection(RecordedFault.failedLookupError) }
+
     func recordLostResponse(_ reason: String) {
         self.recorder.recordLostResponse(of: self, error: reason)
     }

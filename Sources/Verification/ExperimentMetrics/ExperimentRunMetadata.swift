@@ -31,6 +31,8 @@ public struct ExperimentRunMetadata: Sendable {
     public var controlPeriod: HistoryInterval?
     /// Whether followers serve eventually consistent reads, so that their delay is part of the lag.
     public var readsFromFollowers = true
+    /// The subjects of the run's expectations; they select advice, and never change a metric.
+    public var limitedSubjects: [MetricSelector] = []
     /// Only tests set this.
     public var bug: MeterBug?
 

@@ -73,7 +73,7 @@ extension RunMeasurements {
             atMost: probe?.value,
             ifUnclear:
                 "the requests do not show how much of the work waited, was retried or was never "
-                + "sent; add --probe URL and expect availability of probe"
+                + "sent; \(self.observation.probeAdvice(for: .availability))"
         )
     }
 

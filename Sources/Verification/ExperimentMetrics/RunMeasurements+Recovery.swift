@@ -204,9 +204,12 @@ extension RunMeasurements {
             worst.lowerBound >= Downtime.second
         {
             if self.observation.probe != nil {
+                let advice =
+                    " Check that the probe depends on them. If customers do not, expect rto of "
+                    + "probe."
                 notes.insert(
-                    "DynamoDB \(worst.noun) were down for longer than the probe. Check that the "
-                        + "probe depends on them. If customers do not, expect rto of probe.",
+                    "DynamoDB \(worst.noun) were down for longer than the probe."
+                        + (self.judgesOnlyCalls ? "" : advice),
                     at: 0
                 )
             } else if downtimes.contains(where: {
@@ -231,10 +234,11 @@ extension RunMeasurements {
             notes.append(
                 "The fault began before the program's normal rate was known, so the RTO misses "
                     + "workers that stopped while others went on. To count them, use an "
-                    + "experiment file whose first fault is at 3s or later."
+                    + "experiment file whose first fault comes 3 s after the traffic has begun."
             )
         }
         if let share = shares.compactMap({ $0?.lowerBound }).max(), share >= 0.01,
+            !self.limits(.availability),
             downtimes.allSatisfy({ $0.upperBound < Downtime.second })
         {
             notes.append(

@@ -102,7 +102,7 @@ struct ServiceAnalysis: Sendable {
             estimate.neverRecovered && certain.last == estimate.certain.intervals.last
         downtime.inconclusiveReason =
             certain == estimate.certain.intervals
-            ? Self.irregularity(of: downtime.noun)
+            ? Self.irregularity(of: downtime.noun, context)
             : "\(stream.kind.displayName(names)) were down, but "
                 + (stream.role == .possibleHeartbeat
                     ? "they may be a heartbeat" : "other requests may have replaced them")
@@ -134,14 +134,14 @@ struct ServiceAnalysis: Sendable {
             silenceOf: attempts,
             context
         )
-        downtime.inconclusiveReason = Self.irregularity(of: "requests")
+        downtime.inconclusiveReason = Self.irregularity(of: "requests", context)
         self.downtimes.append(downtime)
     }
 
-    private static func irregularity(of requests: String) -> String {
+    private static func irregularity(of requests: String, _ context: ServiceContext) -> String {
         "the program's \(requests) are too sparse or irregular to tell a pause from an outage; "
-            + "send at least 10 per second, steadily, from 3 s before the fault, or add "
-            + "--probe URL and expect rto of probe"
+            + "send at least 10 per second, steadily, from 3 s before the fault, or "
+            + context.observation.probeAdvice(for: .rto)
     }
 
     /// Bounds on the unserved share of the worst kind of work; nil without any call.

@@ -2,6 +2,9 @@
 ///
 /// All targets are resolved, so a region, its only zone and its only node give equal values.
 public struct RecordedFault: Codable, Equatable, Sendable {
+    /// The error of a request whose client found the region's DNS record empty.
+    public static let failedLookupError = "UnknownHost"
+
     /// The kinds of `atoll fault`, and the other periods that are recorded or measured like them.
     public enum Kind: String, CaseIterable, Codable, Sendable {
         case kill, restart, freeze, partition, slow, clock, disk, endpoint, request

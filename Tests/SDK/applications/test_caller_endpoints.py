@@ -111,6 +111,21 @@ def test_the_endpoint_serves_what_the_shared_port_serves_except_control(cluster)
         urllib.request.urlopen(f"{url}/_atoll/status")
 
 
+def test_an_empty_record_fails_only_new_connections_to_its_region(cluster):
+    connected = cluster.copy(EU, US, timeout=30)
+    connected.list_tables()
+    cluster.post("endpoint", region=US, emptyRecord=True)
+    key, call = cluster.start_put(EU, US)
+    assert_closed(call)
+    assert cluster.outcome(key) == ["invoke", "fail"]
+    assert cluster.events(key)[1]["error"] == "UnknownHost"
+    assert TABLE in connected.list_tables()["TableNames"]
+    assert TABLE in cluster.copy(US, EU).list_tables()["TableNames"]
+    assert "Streams" in cluster.copy(US, US, service="dynamodbstreams").list_streams()
+    cluster.heal_all()
+    assert TABLE in cluster.copy(EU, US).list_tables()["TableNames"]
+
+
 def test_a_call_completes_exactly_when_its_path_is_whole(cluster):
     seed = random.randrange(1 << 32)
     print("seed", seed)

@@ -54,10 +54,16 @@ def test_hidden_write_failures_do_not_pass(place: Path) -> None:
     assert report["verdict"] == "broken"
 
 
+def test_a_file_that_trusts_the_responses_gets_no_advice_to_do_so(place: Path) -> None:
+    status, report = rehearse(place, ERRORS, "rto of router < 3s", error_status=201)
+    assert status == 0 and "of router" not in str(report["warnings"])
+
+
 def test_a_dead_worker_counts_only_when_selected(place: Path) -> None:
     expect = "rto < 3s, rpo = 0, rto of worker < 3s"
     _, report = rehearse(place, "fault: kill worker@us-east-1 --for 5s", expect)
     assert results(report)[:2] == ["held", "held"] and results(report)[2] != "held"
+    assert "expect rto of worker" not in str(report["warnings"])
 
 
 def test_a_cut_regions_writes_count(place: Path) -> None:

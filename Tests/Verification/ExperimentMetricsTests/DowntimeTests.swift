@@ -320,6 +320,8 @@ import Testing
         #expect(partial.measures().recoveryNotes == [])
         for index in stride(from: 150, to: 650, by: 5) { partial.requests[index].outcome = .none }
         #expect(partial.measures().recoveryNotes.map { $0.contains("availability") } == [true])
+        partial.observation.limitedSubjects = [MetricSelector(.availability)]
+        #expect(partial.measures().recoveryNotes == [])
     }
 
     @Test("invalid requests are no successes")

@@ -75,6 +75,8 @@ extension GatewayAPI {
         public var error: String?
         @OmitIfNil public var errorRules: Int?
         public var latencyUs: UInt64 = 0
+        /// True while the region's DNS record is empty, and nil otherwise.
+        @OmitIfNil public var emptyRecord: Bool?
         public var nodes: [NodeConnectionStatus] = []
         public init() {}
     }

@@ -28,25 +28,10 @@ extension ExperimentPlan {
 
     /// Sentences about the options of fault steps that do not reach the user's programs.
     var faultScopeNotes: [String] {
-        var notes: Set<String> = []
-        for spec in self.steps.compactMap(\.fault?.spec) {
-            switch spec {
-            case .endpoint(let outage), .regionDown(let outage):
-                guard outage.connectTimeout else { continue }
-                notes.insert(
-                    "--connect-timeout affects only the region's own port; the endpoints that "
-                        + "Atoll gives to programs and services still accept connections."
-                )
-            case .slow(let link) where !self.services.isEmpty:
-                guard link.jitterUs > 0 || link.lossPpm > 0 || link.bandwidth > 0 else { continue }
-                notes.insert(
-                    "Jitter, loss and bandwidth limits affect the nodes' traffic, but not the "
-                        + "services' calls to other regions."
-                )
-            default: break
-            }
+        let notes = self.steps.compactMap {
+            $0.fault?.spec.scopeNote(in: self.topology, hasServices: !self.services.isEmpty)
         }
-        return notes.sorted()
+        return Set(notes).sorted()
     }
 
     /// The first setting that a simulation would ignore, if any.

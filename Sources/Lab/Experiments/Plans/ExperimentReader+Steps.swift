@@ -384,6 +384,9 @@ enum FaultStepParser {
         } catch {
             throw ExperimentSyntaxError(message: "\(error.message). \(error.hint)")
         }
+        if let reason = fault.spec.unreachableReason(in: topology, hasServices: !copies.isEmpty) {
+            throw ExperimentSyntaxError(message: reason)
+        }
         let schedule: FaultSchedule
         do throws(FaultError) {
             schedule = try self.makeSchedule(for: fault, topology: topology, copies: copies)

@@ -88,6 +88,7 @@ struct ExperimentVerdict {
         if let ended = events.programEndedAt, let lastFault, ended < lastFault + 1_000_000_000 {
             return "the program ended within 1 s of the last fault's start"
         }
+        if let reason = measures.unmetEmptyRecordReason { return reason }
         return measures.untestedApplicationReason ?? self.earlyExitReason(plan, events: events)
             ?? plan.scenario?.inconclusiveReason(events, measures)
     }

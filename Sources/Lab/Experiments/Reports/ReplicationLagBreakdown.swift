@@ -5,6 +5,7 @@ public import FaultModel
 import History
 import Primitives
 public import RunReports
+import Services
 public import Topology
 
 /// Splits the replication lag of a real run into the configured delay and Atoll's overhead.
@@ -44,7 +45,8 @@ public struct ReplicationLagBreakdown: Sendable {
             guard let id = result.fault, let spec = result.step.fault?.spec,
                 let topology = events.topology
             else { continue }
-            faults[id] = try? Fault(spec, FaultTargetResolver(topology))
+            let copies = events.services.map(\.name)
+            faults[id] = try? Fault(spec, FaultTargetResolver(topology, copies: copies))
         }
         self.init(measures, topology: events.topology, faults: faults)
     }

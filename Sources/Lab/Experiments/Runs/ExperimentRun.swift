@@ -86,6 +86,7 @@ import UserText
         self.plannedEnd = plan.end
         self.functions = WorkloadStreamTriggers(cluster: cluster)
         self.events.observation.primary = plan.scenario?.primary
+        self.events.observation.limitedSubjects = plan.expectations.map(\.subject)
         self.events.notes = plan.scenario?.notes ?? []
         progress.resetLogTimer()
     }
@@ -155,6 +156,7 @@ import UserText
         self.events.warnings += (alarms?.missingDataWarnings ?? []).map {
             TextEscaper.escapeForTerminal($0, max: 500)
         }
+        await self.sweepExpiredItems(awaiting: triggers)
         await self.recheckJourneys()
         if let verify = self.plan.verify { self.events.verify = await self.runVerify(verify) }
         let stoppedAt = self.loop.now

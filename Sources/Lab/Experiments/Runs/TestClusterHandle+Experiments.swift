@@ -80,9 +80,14 @@ extension TestClusterHandle {
         }
     }
 
-    /// Compares the regions once replication has caught up, or after a minute.
-    func compareRegions() async throws(ClusterError) -> SupervisorAPI.RegionDiffReport.Outcome {
-        try await self.callControlAPI(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
+    /// Compares the regions once replication has caught up, or after a minute; nil selects all.
+    func compareRegions(_ regions: [String]? = nil) async throws(ClusterError)
+        -> SupervisorAPI.RegionDiffReport.Outcome
+    {
+        let request = SupervisorAPI.RegionDiffRequest {
+            ($0.waitMs, $0.among) = (60_000, regions?.joined(separator: ","))
+        }
+        return try await self.callControlAPI(SupervisorAPI.diff, request).result
     }
 
     /// Returns the global endpoint's recent routing changes.

@@ -96,15 +96,18 @@ extension ClusterProbes {
         }
     }
 
-    /// Resolves the region's name at the cluster's DNS server.
+    /// Resolves the region's name at the cluster's DNS server, or else reads the gateway's record.
     func makeDNSProbe(region: Int, change: FaultStartOrEnd) -> FaultEffectProbe {
-        let name = EndpointDNSName.regional(self.cluster.topology.regions[region].name)
-        let subject = "dig \(name.text)"
+        let regionName = self.cluster.topology.regions[region].name
+        let name = EndpointDNSName.regional(regionName)
+        let hasServer = self.cluster.topology.routing != nil
+        let subject = hasServer ? "dig \(name.text)" : "the services' DNS record of \(regionName)"
         func expectedDNSResult(_ plan: FaultPlan) -> String {
             Self.formatDNSResult(records: plan.endpointEffect(of: region).hasEmptyRecord ? 0 : 1)
         }
         return FaultEffectProbe(subject) {
-            let after = await self.resolveDNSName(name)
+            let after =
+                hasServer ? await self.resolveDNSName(name) : await self.fetchRecord(of: regionName)
             let (before, expected) = (
                 expectedDNSResult(change.former), expectedDNSResult(self.processes.plan)
             )
@@ -119,6 +122,16 @@ extension ClusterProbes {
             )
             return [measurement]
         }
+    }
+
+    private func fetchRecord(of region: String) async -> String {
+        let status = await self.cluster.http.call(
+            GatewayAPI.status,
+            port: self.cluster.ports.gateway,
+            timeoutMilliseconds: 2_000
+        )
+        return status?.regions.first { $0.region == region }
+            .map { Self.formatDNSResult(records: $0.emptyRecord == true ? 0 : 1) } ?? "no answer"
     }
 
     /// Queries the DNS server over TCP, where each message has a length prefix.

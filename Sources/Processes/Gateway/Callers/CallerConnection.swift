@@ -1,4 +1,6 @@
+import DynamoAPI
 import EventLoop
+import HTTP
 
 /// Carries the calls on one connection of a service copy to their region and back.
 ///
@@ -21,6 +23,8 @@ final class CallerConnection {
     private var target: String
     /// Whether the network has lost the call; the connection closes when the network heals.
     private(set) var isLost = false
+    /// The regions whose names this connection has resolved, and so never looks up again.
+    private var resolvedRegions: Set<String> = []
     private var response: (timer: LoopTimer, bytes: Int, deliver: () -> Void)?
 
     init(of copy: CallerEndpoints.Copy, _ endpoints: CallerEndpoints) {
@@ -41,6 +45,26 @@ final class CallerConnection {
         self.phase = self.endpoints.network == nil ? .awaitingNetwork : .admitted
         if self.isStopped { self.loseCall(of: client, keepsRequest: false) }
         return self.phase == .admitted && !self.isLost
+    }
+
+    /// Looks up the region's name at the connection's first DynamoDB request to that region.
+    ///
+    /// Returns false after it has recorded a failed lookup and reset the connection. Only a cluster
+    /// with a global endpoint has TTLs, so no other one caches a lookup.
+    func resolveName(of region: Region, for client: ClientConnection) -> Bool {
+        guard !self.resolvedRegions.contains(region.name) else { return true }
+        // DynamoDB Streams has a name of its own.
+        let target = client.bytes[client.request?.operation ?? 0..<0]
+        if target.starts(with: ServiceOperation.API.streams.rawValue.utf8) { return true }
+        let cached = client.gateway.global?.hasAddress(region, from: self.copy.region)
+        if cached ?? !region.faults.hasEmptyRecord {
+            self.resolvedRegions.insert(region.name)
+            return true
+        }
+        client.fault = RequestLogFaultTag(effect: "empty-dns")
+        client.record.take()?.recordFailedLookup()
+        client.tcp.abort()
+        return false
     }
 
     /// Calls `arrive` after the link's delay, unless the network loses the request.

@@ -145,7 +145,7 @@ extension RunMeasurements {
             low,
             high,
             "calls to \(main.route) succeeded while writes to \(main.table) failed or were "
-                + "never sent; add a journey to find out, or "
+                + "never sent; to find out, make these calls in a journey with a recheck, or "
                 + "if customers do not depend on those, limit dropped to another table or count"
         )
     }

@@ -23,7 +23,7 @@ extension RouteAnalysis {
 
     static let irregularity =
         "are too sparse or irregular to tell a pause from an outage; send at least 10 per second, "
-        + "steadily, from 3 s before the fault, or select a route, as in rto of POST /orders"
+        + "steadily, from 3 s before the fault"
 
     /// `unserved` has the unserved calls of all routes, and `newWork` the served calls of routes
     /// that first appeared after a fault.

@@ -53,6 +53,9 @@ extension RunMeasurements {
 
     func routedDowntimes(_ traffic: RoutedTraffic, _ subject: MetricSelector) -> [Downtime] {
         var downtimes = traffic.downtimes
+        for index in downtimes.indices where subject.route == nil && traffic.routes.count > 1 {
+            downtimes[index].inconclusiveReason? += ", or select a route, as in rto of POST /orders"
+        }
         if let calls = self.probeCalls(beside: traffic, subject) {
             guard calls.contains(where: { self.overlapsFault($0.span, andAfter: 0) }) else {
                 return []
@@ -201,7 +204,7 @@ extension RunMeasurements {
     /// Returns sentences about the worst route, and about what the routes leave out.
     func routerNotes(_ routed: RoutedTraffic, downtimes: [Downtime]) -> [String] {
         var notes: [String] = []
-        if let reason = self.hiddenFailures?.reason,
+        if let reason = self.hiddenFailures?.reason, !self.judgesOnlyCalls,
             downtimes.contains(where: { $0.inconclusiveReason == reason })
         {
             notes.append("The RTO is uncertain, because \(reason).")
@@ -234,7 +237,7 @@ extension RunMeasurements {
         let services = Set(self.serviceAttempts.compactMap { $0.caller }).map(self.serviceName)
         for name in Set(services).sorted()
         where self.observation.routedCalls?.services.contains(name) != true
-            && name != Self.triggerService
+            && name != Self.triggerService && !self.limits(.rto, where: { $0.service == name })
         {
             var subject = MetricSelector(.rto)
             subject.service = name

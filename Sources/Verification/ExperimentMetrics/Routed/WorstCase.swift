@@ -10,7 +10,7 @@ struct WorstCase: Sendable {
     private(set) var unservedShare = 0.0
 
     static let reason =
-        "the responses do not show which customers were served; add a journey, whose steps say so"
+        "the responses do not show which customers were served; make these calls in a journey"
 
     init() {}
 
