@@ -12,8 +12,7 @@ extension Array {
 
     /// Sorts stably by a time, and shares the storage if the elements are in order already.
     func ordered(by time: (Element) -> UInt64) -> [Element] {
-        guard self.indices.dropFirst().contains(where: { time(self[$0]) < time(self[$0 - 1]) })
-        else { return self }
+        guard !self.isOrdered(by: time) else { return self }
         let times = self.map(time)
         return self.indices.sorted { times[$0] < times[$1] }.map { self[$0] }
     }
@@ -33,5 +32,14 @@ extension Array {
             }
         }
         return groups
+    }
+}
+
+extension RandomAccessCollection where Index == Int {
+    /// Whether the times of the elements never decrease.
+    func isOrdered(by time: (Element) -> UInt64) -> Bool {
+        (self.startIndex..<self.endIndex).dropFirst().allSatisfy {
+            time(self[$0 - 1]) <= time(self[$0])
+        }
     }
 }

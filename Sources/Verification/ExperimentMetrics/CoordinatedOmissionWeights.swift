@@ -10,7 +10,8 @@ import History
 /// 3. Give each stall the weight of the requests that fit into it at that interval.
 ///
 /// Every other request has weight 1, and idle time has none. An open-loop program keeps sending
-/// during a stall, so nothing is missing and its weights stay 1.
+/// during a stall, so nothing is missing and its weights stay 1. The weights are an estimate and
+/// not a bound: they assume that the program would have kept its usual rate.
 struct CoordinatedOmissionWeights {
     private struct Stall {
         var span: HistoryInterval
@@ -27,10 +28,12 @@ struct CoordinatedOmissionWeights {
     private let span: HistoryInterval
     /// For each request, how long it stalled its client; 0 if it did not.
     private var delays: [HistoryTime] = []
+    /// The stalls are in the order of time, and share no request.
     private var stalls: [Stall] = []
 
     /// Finds the stalls among requests that are sorted by their start.
     init(_ attempts: [ClientAttempt], _ availability: AvailabilityAnalyzer) {
+        precondition(attempts.isOrdered { $0.start }, "requests are in the order of their starts")
         let span = availability.span
         self.attempts = attempts
         self.span = span
@@ -60,6 +63,7 @@ struct CoordinatedOmissionWeights {
                     span: HistoryInterval(attempt.start, until),
                     requests: index..<index + 1
                 )
+                precondition(self.stalls.last?.requests.upperBound ?? 0 <= index)
                 self.stalls.append(stall)
             }
         }
@@ -78,6 +82,7 @@ struct CoordinatedOmissionWeights {
             guard abs(expected - sent) > 3 * (sent - 1).squareRoot() else { continue }
             if expected > sent {
                 let total = Double(self.delays[stall.requests].reduce(0, +))
+                precondition(total > 0, "a stall that lacks requests has a delayed one")
                 for index in stall.requests {
                     weights[index] += (expected - sent) * Double(self.delays[index]) / total
                 }
@@ -88,6 +93,7 @@ struct CoordinatedOmissionWeights {
                 for index in stall.requests { weights[index] = max(1, expected) / sent }
             }
         }
+        precondition(weights.allSatisfy { $0 > 0 && $0.isFinite }, "every request counts")
         return weights
     }
 

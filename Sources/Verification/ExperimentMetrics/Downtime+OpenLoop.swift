@@ -3,6 +3,9 @@ import History
 extension Downtime {
     /// Measures requests that were sent on a schedule, so that every missing success is a failure.
     ///
+    /// The demand is known, so no rate is estimated and both bounds are equal. Each success raises
+    /// a curve and each failure lowers it, and the dips of that curve are the downtime.
+    ///
     /// `calls` are in the order of their starts. `part` is the share of them that went to the
     /// regions which failed.
     init(
@@ -11,8 +14,12 @@ extension Downtime {
         part: Double = 1,
         faults: FaultPeriods
     ) {
+        precondition(calls.isOrdered { $0.start }, "calls are in the order of their starts")
         self.init(source: source)
-        defer { self.certain = IntervalSet(self.periods) }
+        defer {
+            self.certain = IntervalSet(self.periods)
+            self.checkInvariants()
+        }
         guard let first = calls.first?.start, let last = calls.last?.start else { return }
         let threshold = Self.minimumSuccessRatio(affectedShare: part)
         let rate = Double(calls.count) * Double(Self.second) / Double(max(last - first, 1))
@@ -46,6 +53,10 @@ extension Downtime {
     private static let sensitivePart = 0.45
 
     /// Measures a probe's calls, which are in the order of their starts.
+    ///
+    /// The probe has a schedule, so periods in which most calls failed are certain, and so are
+    /// stalls of over a second. A smaller share of failures may be one region's customers, all of
+    /// whom are down, so it raises only the upper bound.
     init(probe: [ServiceProbeResult], faults: FaultPeriods) {
         let calls = probe.map { (start: $0.span.from, isSuccess: $0.outcome == .succeeded) }
         self.init(.probe, scheduled: calls, faults: faults)
@@ -73,5 +84,6 @@ extension Downtime {
             because: "between a fifth and a half of the probe's calls kept failing; probe each "
                 + "region's customers in a run of their own, or limit availability instead"
         )
+        self.checkInvariants()
     }
 }

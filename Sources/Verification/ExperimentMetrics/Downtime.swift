@@ -1,6 +1,11 @@
 import History
 
 /// The periods in which one kind of request was down, and bounds on the longest one.
+///
+/// Requests only sample the state of a service, so every estimator reports two sets of times:
+/// ``certain``, in which the requests prove an outage, and ``periods``, in which they do not rule
+/// one out. The true outages contain the first set and lie within the second. The longest interval
+/// of each set therefore bounds the RTO from its side.
 public struct Downtime: Sendable {
     public enum TrafficSource: String, Sendable { case reads, writes, probe, router }
 
@@ -36,7 +41,17 @@ public struct Downtime: Sendable {
 
     /// Returns the threshold, as a share of all traffic, when only `part` of it can fail.
     static func minimumSuccessRatio(affectedShare part: Double) -> Double {
-        1 - part + self.threshold * part
+        precondition((0...1).contains(part), "a part of the traffic is a share")
+        return 1 - part + self.threshold * part
+    }
+
+    /// Traps unless the bounds follow from the periods; every estimator calls this on its result.
+    func checkInvariants() {
+        let possible = IntervalSet(self.periods)
+        precondition(possible.covers(self.certain), "certain downtime is possible downtime")
+        precondition(self.lowerBound <= self.certain.longest, "a lower bound needs a proven period")
+        precondition(possible.longest <= self.upperBound, "no period exceeds the upper bound")
+        precondition(self.lowerBound <= self.upperBound, "a lower bound is at most the upper")
     }
 
     /// The name of the requests in messages, such as `writes to orders`.
@@ -85,6 +100,7 @@ struct FaultPeriods {
         )
         self.start = outages.map(\.from).min() ?? 0
         self.lastStart = outages.map(\.from).max() ?? 0
+        precondition(self.episodes.covers(self.active), "each active period is in one episode")
     }
 
     /// Returns the part of a period after the first fault, or nil if there is none.

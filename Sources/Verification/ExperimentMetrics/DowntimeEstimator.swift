@@ -11,8 +11,13 @@ import History
 /// 2. With a steady baseline, a dip in the rate counts in the same way.
 /// 3. One region's share of the work is down while it is down there, and the total rate shows that
 ///    no other region has taken it over.
+///
+/// Every rule decides its doubts twice: for ``possible`` it assumes an outage, and for ``certain``
+/// it assumes a pause, with a stricter test of chance. The two sets thus bound the true downtime,
+/// unless the program's demand changed during the run or chance beat the test.
 struct DowntimeEstimator {
     private let traffic: StreamTraffic
+    /// Each interval lies within one of ``possible``.
     private(set) var certain = IntervalSet()
     private(set) var possible = IntervalSet()
 
@@ -25,6 +30,7 @@ struct DowntimeEstimator {
 
     /// `regions` has the same requests as `traffic`, split by region.
     init(_ traffic: StreamTraffic, regions: [StreamTraffic] = []) {
+        precondition(regions.allSatisfy { $0.successes.count <= traffic.successes.count })
         self.traffic = traffic
         self.addGaps()
         if let baseline = traffic.baseline {
@@ -43,6 +49,7 @@ struct DowntimeEstimator {
         let isLong = { (period: HistoryInterval) in period.length >= Downtime.periodMin }
         self.certain = IntervalSet(self.certain.intervals.filter(isLong))
         self.possible = IntervalSet(self.possible.intervals.filter(isLong)).union(self.certain)
+        precondition(self.possible.covers(self.certain), "certain downtime is possible downtime")
     }
 
     /// Whether a period has a failure.
@@ -165,12 +172,15 @@ struct DowntimeEstimator {
         recovery: Double,
         excusing slowness: (HistoryInterval, ClientAttempt) -> HistoryTime
     ) -> [ThroughputDipDetector.Dip] {
+        precondition(demand >= 0 && demand.isFinite, "a demand is a rate")
         let first = self.traffic.successes.partitionPoint { $0.end < self.faults.start }
         var (last, level) = (min(self.faults.start, self.end), 0.0)
         var curve = ThroughputDipDetector(start: last, recovery: recovery)
         for success in self.traffic.successes[first...] {
             let pause = HistoryInterval(last, success.end)
-            level -= demand * Double(pause.length - slowness(pause, success))
+            let excused = slowness(pause, success)
+            precondition(excused <= pause.length, "slow responses excuse at most the whole pause")
+            level -= demand * Double(pause.length - excused)
             curve.addPoint(level, at: success.end)
             level += 1
             curve.addPoint(level, at: success.end)
@@ -182,6 +192,7 @@ struct DowntimeEstimator {
 
     /// Returns the dips in which a share of the work was down, beyond the error of the baseline.
     private func certainDips(below baseline: TrafficBaseline, share: Double) -> IntervalSet {
+        precondition((0...1).contains(share), "a part of the work is a share")
         let healthy = baseline.rate * (1 - share / 5) - baseline.rateError()
         let demand = min(
             baseline.rate * Downtime.minimumSuccessRatio(affectedShare: share),

@@ -1,7 +1,7 @@
 import Checkers
 import History
 
-/// A set of times, as sorted intervals that do not overlap.
+/// A set of times, as sorted intervals that are not empty and do not overlap.
 ///
 /// Intervals that only touch stay separate: the success between two gaps ends the first one.
 struct IntervalSet: Sendable {
@@ -12,6 +12,7 @@ struct IntervalSet: Sendable {
             if let last = self.intervals.last, next.from < last.until {
                 self.intervals[self.intervals.count - 1].until = max(last.until, next.until)
             } else {
+                precondition(next.from < next.until, "an interval is not empty")
                 self.intervals.append(next)
             }
         }
@@ -30,6 +31,20 @@ struct IntervalSet: Sendable {
     func overlaps(_ period: HistoryInterval) -> Bool {
         let index = self.intervals.partitionPoint { $0.until <= period.from }
         return index < self.intervals.count && self.intervals[index].from < period.until
+    }
+
+    /// Whether each interval of `other` lies within a single interval of this set.
+    ///
+    /// It follows that `other.longest <= self.longest`.
+    func covers(_ other: IntervalSet) -> Bool {
+        other.intervals.allSatisfy { self.parts(in: $0) == [$0] }
+    }
+
+    /// Returns the share of `window` that lies in the set, or 0 if `window` is empty.
+    func share(of window: IntervalSet) -> Double {
+        let (part, whole) = (self.intersection(window).length, window.length)
+        precondition(part <= whole, "the intervals of a set do not overlap")
+        return Double(part) / Double(max(1, whole))
     }
 
     /// Returns the time from the set's first to its last moment within a period.

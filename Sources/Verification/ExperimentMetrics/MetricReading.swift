@@ -1,4 +1,7 @@
 /// A measured value and its certainty.
+///
+/// A reading states which values the evidence leaves possible. A limit passes only if all of them
+/// meet it, and fails only if none does.
 public enum MetricReading: Equatable, Sendable {
     case known(UInt64)
     /// A lower bound, with the reason why the measurement was unfinished.
@@ -28,6 +31,13 @@ public enum MetricReading: Equatable, Sendable {
         case .atLeast(_, let why), .between(_, _, let why), .never(_, let why), .unknown(let why):
             why
         }
+    }
+
+    /// Traps unless the bounds are in order and the value is in the range of its unit.
+    func checkInvariants(unit: ExperimentMetric.Unit) {
+        guard let low = self.lowerBound, let high = self.value else { return }
+        precondition(low <= high, "a lower bound is at most the upper")
+        precondition(unit != .share || high <= 1_000_000, "a share is at most a million parts")
     }
 
     /// Returns another value that is as certain as this one.

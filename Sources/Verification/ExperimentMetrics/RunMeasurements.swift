@@ -278,6 +278,12 @@ public struct RunMeasurements: Sendable {
 
     /// Returns a metric's value and its certainty.
     public func measureMetric(_ subject: MetricSelector) -> MetricReading {
+        let reading = self.computeMetric(subject)
+        reading.checkInvariants(unit: subject.unit)
+        return reading
+    }
+
+    private func computeMetric(_ subject: MetricSelector) -> MetricReading {
         if let reading = self.readingApartFromEvacuations(subject) { return reading }
         guard let reason = self.inconclusiveReason else {
             return self.allowingForUnseenCustomers(self.computeRawMetric(subject), subject)

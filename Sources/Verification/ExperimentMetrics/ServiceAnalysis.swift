@@ -107,6 +107,7 @@ struct ServiceAnalysis: Sendable {
                 + (stream.role == .possibleHeartbeat
                     ? "they may be a heartbeat" : "other requests may have replaced them")
                 + "; select the work that counts, as in rto on TABLE or rto of PutItem"
+        downtime.checkInvariants()
         self.downtimes.append(downtime)
         let periods = context.unservedPeriods(of: downtime)
         let measure = { (certain: IntervalSet) in

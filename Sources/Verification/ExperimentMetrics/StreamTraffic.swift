@@ -2,15 +2,24 @@ import Checkers
 import History
 
 /// The successes and failures of one kind of work, and its normal rate.
+///
+/// The estimators of downtime and availability share this view of the requests. It links retries
+/// into calls, and keeps two sets of failures: all that may have harmed a customer, for upper
+/// bounds, and those that certainly were failures, for lower bounds. Its one estimate is the
+/// backlog: the times at which finished work lagged behind the normal rate, and later made up for
+/// it. A backlog raises only upper bounds.
 final class StreamTraffic {
     let context: ServiceContext
     /// The requests that had taken effect by the end, in the order of their ends.
     let successes: [ClientAttempt]
+    /// The requests with their retries, in the order of their starts.
     let calls: [ClientCall]
     let baseline: TrafficBaseline?
     /// The times at which a call was failing or waiting for a retry.
     let failures: IntervalSet
-    /// The part of ``failures`` that no behavior of the program can explain.
+    /// The times of the failed requests that no behavior of the program can explain.
+    ///
+    /// Unlike ``failures``, they include a request whose retry succeeded at once.
     let certainFailures: IntervalSet
     /// Whether the work was going on when the first fault started, rather than finished.
     let isOngoing: Bool
@@ -21,7 +30,9 @@ final class StreamTraffic {
     /// Its requests then do not show how long their work waited in a queue.
     private(set) var backlog = IntervalSet()
 
+    /// `attempts` are in the order of their starts.
     init(_ attempts: [ClientAttempt], _ context: ServiceContext) {
+        precondition(attempts.isOrdered { $0.start }, "requests are in the order of their starts")
         let (start, end) = (context.faults.start, context.span.until)
         self.context = context
         self.successes = attempts.selecting { $0.outcome == .served && $0.end <= end }.ordered {
@@ -49,6 +60,7 @@ final class StreamTraffic {
             countsRejections || !$0.outcome.isRejection || !$0.isGood
         }
         self.calls = ClientCall.link(counted, faultStart: start, end: end)
+        precondition(self.calls.count <= counted.count, "a call has at least one request")
         let failing = self.calls.filter {
             !$0.isServed || $0.wasRetried && $0.span.length >= Downtime.periodMin
         }
@@ -80,6 +92,7 @@ final class StreamTraffic {
     }
 
     private func findBacklog(finishedAt ends: [HistoryTime]) -> IntervalSet {
+        precondition(ends.isOrdered { $0 }, "work is counted in the order of time")
         let start = self.context.faults.start
         // A program that has caught up has its normal rate over the whole run.
         let whole = HistoryInterval(

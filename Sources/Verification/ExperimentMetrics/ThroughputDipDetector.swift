@@ -4,7 +4,9 @@ import History
 ///
 /// The surplus is the number of successes so far, minus the number that the threshold demands
 /// (Page's CUSUM). It rises while the service is up, and falls while it is down. A dip therefore
-/// runs from a peak to the next trough, and no window or bin blurs its edges.
+/// runs from a peak to the next trough, and no window or bin blurs its edges. Its depth is the
+/// number of successes that it lacks. The detector makes no estimate of its own: its callers get
+/// lower and upper bounds by choosing the threshold, and the depth that they attribute to chance.
 struct ThroughputDipDetector {
     typealias Dip = (span: HistoryInterval, depth: Double)
     private typealias Point = (time: HistoryTime, level: Double)
@@ -15,11 +17,15 @@ struct ThroughputDipDetector {
     private var peak: Point
     /// The lowest point of the current dip; nil outside a dip.
     private var trough: Point?
+    private var lastTime: HistoryTime
+    /// The dips are in the order of time, do not overlap, and have a positive depth.
     private(set) var finishedDips: [Dip] = []
 
     /// Starts a curve at the level zero.
     init(start: HistoryTime, recovery: Double) {
+        precondition(recovery >= 0, "a dip ends above its trough")
         self.peak = (start, 0)
+        self.lastTime = start
         self.recovery = recovery
     }
 
@@ -30,6 +36,9 @@ struct ThroughputDipDetector {
 
     /// Adds a point; times must not decrease.
     mutating func addPoint(_ level: Double, at time: HistoryTime) {
+        precondition(time >= self.lastTime, "points are in the order of time")
+        precondition(level.isFinite)
+        self.lastTime = time
         guard let trough = self.trough else {
             if level >= self.peak.level {
                 self.peak = (time, level)
@@ -38,6 +47,7 @@ struct ThroughputDipDetector {
             }
             return
         }
+        precondition(self.peak.time <= trough.time && trough.level < self.peak.level)
         if level < trough.level {
             self.trough = (time, level)
         } else if level >= self.peak.level

@@ -1,6 +1,13 @@
 import History
 
 /// The steady traffic of one kind of work before the first fault.
+///
+/// The baseline estimates the rate that the program would have kept without a fault. It takes the
+/// successes of up to 20 s before the fault, and halves that time until both halves have a similar
+/// count. If a fixed number of requests always takes the same time, timers drive the traffic and
+/// give its rate; otherwise the mean does. The spread of the pauses gives the errors, which are
+/// three standard deviations wide. Estimators subtract them for one bound, and add them for the
+/// other.
 struct TrafficBaseline {
     let span: HistoryInterval
     /// The successes per nanosecond.
@@ -34,6 +41,8 @@ struct TrafficBaseline {
     ///
     /// `successes` are in the order of their ends, and all ended before `fault`.
     init?(_ successes: ArraySlice<ClientAttempt>, fault: HistoryTime) {
+        precondition(successes.isOrdered { $0.end }, "successes are in the order of their ends")
+        precondition(successes.last.map { $0.end < fault } ?? true, "a baseline precedes the fault")
         guard let first = successes.first?.end, fault - first >= Self.lengthMin else { return nil }
         var length = min(fault - first, Self.lengthMax)
         // A program may start slowly, or with a burst that fills its tables.
@@ -74,6 +83,9 @@ struct TrafficBaseline {
             4,
             Double(idle.count) / Double(max(1, idle.count { $0 >= short }))
         )
+        precondition(self.rate > 0 && self.rate.isFinite, "the estimators divide by the rate")
+        precondition(self.dispersion >= 0 && self.dispersion.isFinite)
+        precondition((1...4).contains(self.requestsPerOperation) && self.cycleLength >= 1)
     }
 
     /// Looks for a number of requests that always takes the same time, as that many timers do.
@@ -90,6 +102,7 @@ struct TrafficBaseline {
 
     /// Measures the sums of `stride` consecutive pauses.
     private static func spacing(of times: [HistoryTime], stride: Int) -> Spacing {
+        precondition(0 < stride && stride < times.count, "a mean needs at least one sum")
         let sums = zip(times, times.dropFirst(stride)).map { Double($1 - $0) }
         let mean = max(sums.reduce(0, +) / Double(sums.count), 1)
         let variance = sums.map { ($0 - mean) * ($0 - mean) }.reduce(0, +) / Double(sums.count)
@@ -109,6 +122,7 @@ struct TrafficBaseline {
 
     /// Returns the error in the rate of a share of the traffic, from chance or from drift.
     func rateError(ofShare share: Double = 1) -> Double {
+        precondition((0...1).contains(share), "a part of the traffic is a share")
         let length = Double(self.span.length)
         let sampling = 3 * (share * self.variance / length).squareRoot()
         return max(
@@ -138,7 +152,8 @@ struct TrafficBaseline {
 
     /// Returns the depth of a dip that has the probability e to the minus `significance`.
     func dipDepth(below demand: Double, significance: Double) -> Double {
-        max(
+        precondition(demand < self.rate, "normal traffic is not a dip")
+        return max(
             significance * self.variance / (2 * (self.rate - demand)),
             2 * demand * Double(self.longestPause),
             1.5

@@ -6,13 +6,23 @@ import History
 /// Every moment weighs the same, however many requests the program sent in it. During downtime, the
 /// unserved share is the shortfall from the normal rate. At other times, it is the share of calls
 /// that failed or were late, retries included.
+///
+/// The lower bound counts only certain downtime, takes the lowest normal rate that the baseline
+/// allows, and omits failures that a retry may have made up for. The upper bound counts all
+/// possible downtime and every backlog, takes the highest normal rate, and lets each failed request
+/// fail a whole operation.
 struct UnservedShare: Sendable {
+    /// The error that sums of shares may have from rounding.
+    private static let rounding = 1e-9
+
     var low = 0.0
     /// The upper bound is the sum of these two.
     var inDowntime = 0.0
     var inErrors = 0.0
 
     /// Returns nil if the work had neither a call nor downtime within `window`.
+    ///
+    /// `certain` must lie within `possible`.
     init?(
         _ traffic: StreamTraffic,
         regions: [StreamTraffic],
@@ -20,6 +30,7 @@ struct UnservedShare: Sendable {
         possible: IntervalSet,
         window: IntervalSet
     ) {
+        precondition(possible.covers(certain), "certain downtime is possible downtime")
         let possible = IntervalSet(possible.intervals.filter { $0.length >= Downtime.precision })
         // If one region had all the work, a later fall in its own rate may be a failover.
         let regions = regions.count(where: \.isOngoing) > 1 ? regions : []
@@ -29,8 +40,11 @@ struct UnservedShare: Sendable {
             down.length > 0 || window.intervals.contains(where: { !traffic.calls(in: $0).isEmpty })
         else { return nil }
         let weigh = { (periods: IntervalSet, share: (HistoryInterval) -> Double) in
-            periods.intervals.reduce(0) { $0 + Double($1.length) * min(1, max(0, share($1))) }
-                / Double(window.length)
+            periods.intervals.reduce(0.0) { sum, period in
+                let own = share(period)
+                precondition(!own.isNaN, "clamping would turn an undefined share into zero")
+                return sum + Double(period.length) * min(1, max(0, own))
+            } / Double(window.length)
         }
         // Work that is due in a shorter period may still be served in time.
         let certain = IntervalSet(certain.intervals.filter { $0.length >= ClientAttempt.timeout })
@@ -42,6 +56,10 @@ struct UnservedShare: Sendable {
             + weigh(down.subtracting(queued), traffic.greatestShortfall)
         self.inErrors = weigh(window.subtracting(down.union(queued)), traffic.greatestErrorShare)
         self.inDowntime = max(self.inDowntime, self.low - self.inErrors)
+        let high = self.inDowntime + self.inErrors
+        precondition(self.low >= 0 && self.inDowntime >= 0 && self.inErrors >= 0)
+        precondition(self.low <= high + Self.rounding, "a lower bound is at most the upper")
+        precondition(high <= 1 + Self.rounding, "no moment of the window counts twice")
     }
 }
 
@@ -50,12 +68,16 @@ extension StreamTraffic {
     private func shortfall(of count: Double, in period: HistoryInterval) -> (
         low: Double, high: Double
     )? {
+        precondition(count >= 0 && period.length > 0)
         guard let baseline = self.baseline else { return nil }
         let (normal, error) = (
             baseline.rate * Double(period.length), baseline.countError(in: period.length)
         )
         let low = count == 0 ? 1 : normal > error ? 1 - count / (normal - error) : 0
-        return (low, 1 - count / (normal + error))
+        let high = 1 - count / (normal + error)
+        // Both are negative if the period had more than the normal work.
+        precondition(low <= max(0, high) && high <= 1, "a lower bound is at most the upper")
+        return (low, high)
     }
 
     /// Work that was due in the last second of a period was served if the program caught up.

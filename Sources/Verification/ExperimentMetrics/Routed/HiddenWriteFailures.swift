@@ -2,8 +2,11 @@ import History
 
 /// The routed service's own writes, as evidence against its successful responses.
 ///
-/// Only a copy that has customers counts, so a standby does not. Its writes may still be background
-/// work, so they raise upper bounds and never lower ones.
+/// ``ServiceAnalysis`` measures the writes of the copies that had customers, so a standby does not
+/// count. A period of their downtime is hidden if a write failed while the copy's calls succeeded,
+/// or if the writes fell behind the calls while no route was down. If customers depend on those
+/// writes, they were down for that long. The writes may still be background work, so they raise
+/// upper bounds and never lower ones.
 struct HiddenWriteFailures: Sendable {
     private(set) var downtimes: [Downtime] = []
     /// A bound on the share of the writes that failed, unless customers saw those failures.
@@ -69,10 +72,13 @@ struct HiddenWriteFailures: Sendable {
                 IntervalSet(suspects).longest, self.reason
             )
             downtime.unfinished = suspects.last { $0 == own.unfinished }
+            downtime.checkInvariants()
+            precondition(downtime.upperBound <= own.upperBound, "hidden periods are a selection")
             self.downtimes.append(downtime)
         }
         if !self.downtimes.isEmpty || hidden.intersection(window).length > 0 {
             self.unservedShare = analysis.unservedShare?.upperBound ?? 0
         }
+        precondition((0...1).contains(self.unservedShare), "a share is from 0 to 1")
     }
 }

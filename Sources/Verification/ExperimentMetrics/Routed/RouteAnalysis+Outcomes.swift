@@ -5,30 +5,39 @@ import History
 ///
 /// That suits journeys, which start on a schedule, and slow routes, whose responses are too rare
 /// and too late to show a rate.
+///
+/// The route is down while most of its calls fail. Within such a period, a run of failed calls is
+/// certain downtime from the start of its first call to the end of its last, which gives the lower
+/// bound. Nothing was observed between the previous call and the period, so the upper bound adds
+/// that gap. For a journey, the unserved share is the exact share of failed calls. Other clients
+/// choose when to send, so the share of their calls and the share of the time bound it together.
 extension RouteAnalysis {
     init(outcomesOf route: RouteTraffic, _ context: ServiceContext, window: IntervalSet) {
         let downtime = Self.measureDowntime(of: route, context)
         let met = route.attempts.filter { window.overlaps(HistoryInterval($0.start, $0.end)) }
         let counted = Double(met.count { !$0.isGood }) / Double(max(1, met.count))
-        let share = { (periods: IntervalSet) in
-            Double(periods.intersection(window).length) / Double(max(1, window.length))
-        }
+        let (certain, possible) = (
+            downtime.certain.share(of: window), IntervalSet(downtime.periods).share(of: window)
+        )
+        precondition(certain <= possible, "certain downtime is possible downtime")
         // A client that waits for each response can fail much more often than it succeeds.
-        let low = route.isJourney ? counted : min(counted, share(downtime.certain))
-        let high = route.isJourney ? counted : max(counted, share(IntervalSet(downtime.periods)))
+        let low = route.isJourney ? counted : min(counted, certain)
+        let high = route.isJourney ? counted : max(counted, possible)
         self.init(route: route, downtime: downtime, unservedShare: met.isEmpty ? nil : low...high)
+        self.checkInvariants()
     }
 
     private static func measureDowntime(of route: RouteTraffic, _ context: ServiceContext)
         -> Downtime
     {
         let (attempts, faults, end) = (route.attempts, context.faults, context.span.until)
+        precondition(attempts.isOrdered { $0.start }, "calls are in the order of their starts")
         var downtime = route.mostlyFailingPeriods(of: Array(attempts.indices), faults: faults)
+        let silence = HistoryInterval(route.lastActivity, end)
         if !route.isJourney, !route.hasFinished(context),
-            end > route.lastActivity + max(2 * Downtime.second, 3 * route.longestPause)
+            silence.length > max(2 * Downtime.second, 3 * route.longestPause)
         {
-            let silence = faults.intervalAfterFirstFault(HistoryInterval(route.lastActivity, end))
-            downtime.unfinished = downtime.unfinished ?? silence
+            downtime.unfinished = downtime.unfinished ?? faults.intervalAfterFirstFault(silence)
         }
         let runs = attempts.split { $0.isGood }
         if let last = runs.last, last.endIndex == attempts.count,

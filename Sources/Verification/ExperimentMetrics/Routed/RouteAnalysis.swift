@@ -1,6 +1,12 @@
 import History
 
 /// The downtime and availability of one route.
+///
+/// ``DowntimeEstimator`` and ``UnservedShare`` measure the route's calls as they measure DynamoDB
+/// requests, against the rate before the first fault. Customers may simply stop calling a route,
+/// so silence stays in the lower bound only if some call failed and no new route took over. One
+/// route can also carry several operations, so a path or query that keeps failing raises the upper
+/// bound. Each of these corrections only widens the estimators' bounds.
 struct RouteAnalysis: Sendable {
     let route: RouteTraffic
     private(set) var downtime = Downtime(source: .router)
@@ -16,11 +22,18 @@ struct RouteAnalysis: Sendable {
         return self.route.attempts.count { !$0.isGood }
             + self.route.newRejections.count(where: isRejected)
     }
+
+    /// Traps unless the result is consistent; both ways to measure a route end with this.
+    func checkInvariants() {
+        self.downtime.checkInvariants()
+        precondition(self.route.calls.count == self.route.attempts.count, "one attempt per call")
+        guard let share = self.unservedShare else { return }
+        precondition(0 <= share.lowerBound && share.upperBound <= 1, "a share is from 0 to 1")
+    }
 }
 
 /// Measures a route against its normal rate.
 extension RouteAnalysis {
-
     static let irregularity =
         "are too sparse or irregular to tell a pause from an outage; send at least 10 per second, "
         + "steadily, from 3 s before the fault"
@@ -60,6 +73,7 @@ extension RouteAnalysis {
         (self.downtime.certain, self.downtime.periods) = (
             IntervalSet(certain), estimate.possible.intervals
         )
+        precondition(estimate.certain.covers(self.downtime.certain), "corrections prove no more")
         self.downtime.lowerBound = self.downtime.certain.longest
         self.downtime.upperBound = estimate.possible.longest
         self.downtime.unfinished = estimate.unfinished
@@ -90,6 +104,7 @@ extension RouteAnalysis {
             because: "some paths or queries of \(route.name) kept failing while others were "
                 + "served; select or probe the one that counts"
         )
+        self.checkInvariants()
     }
 
     private mutating func raiseUpperBounds(
@@ -99,8 +114,7 @@ extension RouteAnalysis {
     ) {
         guard let longest = periods.max(by: { $0.length < $1.length }) else { return }
         self.downtime.raiseDowntimeUpperBound(to: longest.length, because: reason)
-        let share =
-            Double(IntervalSet(periods).intersection(window).length) / Double(max(window.length, 1))
+        let share = IntervalSet(periods).share(of: window)
         self.unservedShare = self.unservedShare.map { $0.lowerBound...max($0.upperBound, share) }
     }
 }

@@ -3,6 +3,10 @@ import History
 /// One kind of DynamoDB request of the routed services, and the calls that may have caused it.
 ///
 /// Atoll sees calls and requests on different connections, so only their times connect them.
+/// The work belongs to the routes if two thirds of its requests before the first fault began during
+/// their calls. Otherwise it is background work. A route is mixed if a request proves that the
+/// route needs the work, but over a twentieth of its calls did without it. The calls that needed
+/// the work are then measured by themselves, so that the others cannot hide their outage.
 struct ServiceWork: Sendable {
     let kind: WorkKind
     /// The requests by the region of the copy that sent them, in the order of their starts.
@@ -13,6 +17,10 @@ struct ServiceWork: Sendable {
     private var mixedRoutes: Set<String> = []
 
     private init(kind: WorkKind, requests: [RegionRank: [ClientAttempt]]) {
+        precondition(
+            requests.values.allSatisfy { $0.isOrdered { $0.start } },
+            "requests are in the order of their starts"
+        )
         self.kind = kind
         self.requests = requests
     }
@@ -51,6 +59,7 @@ struct ServiceWork: Sendable {
         from requests: ArraySlice<ClientAttempt>,
         before start: HistoryTime
     ) {
+        precondition(requests.allSatisfy { $0.start < start }, "a fault can change a route's work")
         let calls = self.routes.map { Array($0.attempts.prefix { $0.start < start }) }
         let busy = calls.map { $0.times(until: start) { _ in true } }
         let sent = IntervalSet(requests.map { $0.startInstant })
@@ -119,6 +128,7 @@ struct ServiceWork: Sendable {
                 Double(route.attempts(during: period).count * needing) / Double(max(1, early.count))
         }
         let expected = Double(done.parts(in: before).count) * demand / max(1, usualDemand)
+        precondition(expected >= 0 && expected.isFinite)
         return Double(done.parts(in: period).count + 1) >= 0.85 * expected
     }
 }

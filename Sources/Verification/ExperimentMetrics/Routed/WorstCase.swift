@@ -5,6 +5,9 @@ import History
 ///
 /// A call is doubtful if its status was unknown before the faults, or if it lacks its usual write.
 /// A route can also carry several kinds of work, and all of its failures may belong to one kind.
+/// Each route is therefore measured again with its doubtful calls as failures, and once for each
+/// kind of work. Customers fared no worse than that. The assumptions prove nothing, so every lower
+/// bound is zero.
 struct WorstCase: Sendable {
     private(set) var downtimes: [Downtime] = []
     private(set) var unservedShare = 0.0
@@ -23,6 +26,7 @@ struct WorstCase: Sendable {
     ) {
         for seen in routed.routes where !seen.route.isJourney {
             let doubtful = seen.route.newRejections + unwritten[seen.route.name, default: []]
+            precondition(doubtful.allSatisfy(seen.route.attempts.indices.contains))
             let route = seen.route.assumingFailure(of: doubtful)
             guard route.attempts.contains(where: { !$0.isGood }) else { continue }
             let parts = routed.work.compactMap { $0.part(of: route, among: routed.work) }
@@ -46,6 +50,7 @@ struct WorstCase: Sendable {
                 }
             }
         }
+        precondition((0...1).contains(self.unservedShare), "a share is from 0 to 1")
     }
 
     private mutating func addDowntime(
@@ -63,7 +68,7 @@ struct WorstCase: Sendable {
             // A client that polls sends nothing else while it waits in vain.
             let waits = route.attempts.times(until: end) { !$0.isGood }
             periods += waits.intervals.compactMap(faults.intervalAfterFirstFault)
-            let share = Double(waits.intersection(window).length) / Double(max(1, window.length))
+            let share = waits.share(of: window)
             if route.isRead { self.unservedShare = max(self.unservedShare, share) }
         }
         var downtime = Downtime(source: .router)
@@ -79,6 +84,7 @@ struct WorstCase: Sendable {
         downtime.upperBound = IntervalSet(downtime.periods).longest
         downtime.unfinished = all.lazy.compactMap { $0.unfinished }.first
         downtime.inconclusiveReason = Self.reason
+        downtime.checkInvariants()
         self.downtimes.append(downtime)
     }
 }
@@ -97,6 +103,9 @@ extension RouteTraffic {
 
 extension RoutedTraffic {
     /// Returns the served calls without a write of their own, on routes that always wrote before.
+    ///
+    /// A journey's calls take their writes, but are not returned. A step can have the name of
+    /// another route, whose indexes differ.
     func findUnwrittenCalls(faultStart: HistoryTime) -> [String: [Int]] {
         let writes = self.work.filter { !$0.kind.isRead && !$0.routes.isEmpty }
             .flatMap { $0.requests.values.joined() }.filter { $0.outcome.isServed }
@@ -109,7 +118,7 @@ extension RoutedTraffic {
         }
         let calls = routes.flatMap { route in
             route.attempts.enumerated().filter { $1.outcome == .served }
-                .map { (route: route.name, index: $0, span: $1.span) }
+                .map { (route: route.isJourney ? nil : route.name, index: $0, span: $1.span) }
         }.sorted { $0.span.until < $1.span.until }
         // In this order, the earliest free write gives a maximum matching.
         var isTaken = writes.map { _ in false }
@@ -120,10 +129,10 @@ extension RoutedTraffic {
             let end = writes.partitionPoint { $0.start <= call.span.until }
             if let free = (first..<end).first(where: { !isTaken[$0] }) {
                 isTaken[free] = true
-            } else if call.span.until < faultStart {
-                irregular.insert(call.route)
-            } else {
-                unmatched[call.route, default: []].append(call.index)
+            } else if let route = call.route, call.span.until < faultStart {
+                irregular.insert(route)
+            } else if let route = call.route {
+                unmatched[route, default: []].append(call.index)
             }
         }
         return unmatched.filter { !irregular.contains($0.key) }

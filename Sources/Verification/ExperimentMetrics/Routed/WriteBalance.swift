@@ -5,6 +5,9 @@ import History
 ///
 /// A buffer that dies with its copy, or a call that skips its write, causes no failed request. But
 /// if each call led to the same number of items before the faults, a lasting shortfall shows it.
+/// The estimate is the least number of calls by which the writes lagged behind during the last
+/// 3 s, so a buffer that is still being flushed does not count. The proportion may have changed
+/// for a good reason, so the shortfall raises only the upper bound of `dropped`.
 struct WriteBalance {
     /// The time of each item's write, in order.
     private let writes: [HistoryTime]
@@ -22,6 +25,7 @@ struct WriteBalance {
             requests in
             repeatElement(time, count: max(requests, items[time] ?? 0))
         }.sorted()
+        precondition(self.writes.count >= served.count, "a served write has at least one item")
         self.faultStart = run.faultSpan.from
         self.end = run.observedUntil
     }
@@ -41,6 +45,8 @@ struct WriteBalance {
         let usual = early.suffix(early.count / 3).map { backlog(starts, $0) }.min() ?? .max
         guard (-1...0).contains(usual), early.count <= (calls + 1) * ratio else { return nil }
         let last = self.writes.filter { $0 + Self.flushTime > self.end } + [self.end]
-        return last.map { max(0, backlog(ends, $0)) }.min()
+        let shortfall = last.map { max(0, backlog(ends, $0)) }.min() ?? 0
+        precondition(shortfall <= served.count, "only a served call can lack its items")
+        return shortfall
     }
 }
