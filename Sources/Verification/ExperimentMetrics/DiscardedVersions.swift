@@ -6,8 +6,8 @@ import History
 /// `lost` omits a write that a later put replaced. A program that reads an item and puts it back
 /// carries each write into the next one, so it loses every version of the losing branch.
 struct DiscardedVersions: Sendable {
-    /// An item, and the time at which it lost a version; nil if that vanished with its region.
-    typealias Loss = (key: InternedKey, time: HistoryTime?)
+    /// An item that lost a version; `time` is nil if the version vanished with its region.
+    typealias Loss = (key: InternedKey, acknowledgedAt: HistoryTime, time: HistoryTime?)
 
     let losses: [Loss]
     /// The number of further versions that match no recorded request.
@@ -21,8 +21,8 @@ struct DiscardedVersions: Sendable {
             !byTime[operation.returnedAt, default: []].contains { $0.write == operation.write }
         }
         self.losses =
-            versions.map { ($0.key, $0.winner?.time) } + others.map { ($0.key, $0.returnedAt) }
+            versions.map { ($0.key, $0.acknowledgedAt, $0.winner?.time) }
+            + others.map { ($0.key, $0.returnedAt, $0.returnedAt) }
         self.unattributed = losses.unattributedDiscarded.count { $0 >= since }
     }
-
 }

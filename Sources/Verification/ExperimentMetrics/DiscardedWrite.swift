@@ -18,7 +18,7 @@ public struct DiscardedWrite: Sendable {
     /// The key in a history's notation, `pk|sk`.
     public var key: String
     public var operation: Operation
-    /// False if a later put or delete had replaced the write, so that `lost` does not count it.
+    /// False if a later put or delete replaced the write, so that `lost` does not count it.
     public var isLost: Bool
     public var outcome: LostOrLateWrite.Outcome
     public var cause: WriteLossReason.Kind?

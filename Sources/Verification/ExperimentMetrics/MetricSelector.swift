@@ -17,6 +17,8 @@ public struct MetricSelector: Equatable, Sendable {
     public var table: String?
     /// The start of the keys whose losses count.
     public var keyPrefix: String?
+    /// The starts of the keys whose losses do not count.
+    public var excludedPrefixes: [String] = []
     /// Whether only the probe's calls count, whatever the DynamoDB requests show.
     public var isProbeOnly = false
     /// Whether only the router's calls count.

@@ -1,23 +1,31 @@
 import Checkers
 import History
 
-/// The counts of lost writes, for all items or for those of one table or key prefix.
+/// The counts of lost writes, for all items or for those that a table and key prefixes select.
 extension RunMeasurements {
     /// Returns the time of each loss that a subject selects; nil if a write vanished.
     func lossTimes(_ subject: MetricSelector) -> [HistoryTime?] {
-        let lost = self.lost.map { (key: $0.key, time: $0.winner?.time) }
+        self.losses(subject).map { $0.time }
+    }
+
+    func losses(_ subject: MetricSelector) -> [DiscardedVersions.Loss] {
+        let lost: [DiscardedVersions.Loss] = self.lost.map {
+            ($0.key, $0.acknowledgedAt, $0.winner?.time)
+        }
         let losses: [DiscardedVersions.Loss] =
             switch subject.metric {
             case .discarded: self.discarded.losses
             case .overwritten: zip(lost, self.lost).filter { $1.winner != nil }.map { $0.0 }
-            default: lost + self.strandedWrites.map { ($0.key, $0.returnedAt) }
+            default: lost + self.strandedWrites.map { ($0.key, $0.returnedAt, $0.returnedAt) }
             }
-        return losses.filter { self.isItem($0.key, selectedBy: subject) }.map { $0.time }
+        return losses.filter { self.isItem($0.key, selectedBy: subject) }
     }
 
-    private func isItem(_ key: InternedKey, selectedBy subject: MetricSelector) -> Bool {
-        (subject.table == nil || self.tableName(of: key) == subject.table)
-            && subject.keyPrefix.map { self.names.bytes(of: key).starts(with: $0.utf8) } != false
+    func isItem(_ key: InternedKey, selectedBy subject: MetricSelector) -> Bool {
+        let hasPrefix = { (prefix: String) in self.names.bytes(of: key).starts(with: prefix.utf8) }
+        return (subject.table == nil || self.tableName(of: key) == subject.table)
+            && subject.keyPrefix.map(hasPrefix) != false
+            && !subject.excludedPrefixes.contains(where: hasPrefix)
     }
 
     /// Returns the name of an item's table, without the suffix that marks a reused name.
@@ -27,7 +35,7 @@ extension RunMeasurements {
 
     /// Measures `lost`, `discarded` or `overwritten`.
     func countLosses(_ subject: MetricSelector) -> MetricReading {
-        let reading = self.writeCountMetric(count: self.lossTimes(subject).count)
+        let reading = self.writeCountMetric(count: self.losses(subject).count)
         guard case .known(let count) = reading else { return reading }
         guard self.acknowledgedWrites.contains(where: { self.isItem($0.key, selectedBy: subject) })
         else { return .unknown("no write to those items was acknowledged; check the spelling") }
@@ -44,7 +52,22 @@ extension RunMeasurements {
         return reasons.compactMap { $0 }.first.map { .atLeast(count, $0) } ?? reading
     }
 
-    private var acknowledgedWrites: some Sequence<HistoryOperation> {
+    /// Measures a count of losses or of conflicts without those of the writes in one period.
+    public func measureLosses(_ subject: MetricSelector, ignoring period: HistoryInterval)
+        -> MetricReading
+    {
+        precondition(subject.metric.countsLosses || subject.metric == .conflicts)
+        let reading = self.measureMetric(subject)
+        guard let total = reading.value else { return reading }
+        let times =
+            subject.metric == .conflicts
+            ? self.conflicts.map(\.detectedAt) : self.losses(subject).map { $0.acknowledgedAt }
+        let ignored = UInt64(times.count { period.from <= $0 && $0 < period.until })
+        precondition(ignored <= total, "a period has no more losses than the run")
+        return reading.replacingValue(total - ignored)
+    }
+
+    var acknowledgedWrites: some Sequence<HistoryOperation> {
         let start = self.span.from
         return self.history.evidence.operations.lazy.filter {
             $0.kind.isWrite && $0.outcome == .ok && $0.returnedAt >= start

@@ -132,7 +132,8 @@ public struct RunMeasurements: Sendable {
             visibility: observation.readsFromFollowers ? .init(history, outages: outages) : nil,
             bug: observation.bug
         )
-        let losses = history.findLostWrites(after: self.wipes)
+        let all = history.findLostWrites(after: self.wipes)
+        let losses = ReplacedOwnWrites.remove(from: all, history: history, log: log, calls: calls)
         self.lost = losses.writes.filter { $0.acknowledgedAt >= since }
         let left = tableStepResults.tableSwitch.map {
             WritesLeftInOldTable($0, log.evidence, names)

@@ -112,6 +112,8 @@ struct ExpectationParser {
                 && !value.isEmpty:
                 subject.table = value
             case "prefix" where metric.countsLosses && !value.isEmpty: subject.keyPrefix = value
+            case "except" where metric.countsLosses && value == "prefix" && words.count > 1:
+                subject.excludedPrefixes.append(words.remove(at: 1))
             default:
                 throw ExperimentSyntaxError(
                     message: "\(metric.displayName) does not accept \(Self.quoted(word)); write "
@@ -187,7 +189,8 @@ struct ExpectationParser {
         case .rto, .availability:
             "\(metric.displayName) in REGION, on TABLE, of OPERATION or of probe"
                 + (self.hasRouter ? "; also of SERVICE, of router or of POST /orders" : "")
-        case .lost, .discarded, .overwritten: "\(metric.displayName) on TABLE prefix PREFIX"
+        case .lost, .discarded, .overwritten:
+            "\(metric.displayName) on TABLE, prefix PREFIX or except prefix PREFIX"
         case .repeated: "repeated of SERVICE"
         case .dropped, .discardedRecords, .unhandledRecords: "\(metric.displayName) on TABLE"
         case .alarm: "alarm NAME > 10s"

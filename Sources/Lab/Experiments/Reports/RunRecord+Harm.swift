@@ -120,7 +120,9 @@ extension RunRecord {
         let hasFailedOnLosses = report.expectations.contains {
             $0.result == .failed && $0.metric?.countsLosses == true
         }
-        if hasFailedOnLosses, let first = report.causes.first,
+        let exclusions = self.lossExclusionNotes
+        notes += exclusions
+        if hasFailedOnLosses, exclusions.isEmpty, let first = report.causes.first,
             report.causes.count == report.causeCount,
             report.causes.allSatisfy({ $0.severity == .harmless })
         {

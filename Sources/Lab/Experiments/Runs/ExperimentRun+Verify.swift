@@ -43,6 +43,18 @@ extension ExperimentRun {
             && self.events.probeProblem == nil
     }
 
+    /// Rechecks the journeys, and returns the period in which Atoll's own calls caused writes.
+    ///
+    /// The recheck calls every region at once, which no customer does. If those calls write, they
+    /// conflict. Their writes replicate before `verify` starts, so they cannot conflict with its own.
+    func runRecheck() async -> HistoryInterval {
+        let start = self.loop.now
+        await self.recheckJourneys()
+        guard self.events.observation.missing != nil else { return HistoryInterval(start, start) }
+        if self.plan.verify != nil, self.canAudit { await self.awaitFinalReplication() }
+        return HistoryInterval(start, self.loop.now)
+    }
+
     func runVerify(_ verify: ExperimentPlan.VerifyCommand) async -> VerifyOutcome {
         func inconclusive(_ reason: String) -> VerifyOutcome {
             VerifyOutcome(command: verify.command, result: .inconclusive(reason), text: reason)
@@ -86,7 +98,7 @@ extension ExperimentRun {
     }
 
     /// Reports the writes that the stopped services lost after the cut, which no metric includes.
-    func checkLossesDuringVerify(until end: Nanoseconds) async {
+    func checkLossesDuringVerify(until end: Nanoseconds, ignoring recheck: HistoryInterval) async {
         guard !self.plan.services.isEmpty, self.events.verify?.logPath != nil, !self.isInterrupted,
             let cut = self.events.measuredUntil
         else { return }
@@ -101,10 +113,13 @@ extension ExperimentRun {
             let count = measures.lostAndLateWrites().count {
                 if case .late = $0.outcome { return false }
                 return $0.caller != nil && (cut...end).contains($0.acknowledgedAt)
+                    && !(recheck.from..<recheck.until).contains($0.acknowledgedAt)
             }
             return (
                 count,
-                limits.allSatisfy { $0.evaluate(measures.measureMetric($0.subject)) == .passed }
+                limits.allSatisfy {
+                    $0.evaluate(measures.measureLosses($0.subject, ignoring: recheck)) == .passed
+                }
             )
         }
         var problem = "the services' writes during verify could not be checked"

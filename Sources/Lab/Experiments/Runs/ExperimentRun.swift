@@ -157,11 +157,11 @@ import UserText
             TextEscaper.escapeForTerminal($0, max: 500)
         }
         await self.sweepExpiredItems(awaiting: triggers)
-        await self.recheckJourneys()
+        let recheck = await self.runRecheck()
         if let verify = self.plan.verify { self.events.verify = await self.runVerify(verify) }
         let stoppedAt = self.loop.now
         await self.stopApplication()
-        await self.checkLossesDuringVerify(until: stoppedAt)
+        await self.checkLossesDuringVerify(until: stoppedAt, ignoring: recheck)
         await self.stopSetups()
         return self.events
     }
