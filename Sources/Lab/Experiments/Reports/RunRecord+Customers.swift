@@ -103,10 +103,11 @@ extension RunRecord {
             )
         }
         if customers.isDefault, !hasPassed {
+            let staysPut = router.routing.keepAlive != nil
             notes.append(
-                "Customers move one by one, and open connections stay put. For the model of "
-                    + "earlier releases, set customers: single and the router's keep-alive: "
-                    + "follow-dns."
+                "Customers move one by one\(staysPut ? ", and open connections stay put" : ""). "
+                    + "For the model of earlier releases, set customers: single"
+                    + (staysPut ? " and the router's keep-alive: follow-dns." : ".")
             )
         }
         let service = self.plan.services.first { $0.name == router.service }
