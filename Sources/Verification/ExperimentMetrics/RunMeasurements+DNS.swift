@@ -4,7 +4,7 @@ import History
 extension RunMeasurements {
     /// Why an `empty-dns` fault has tested nothing, although services used its region meanwhile.
     ///
-    /// A connection pool can hide the whole of a short fault, but not of an outage that lasts hours.
+    /// A connection pool can hide the whole of a short fault, but not an outage of hours.
     public var unmetEmptyRecordReason: String? {
         self.outages.first { outage in
             guard outage.fault.kind == .emptyDNS else { return false }

@@ -117,12 +117,12 @@ extension RunRecord {
                 "The journey checks no confirmed data. Add recheck: true to a step that reads it."
             )
         }
-        let hasFailedOnLosses = report.expectations.contains {
-            $0.result == .failed && $0.metric?.countsLosses == true
+        let hasFailedOnAllItems = zip(self.plan.expectations, report.expectations).contains {
+            $1.result == .failed && $0.subject.metric.countsLosses && $0.subject.keyPrefix == nil
         }
         let exclusions = self.lossExclusionNotes
         notes += exclusions
-        if hasFailedOnLosses, exclusions.isEmpty, let first = report.causes.first,
+        if hasFailedOnAllItems, exclusions.isEmpty, let first = report.causes.first,
             report.causes.count == report.causeCount,
             report.causes.allSatisfy({ $0.severity == .harmless })
         {

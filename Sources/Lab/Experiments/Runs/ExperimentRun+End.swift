@@ -4,6 +4,7 @@ import EventLoop
 import ExperimentMetrics
 import Primitives
 import TemporaryClusters
+import UserText
 
 /// The end of a run: it heals the faults, waits for the recovery, and stops the traffic.
 extension ExperimentRun {
@@ -92,6 +93,18 @@ extension ExperimentRun {
             \.unreplicatedCount
         ) != 0
             && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
+    }
+
+    /// Adds the results of the steps, and the warnings of the cluster's alarms, to the events.
+    func collectResults() async {
+        self.events.findings = self.runbook.findings
+        self.events.observation.lostRegions = self.steps.lostRegions
+        if self.events.firstRequest != nil { self.events.steps = self.steps.results }
+        self.events.notes += self.events.steps.flatMap(\.notes) + self.plan.faultScopeNotes
+        let alarms = try? await self.cluster.callControlAPI(SupervisorAPI.alarms)
+        self.events.warnings += (alarms?.missingDataWarnings ?? []).map {
+            TextEscaper.escapeForTerminal($0, max: 500)
+        }
     }
 
     /// Stops the run's own cluster, or undoes the lasting faults on one that others use.

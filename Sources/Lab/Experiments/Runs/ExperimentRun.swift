@@ -147,15 +147,8 @@ import UserText
             self.events.routes = await self.cluster.routeChanges()
         }
         if self.barriers.failure != nil { self.events.hasStalled = true }
-        self.events.findings = self.runbook.findings
-        self.events.observation.lostRegions = self.steps.lostRegions
-        if self.events.firstRequest != nil { self.events.steps = self.steps.results }
-        self.events.notes += self.events.steps.flatMap(\.notes) + self.plan.faultScopeNotes
         self.trafficUsage = await self.cluster.fetchTrafficUsage()
-        let alarms = try? await self.cluster.callControlAPI(SupervisorAPI.alarms)
-        self.events.warnings += (alarms?.missingDataWarnings ?? []).map {
-            TextEscaper.escapeForTerminal($0, max: 500)
-        }
+        await self.collectResults()
         await self.sweepExpiredItems(awaiting: triggers)
         let recheck = await self.runRecheck()
         if let verify = self.plan.verify { self.events.verify = await self.runVerify(verify) }
