@@ -749,9 +749,9 @@ let lab = folder(
         module(
             "Services",
             [
-                "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient", "OperatingSystem",
-                "Primitives", "RunReports", "ServiceRouting", "TemporaryClusters", "Topology",
-                "UserText", "YAML",
+                "CommandKit", "ControlAPI", "EventLoop", "ExperimentMetrics", "HTTP", "HTTPClient",
+                "OperatingSystem", "Primitives", "RunReports", "ServiceRouting",
+                "TemporaryClusters", "Topology", "UserText", "YAML",
             ]
         ),
         module(
@@ -955,13 +955,13 @@ let sharedTests: [Target] = [
     tests("FuzzingTests", ["DynamoAPI", "Fuzzing", "Primitives"]),
     .target(
         name: "GeneratedApplications",
-        dependencies: ["ExperimentMetrics", "History", "Primitives"],
+        dependencies: ["DNSFailover", "ExperimentMetrics", "History", "Primitives", "RunReports"],
         path: "Tests/GeneratedApplications",
         swiftSettings: settings(.compact)
     ),
     .executableTarget(
         name: "MeterCheck",
-        dependencies: ["ExperimentMetrics", "GeneratedApplications"],
+        dependencies: ["ExperimentMetrics", "GeneratedApplications", "RunReports"],
         path: "Tests/MeterCheck",
         swiftSettings: settings(.off)
     ),

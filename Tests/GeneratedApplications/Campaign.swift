@@ -1,12 +1,15 @@
 public import ExperimentMetrics
 
 extension MeterBug {
-    fileprivate var family: ScenarioFamily {
+    /// Nil for a bug that only shops reveal.
+    fileprivate var family: ScenarioFamily? {
         switch self {
         case .routesPooled, .anyStatusServes, .responsesTrusted,
             .workersCounted, .evacuationsIgnored, .detectionAssumed, .droppedWritesIgnored:
             .routed
         case .nodeFaultsIgnored, .harmOverlooked: .allFaults
+        case .wrongCountsAsDowntime, .secondWinnersIgnored, .ownFailuresIgnored, .stalenessExcused:
+            nil
         default: .direct
         }
     }
@@ -54,7 +57,10 @@ public struct Campaign: CustomStringConvertible {
         -> UInt64?
     {
         try seeds.first {
-            let scenario = bug.family.scenario(seed: $0)
+            guard let scenario = bug.family?.scenario(seed: $0) else {
+                return try !ShopTrial(Shop(seed: $0), bug: bug).violations.isEmpty
+                    && ShopTrial(Shop(seed: $0)).violations.isEmpty
+            }
             return try !Trial(scenario, bug: bug).violations.isEmpty
                 && Trial(scenario).violations.isEmpty
         }

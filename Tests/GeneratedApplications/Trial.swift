@@ -30,6 +30,34 @@ public struct Comparison: Sendable, CustomStringConvertible {
     }
 }
 
+extension Comparison {
+    init(_ subject: MetricSelector, in run: RunMeasurements, truth: Bounds, limit: Double) {
+        self.init(
+            metric: subject.metric.rawValue,
+            measured: Bounds(subject, in: run),
+            truth: truth,
+            limit: limit,
+            caveat: run.measureMetric(subject).caveat
+        )
+    }
+}
+
+extension Bounds {
+    /// Takes a reading in seconds, as a count, or as the share that was not served.
+    fileprivate init(_ subject: MetricSelector, in run: RunMeasurements) {
+        let scale = subject.unit == .time ? 1e9 : subject.unit == .share ? 1e6 : 1
+        let bounds: Bounds =
+            switch run.measureMetric(subject) {
+            case .known(let value): Bounds(Double(value) / scale, Double(value) / scale)
+            case .between(let low, let high, _): Bounds(Double(low) / scale, Double(high) / scale)
+            case .atLeast(let low, _): Bounds(Double(low) / scale, .infinity)
+            case .never: Bounds(.infinity, .infinity)
+            case .unknown: Bounds(0, .infinity)
+            }
+        self = subject.unit == .share ? Bounds(max(0, 1 - bounds.high), 1 - bounds.low) : bounds
+    }
+}
+
 /// Runs a scenario in virtual time, and compares the meters with the oracles.
 public struct Trial {
     public let scenario: Scenario
@@ -151,29 +179,13 @@ public struct Trial {
         _ truth: Bounds,
         limit: Double
     ) {
-        self.comparisons.append(
-            Comparison(
-                metric: metric,
-                measured: self.measure(subject),
-                truth: truth,
-                limit: limit,
-                caveat: self.measurements.measureMetric(subject).caveat
-            )
-        )
+        var comparison = Comparison(subject, in: self.measurements, truth: truth, limit: limit)
+        comparison.metric = metric
+        self.comparisons.append(comparison)
     }
 
-    /// Returns a reading in seconds, as a count, or as the share that was not served.
     private func measure(_ subject: MetricSelector) -> Bounds {
-        let scale = subject.unit == .time ? 1e9 : subject.unit == .share ? 1e6 : 1
-        let bounds: Bounds =
-            switch self.measurements.measureMetric(subject) {
-            case .known(let value): Bounds(Double(value) / scale, Double(value) / scale)
-            case .between(let low, let high, _): Bounds(Double(low) / scale, Double(high) / scale)
-            case .atLeast(let low, _): Bounds(Double(low) / scale, .infinity)
-            case .never: Bounds(.infinity, .infinity)
-            case .unknown: Bounds(0, .infinity)
-            }
-        return subject.unit == .share ? Bounds(max(0, 1 - bounds.high), 1 - bounds.low) : bounds
+        Bounds(subject, in: self.measurements)
     }
 
     // MARK: Properties

@@ -29,7 +29,9 @@ final class VirtualRouter: Environment {
         (self.scenario, self.deployment, self.database) = (scenario, deployment, database)
         self.random = SplitMix64(seed: scenario.seed &* 613)
         if deployment.playsJourneys {
-            self.log.journeySteps = scenario.flows[0].steps.indices.map { "step \($0)" }
+            self.log.journeyRules = scenario.flows[0].steps.indices.map {
+                .init(name: "step \($0)")
+            }
         }
         for session in 0..<deployment.sessionCount {
             let time = VirtualDatabase.nanoseconds(0.25 * Double(session))
@@ -183,7 +185,9 @@ final class VirtualRouter: Environment {
                 outcome: outcome,
                 status: status
             )
-            if call.journeyStep != nil { self.log.judge(index, isAccepted: succeeded) }
+            if call.journeyStep != nil {
+                self.log.record(.init(succeeded ? .expected : .error), of: index)
+            }
             self.visits[visit].finish(at: self.now, served: succeeded && status != 404)
             completion(succeeded)
         }

@@ -1,6 +1,7 @@
 import ExperimentMetrics
 import Foundation
 import GeneratedApplications
+import RunReports
 
 let usage = """
     Compares the experiment meters with the ledgers of generated applications.
@@ -13,6 +14,7 @@ let usage = """
 
     With --routed, check and show draw applications behind a router.
     With --all-faults, they draw every kind of fault, and check tries other spellings.
+    With --answers, they draw applications that give wrong answers, and check the causes too.
     With --doubts, check also lists the inconclusive readings of steady runs.
     """
 
@@ -25,6 +27,20 @@ let family: ScenarioFamily =
     arguments.contains("--all-faults")
     ? .allFaults : arguments.contains("--routed") ? .routed : .direct
 switch (arguments.first, seeds.count) {
+case ("check", 2) where seeds[0] <= seeds[1] && arguments.contains("--answers"):
+    let campaign = try ShopCampaign(seeds: seeds[0]...seeds[1])
+    if arguments.contains("--doubts") {
+        print((campaign.doubts + campaign.wrongCauses).joined(separator: "\n"))
+    }
+    print((campaign.violations + [campaign.description]).joined(separator: "\n"))
+    exit(campaign.violations.isEmpty && campaign.isUseful ? 0 : 1)
+case ("show", 1) where arguments.contains("--answers"):
+    let trial = try ShopTrial(Shop(seed: seeds[0]))
+    for part in [trial.shop, trial.rightKinds, trial.cause?.lines ?? []] as [Any]
+        + trial.comparisons
+    {
+        print("\(part)".replacing(/([A-Z]\w+\.)+/, with: ""))
+    }
 case ("check", 2) where seeds[0] <= seeds[1]:
     let campaign = try Campaign(seeds: seeds[0]...seeds[1], family: family)
     if arguments.contains("--doubts") { print(campaign.doubts.joined(separator: "\n")) }

@@ -6,36 +6,46 @@ public import RunReports
 public import ServiceRouting
 
 /// Plays journeys from every location on a fixed schedule, however long the earlier ones take.
+///
+/// It records what each customer observed in the router's log, and judges nothing itself.
 @MainLoop public final class JourneyPlayer {
     private typealias Call = RunReport.Journeys.Call
 
-    /// The journeys that compete for one value of `{shared}`.
-    private final class Contest {
-        var running = 0
-        /// The most steps that one of the journeys completed.
-        var progress = 0
+    /// The state of one journey in flight.
+    private struct Journey {
+        var session: JourneySession
+        var trace = RunReport.Journeys.Trace()
+        let port: UInt16
+        /// The number of earlier journeys from the same location.
+        let round: Int
+        /// The end of the previous step, from which the age of its data counts.
+        var confirmedAt: Nanoseconds = 0
     }
 
-    /// The counts and examples so far.
+    /// The counts so far.
     public private(set) var summary = RunReport.Journeys()
+    /// The calls of the journeys that a report may show, by their numbers.
+    public private(set) var traces: [Int: RunReport.Journeys.Trace] = [:]
     public let recheck: JourneyRecheck
 
     private let settings: JourneySettings
     private let router: ServiceRouter
     private let loop: EventLoop
     private let hasFaultBegun: () -> Bool
+    private var rules: [JourneyRule]
+    private var schedules: [StalenessSchedule]
     private var origin: Nanoseconds = 0
     private var isStopped = false
     private var inFlight = 0
     private var lastNumber: Int
     private var lastShared: Int
-    /// For each step, the calls before the first fault, and the mismatches among them by status.
-    private var usual: [(calls: Int, mismatches: [Int?: Int])]
+    /// The number of kept traces for each way in which a journey can end.
+    private var traceCounts: [[Int?]: Int] = [:]
     private var furthestStep = 0
-    /// Whether the example failed before the first fault, so that a later one should replace it.
-    private var isExampleEarly = false
     /// The number of calls that never reached the router, and of journeys that Atoll skipped.
     private var unplayed = 0
+
+    private static let similarTracesMax = 1_000, tracesMax = 20_000
 
     /// Creates a player whose numbers start after `numberBase`.
     public init(
@@ -51,11 +61,12 @@ public import ServiceRouting
         self.hasFaultBegun = hasFaultBegun
         self.lastNumber = numberBase
         self.lastShared = numberBase
-        self.usual = settings.steps.map { _ in (0, [:]) }
+        self.rules = zip(settings.steps, settings.stepNames).map { $0.makeRule(named: $1) }
+        self.schedules = self.rules.map(StalenessSchedule.init)
         self.recheck = JourneyRecheck(router: router, on: loop)
         self.summary.steps = settings.stepNames
         self.summary.rate = settings.rate
-        router.setJourneySteps(settings.stepNames)
+        router.setJourneyRules(self.rules)
     }
 
     /// The reason why the journeys cannot support a pass, if there is one.
@@ -70,25 +81,26 @@ public import ServiceRouting
         }
     }
 
-    /// Plays one journey that no metric counts, and returns its failure.
-    ///
-    /// A `recheck` step may need several tries, because a stale read is allowed.
+    /// Plays the journeys that no metric counts, learns the exclusive step, and returns a failure.
     public func rehearse() async -> String? {
+        let rehearsal = JourneyRehearsal(
+            steps: self.settings.steps,
+            port: self.router.locations[0].port,
+            loop: self.loop
+        )
         self.lastShared += 1
-        var session = self.makeSession()
-        for (index, step) in self.settings.steps.enumerated() {
-            await self.loop.sleep(milliseconds: step.pause / .milliseconds(1))
-            let tag = JourneyTag(.init(journey: self.lastNumber, step: index), round: 0)
-            let deadline = self.loop.now + JourneyRecheck.settlingTime
-            while true {
-                let port = self.router.locations[0].port
-                let call = await step.call(port: port, session: &session, tag: tag, on: self.loop)
-                if call.problem == nil { break }
-                guard step.isRechecked, call.isMismatch, self.loop.now < deadline else {
-                    return "step \(index + 1), \(call.text)"
-                }
-                await self.loop.sleep(milliseconds: 200)
-            }
+        let calls = await rehearsal.play(self.makeSession())
+        if let last = calls.last, last.problem != nil { return "step \(calls.count), \(last.text)" }
+        guard self.settings.isContested else { return nil }
+        switch await rehearsal.playRivals(of: calls, makeSession: self.makeSession) {
+        case .accepted: self.summary.exclusiveSteps = []
+        case .refused(let step, let status):
+            self.rules[step].refusal = status
+            self.summary.exclusiveSteps = [self.rules[step].name]
+            self.router.setJourneyRules(self.rules)
+        case .unknown(let calls):
+            return "a second customer with the same {shared} must succeed or get a 4xx, but at "
+                + "step \(calls.count), \(calls[calls.count - 1].text)"
         }
         return nil
     }
@@ -108,37 +120,33 @@ public import ServiceRouting
     private func runSchedule() async {
         let (start, count) = (self.loop.now, self.router.locations.count)
         let isContested = self.settings.isContested
-        var contest = Contest()
         for slot in 0... {
             let (round, location) = slot.quotientAndRemainder(dividingBy: count)
             let position = UInt64(isContested ? slot - location : slot)
             let due = start + .seconds(position) / UInt64(self.settings.rate)
-            let now = self.loop.now
-            if due > now { await self.loop.sleep(milliseconds: (due - now) / .milliseconds(1) + 1) }
+            await self.sleep(until: due)
             guard !self.isStopped else { return }
-            if location == 0 {
-                self.lastShared += 1
-                contest = Contest()
-            }
+            if location == 0 { self.lastShared += 1 }
             // After a stall of this process, a burst of overdue journeys would measure nothing.
             guard self.loop.now < due + .seconds(2) else {
                 self.unplayed += 1
                 continue
             }
-            let (session, number) = (self.makeSession(), self.lastNumber)
+            let (name, port) = self.router.locations[location]
+            var journey = Journey(session: self.makeSession(), port: port, round: round)
+            journey.trace.number = journey.session.number
+            journey.trace.location = name
             self.inFlight += 1
-            contest.running += 1
-            MainLoop.startTask { [contest] in
-                await self.play(
-                    number,
-                    session: session,
-                    location: location,
-                    round: round,
-                    contest: contest
-                )
+            MainLoop.startTask { [journey] in
+                await self.play(journey)
                 self.inFlight -= 1
             }
         }
+    }
+
+    private func sleep(until time: Nanoseconds) async {
+        let now = self.loop.now
+        if time > now { await self.loop.sleep(milliseconds: (time - now) / .milliseconds(1) + 1) }
     }
 
     private func makeSession() -> JourneySession {
@@ -146,70 +154,121 @@ public import ServiceRouting
         return JourneySession(number: self.lastNumber, shared: self.lastShared)
     }
 
-    private func play(
-        _ number: Int,
-        session: JourneySession,
-        location: Int,
-        round: Int,
-        contest: Contest
-    ) async {
-        let (name, port) = self.router.locations[location]
-        var (session, trace) = (session, RunReport.Journeys.Trace())
-        trace.number = number
-        trace.location = name
+    // MARK: One journey
+
+    private func play(_ journey: Journey) async {
+        var journey = journey
         self.summary.started += 1
+        defer { self.keep(journey.trace) }
         for (index, step) in self.settings.steps.enumerated() {
             if step.pause > 0 { await self.loop.sleep(milliseconds: step.pause / .milliseconds(1)) }
-            let place = RoutedCall.JourneyStep(journey: number, step: index)
-            let (before, start, tag) = (session, self.loop.now, JourneyTag(place, round: round))
-            var call = await step.call(port: port, session: &session, tag: tag, on: self.loop)
-            call.at = Double((start - self.origin) / 1_000) / 1e6
-            self.learn(from: call, step: index)
-            trace.calls.append(call)
-            if step.isRechecked { self.recheck.add(step, session: before, trace: trace) }
-            guard call.problem != nil else {
-                contest.progress = max(contest.progress, index + 1)
-                self.router.judge(place, isAccepted: true)
-                continue
-            }
-            contest.running -= 1
-            let isExpected = await self.isExpected(call, step: index, contest: contest)
-            let routed = self.router.judge(place, isAccepted: isExpected)
-            if routed == nil { self.unplayed += 1 }
-            guard !isExpected else { return }
-            trace.calls[index].region = routed?.region
-            return self.recordFailure(trace)
+            self.furthestStep = max(self.furthestStep, index)
+            guard await self.playStep(index, of: &journey) else { return }
+            journey.confirmedAt = self.loop.now
         }
-        contest.running -= 1
         self.summary.completed += 1
     }
 
-    private func learn(from call: Call, step: Int) {
-        self.furthestStep = max(self.furthestStep, step)
-        guard !self.hasFaultBegun() else { return }
-        self.usual[step].calls += 1
-        if call.isMismatch { self.usual[step].mismatches[call.status, default: 0] += 1 }
+    /// Plays a step with its retries, and returns whether the journey goes on.
+    private func playStep(_ index: Int, of journey: inout Journey) async -> Bool {
+        let (step, before) = (self.settings.steps[index], journey.session)
+        var place = RoutedCall.JourneyStep(journey: journey.trace.number, step: index)
+        while true {
+            let (start, isBeforeFaults) = (self.loop.now, !self.hasFaultBegun())
+            var call = await self.send(place, of: &journey)
+            var reply = JourneyReply(
+                call.result,
+                contest: self.settings.isContested ? journey.round : nil
+            )
+            reply.staleFor = start - min(start, journey.confirmedAt)
+            let routed = self.router.takeCall(place)
+            if let routed {
+                self.router.record(reply, of: routed.index)
+            } else {
+                self.unplayed += 1
+            }
+            call.region = call.region ?? routed?.region
+            journey.trace.calls.append(call)
+            place.attempt += 1
+            if call.result == .error, place.attempt <= step.retries {
+                await self.loop.sleep(milliseconds: JourneyStep.retryPause(after: place.attempt))
+                continue
+            }
+            if step.isRechecked {
+                self.recheck.add(
+                    step,
+                    session: before,
+                    trace: journey.trace,
+                    confirmedAt: journey.confirmedAt
+                )
+            }
+            guard call.result == .mismatch, step.readsConfirmedData, let routed else {
+                return call.result == .expected
+            }
+            self.schedules[index].beginRead(isBeforeFaults: isBeforeFaults)
+            await self.repeatRead(place, of: &journey, reply: &reply)
+            self.schedules[index].endRead(reply, isBeforeFaults: isBeforeFaults)
+            self.router.record(reply, of: routed.index)
+            // A duration for the recheck says that customers wait for the data.
+            return step.stalenessMax != nil && reply.rightAfter != nil
+        }
     }
 
-    /// Whether a healthy service also ends a journey this way: by a stale read, or for a rival.
-    private func isExpected(_ call: Call, step: Int, contest: Contest) async -> Bool {
-        guard call.isMismatch else { return false }
-        let usualCount = self.usual[step].mismatches[call.status] ?? 0
-        if self.settings.steps[step].isRechecked { return 5 * usualCount > self.usual[step].calls }
-        guard self.settings.isContested, call.status == 409 || usualCount > 0 else { return false }
-        while contest.running > 0, contest.progress <= step {
-            await self.loop.sleep(milliseconds: 10)
+    /// Repeats a stale read, and adds to its reply how long the data stayed stale.
+    private func repeatRead(
+        _ place: RoutedCall.JourneyStep,
+        of journey: inout Journey,
+        reply: inout JourneyReply
+    ) async {
+        var (place, age) = (place, reply.staleFor)
+        let (first, isLimited) = (age, self.rules[place.step].stalenessMax != nil)
+        while let next = self.schedules[place.step].nextAge(first: first, last: age) {
+            let due = journey.confirmedAt + next
+            while self.loop.now < due, isLimited || !self.isStopped {
+                await self.sleep(until: min(due, self.loop.now + .milliseconds(200)))
+            }
+            guard isLimited || !self.isStopped else { return }
+            age = self.loop.now - journey.confirmedAt
+            let call = await self.send(place, of: &journey)
+            _ = self.router.takeCall(place)
+            place.attempt += 1
+            guard call.result != .error else { continue }
+            if call.result == .expected
+                || isLimited && age >= self.rules[place.step].stalenessMax ?? 0
+            {
+                journey.trace.calls.append(call)
+            }
+            guard call.result == .mismatch else {
+                reply.rightAfter = self.loop.now - journey.confirmedAt
+                return
+            }
+            reply.staleFor = age
         }
-        guard contest.progress > step else { return false }
-        self.summary.lostToRivals += 1
-        return true
     }
 
-    private func recordFailure(_ trace: RunReport.Journeys.Trace) {
-        self.summary.failed += 1
-        if self.summary.failedExample == nil || self.isExampleEarly {
-            self.summary.failedExample = trace
-            self.isExampleEarly = !self.hasFaultBegun()
-        }
+    private func send(_ place: RoutedCall.JourneyStep, of journey: inout Journey) async -> Call {
+        let start = self.loop.now
+        var call = await self.settings.steps[place.step].call(
+            port: journey.port,
+            session: &journey.session,
+            tag: JourneyTag(place, round: journey.round),
+            on: self.loop
+        )
+        call.at = Double((start - self.origin) / 1_000) / 1e6
+        call.step = place.step
+        call.attempt = place.attempt
+        return call
+    }
+
+    /// Keeps the first journeys of each kind in which something went wrong, or could have.
+    private func keep(_ trace: RunReport.Journeys.Trace) {
+        let failure = trace.calls.first { $0.problem != nil }
+        guard failure != nil || self.summary.exclusiveSteps?.isEmpty == false,
+            self.traces.count < Self.tracesMax
+        else { return }
+        let kind = [failure?.step, failure?.status, self.hasFaultBegun() ? 1 : 0]
+        self.traceCounts[kind, default: 0] += 1
+        guard self.traceCounts[kind, default: 0] <= Self.similarTracesMax else { return }
+        self.traces[trace.number] = trace
     }
 }

@@ -14,6 +14,8 @@ import ServiceRouting
         var step: JourneyStep
         var session: JourneySession
         var trace: RunReport.Journeys.Trace
+        /// The time until which the data may be stale.
+        var dueAt: Nanoseconds
     }
 
     /// One confirmation in one region, which has not succeeded yet.
@@ -50,7 +52,12 @@ import ServiceRouting
     }
 
     /// Keeps a step whose earlier steps succeeded; its own call ends `trace`.
-    func add(_ step: JourneyStep, session: JourneySession, trace: RunReport.Journeys.Trace) {
+    func add(
+        _ step: JourneyStep,
+        session: JourneySession,
+        trace: RunReport.Journeys.Trace,
+        confirmedAt: Nanoseconds
+    ) {
         self.byteCount +=
             512 + session.byteCount + trace.calls.reduce(0) { $0 + 256 + $1.text.utf8.count }
         guard self.byteCount <= Self.bytesMax else {
@@ -60,7 +67,19 @@ import ServiceRouting
         }
         var step = step
         step.timeout = max(step.timeout, .seconds(5))
-        self.confirmations.append(Confirmation(step: step, session: session, trace: trace))
+        var session = session
+        session.stopClock()
+        let dueAt = confirmedAt + (step.stalenessMax ?? 0)
+        self.confirmations.append(
+            Confirmation(step: step, session: session, trace: trace, dueAt: dueAt)
+        )
+    }
+
+    /// The numbers of the journeys that a region did not have when the recheck ended.
+    public var missingJourneys: Set<Int> {
+        Set(
+            self.checks.filter(\.isRefuted).map { self.confirmations[$0.confirmation].trace.number }
+        )
     }
 
     /// Checks every confirmation in `regions`, and returns the metric `missing` with its details.
@@ -70,14 +89,14 @@ import ServiceRouting
         self.checks = self.confirmations.indices.flatMap { index in
             regions.map { Check(confirmation: index, region: $0) }
         }
-        let deadline = self.loop.now + Self.durationMax
+        let deadline = max(self.loop.now, self.dueAt) + Self.durationMax
         let mustStop: @MainLoop () -> Bool = { isInterrupted() || self.loop.now > deadline }
         var (progressAt, isSettled) = (self.loop.now, false)
         while !self.checks.isEmpty, !isSettled, !mustStop() {
             let (count, start) = (self.checks.count, self.loop.now)
             await self.runPass(mustStop: mustStop)
             if self.checks.count < count { progressAt = self.loop.now }
-            isSettled = start >= progressAt + Self.settlingTime && !mustStop()
+            isSettled = start >= max(progressAt + Self.settlingTime, self.dueAt) && !mustStop()
             if !self.checks.isEmpty, !isSettled { await self.loop.sleep(milliseconds: 1_000) }
         }
         let details = self.summarize(regions)
@@ -94,6 +113,11 @@ import ServiceRouting
         let count = UInt64(details.missing)
         let reason = (self.problem ?? silent).map { "the recheck did not finish: " + $0 }
         return (reason.map { .atLeast(count, $0) } ?? .known(count), details)
+    }
+
+    /// The time until which the data of a remaining check may be stale.
+    private var dueAt: Nanoseconds {
+        self.checks.map { self.confirmations[$0.confirmation].dueAt }.max() ?? 0
     }
 
     private func runPass(mustStop: @escaping @MainLoop () -> Bool) async {
@@ -118,7 +142,7 @@ import ServiceRouting
         guard self.silences[region] ?? 0 < Self.silencesMax else { return }
         let confirmation = self.confirmations[self.checks[index].confirmation]
         var session = confirmation.session
-        let target = confirmation.step.path.expand(session.values, as: .url)
+        let target = confirmation.step.target(in: session)
         let port = self.router.copyPort(for: target, in: region)
         var call = await confirmation.step.call(port: port, session: &session, on: self.loop)
         // A rate limit says nothing about the data.
@@ -137,17 +161,12 @@ import ServiceRouting
         let count = { (checks: [Check]) in
             Set(checks.map { self.confirmations[$0.confirmation].trace.number }).count
         }
-        let (refuted, open) = (
-            self.checks.filter(\.isRefuted), Set(self.checks.map(\.confirmation))
-        )
+        let refuted = self.checks.filter(\.isRefuted)
         var details = RunReport.Journeys.Recheck()
         details.confirmed = Set(self.confirmations.map(\.trace.number)).count
         details.missing = count(refuted)
         for region in regions {
             details.missingByRegion[region] = count(refuted.filter { $0.region == region })
-        }
-        details.staleReads = self.confirmations.indices.count {
-            !open.contains($0) && self.confirmations[$0].trace.calls.last?.isMismatch == true
         }
         details.example = self.example
         return details

@@ -14,6 +14,9 @@ public struct JourneySettings: Sendable {
     fileprivate static let rateMax = 500
     fileprivate static let inFlightMax: UInt64 = 2_000
 
+    fileprivate static let retriesMax = 10
+    fileprivate static let stalenessMax: Nanoseconds = .seconds(600)
+
     public var hasRecheck: Bool { self.steps.contains(where: \.isRechecked) }
     /// The names of the steps, numbered where they repeat.
     public var stepNames: [String] {
@@ -62,12 +65,16 @@ extension YAMLConfigReader {
         if journey.isContested, locations < 2 {
             self.reportError(line: list.line, "{shared} needs two locations; add regions: all")
         }
-        let duration = journey.steps.reduce(0) { $0 + $1.pause + $1.timeout }
+        let duration = journey.steps.reduce(0) { time, step in
+            (0..<step.retries).reduce(time + step.pause + step.timeout) {
+                $0 + step.timeout + .milliseconds(JourneyStep.retryPause(after: $1 + 1))
+            }
+        }
         if UInt64(journey.rate) * duration / .seconds(1) > JourneySettings.inFlightMax {
             self.reportError(
                 line: list.line,
                 "over \(JourneySettings.inFlightMax) journeys could be in flight; "
-                    + "lower the rate, the pauses or the timeouts"
+                    + "lower the rate, the pauses, the retries or the timeouts"
             )
         }
         return journey
@@ -101,8 +108,18 @@ extension YAMLConfigReader {
                 "cannot save \(Self.quoted(name)); choose a new name of letters, digits, - and _"
             )
         }
-        if step.isRechecked, earlier.isEmpty {
-            self.reportError(line: line, "recheck needs an earlier step that confirms something")
+        if step.readsConfirmedData, earlier.isEmpty {
+            let key = step.isRechecked ? "recheck" : "fresh"
+            self.reportError(line: line, "\(key) needs an earlier step that confirms something")
+        }
+        let saved = earlier.flatMap { $0.saves.map(\.name) }
+        if !step.path.source.hasPrefix("/"),
+            !saved.contains(where: { step.path.source.hasPrefix("{\($0)}") })
+        {
+            self.reportError(
+                line: line,
+                "a path starts with / or with a saved URL, as in \"GET {url}\""
+            )
         }
     }
 
@@ -110,7 +127,7 @@ extension YAMLConfigReader {
         guard case .mapping = node.content else { return self.readCall(node) }
         let keys = [
             "call", "url", "method", "body", "headers", "status", "match", "timeout", "after",
-            "save", "recheck",
+            "save", "recheck", "fresh", "retries",
         ]
         guard let fields = self.readFields(node, of: "a step", known: keys),
             var step = self.readTarget(fields, line: node.line)
@@ -131,17 +148,46 @@ extension YAMLConfigReader {
             self.readDuration(fields["timeout"], of: "timeout", max: .seconds(60)) ?? step.timeout
         if step.timeout == 0 { self.reportError(line: node.line, "timeout must be above 0s") }
         step.pause = self.readDuration(fields["after"], of: "after", max: .seconds(60)) ?? 0
-        step.isRechecked = self.readBoolean(fields, key: "recheck")
+        step.retries =
+            self.readInteger(fields["retries"], of: "retries", in: 0...JourneySettings.retriesMax)
+            ?? 0
+        self.readStaleness(fields, into: &step)
         let saves = fields["save"].flatMap {
             self.readEntries($0, of: "save", under: " under save")
         }
         step.saves = (saves ?? []).compactMap { entry in
-            self.parseScalar(entry.value, of: "save", allowed: "a path such as $.order.id") {
-                JSONPath($0)
+            let allowed = "a path such as $.order.id, or a header as in \"header Location\""
+            return self.parseScalar(entry.value, of: "save", allowed: allowed) {
+                text -> JourneyStep.Source? in
+                let words = text.split(separator: " ").map(String.init)
+                let isHeader =
+                    words.count == 2 && words[0] == "header"
+                    && CallRules.isValidHeader(name: words[1], value: "")
+                return isHeader ? .header(words[1]) : JSONPath(text).map { .body($0) }
             }
             .map { (entry.key, $0) }
         }
         return step
+    }
+
+    /// Reads `recheck`, which is a Boolean or a duration, and `fresh`.
+    private mutating func readStaleness(_ fields: YAMLFields, into step: inout JourneyStep) {
+        let allowed = "true, false, or a duration of up to 10m, such as 60s"
+        let recheck = self.parseScalar(fields["recheck"], of: "recheck", allowed: allowed) {
+            text -> (Bool, Nanoseconds?)? in
+            if let isOn = Bool(text.lowercased()) { return (isOn, nil) }
+            let limit = try? UnitValueParser.parseDuration(text)
+            return limit.flatMap { $0 <= JourneySettings.stalenessMax ? (true, $0) : nil }
+        }
+        (step.isRechecked, step.stalenessMax) = recheck ?? (false, nil)
+        guard self.readBoolean(fields, key: "fresh") else { return }
+        if step.stalenessMax != nil {
+            self.reportError(
+                line: fields["fresh"]?.line,
+                "fresh allows no stale answer, so recheck takes no duration; write recheck: true"
+            )
+        }
+        step.stalenessMax = 0
     }
 
     /// Reads `call`, or `url` and `method` as a probe has them.
@@ -166,7 +212,7 @@ extension YAMLConfigReader {
         return self.parseScalar(node, of: "call", allowed: allowed) { text in
             let words = text.split(separator: " ").map(String.init)
             guard words.count == 2, let method = CallRules.parseMethod(words[0]),
-                words[1].hasPrefix("/"),
+                words[1].hasPrefix("/") || words[1].hasPrefix("{"),
                 words[1].utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != UInt8(ascii: "#") })
             else { return nil }
             return JourneyStep(method: method, path: JourneyText(words[1]))
@@ -215,13 +261,34 @@ extension YAMLConfigReader {
         }
     }
 
+    /// Reads a Boolean or a number of YAML 1.2's core schema.
+    ///
+    /// Digits with a leading zero stay text, because a postal code would lose the zero.
+    private static func parseLiteral(_ text: String) -> JSONValue? {
+        if ["true", "True", "TRUE"].contains(text) { return .bool(true) }
+        if ["false", "False", "FALSE"].contains(text) { return .bool(false) }
+        for (prefix, radix) in [("0x", 16), ("0o", 8)] where text.hasPrefix(prefix) {
+            let digits = text.dropFirst(2)
+            return digits.allSatisfy(\.isHexDigit)
+                ? UInt64(digits, radix: radix).map { .number("\($0)") } : nil
+        }
+        let unsigned = text.dropFirst(text.hasPrefix("+") || text.hasPrefix("-") ? 1 : 0)
+        var digits = String(unsigned.prefix { $0 != "e" && $0 != "E" })
+        let exponent = unsigned.dropFirst(digits.count)
+        guard digits.contains(where: \.isNumber), !digits.hasPrefix("-") else { return nil }
+        if digits.hasPrefix(".") { digits = "0" + digits }
+        if digits.hasSuffix(".") { digits += "0" }
+        let number = (text.hasPrefix("-") ? "-" : "") + digits + exponent
+        return (try? JSONValue(parsing: Array(number.utf8))).flatMap {
+            $0.numberText != nil ? $0 : nil
+        }
+    }
+
     private mutating func readJSON(_ node: YAMLNode) -> JSONValue {
         switch node.content {
         case .scalar(let text):
             if node.isNull { return .null }
-            let literal = node.isQuoted ? nil : try? JSONValue(parsing: Array(text.utf8))
-            return literal.flatMap { $0.numberText != nil || $0.bool != nil ? $0 : nil }
-                ?? .string(text)
+            return (node.isQuoted ? nil : Self.parseLiteral(text)) ?? .string(text)
         case .sequence(let elements): return .array(elements.map { self.readJSON($0) })
         case .mapping:
             let entries = self.readEntries(node, of: "body", under: " under body") ?? []

@@ -1,5 +1,6 @@
 import CommandKit
 import EventLoop
+import ExperimentMetrics
 import HTTP
 import HTTPClient
 import JSON
@@ -10,8 +11,10 @@ import Topology
 
 /// The values and cookies that a journey's earlier steps left for the next one.
 struct JourneySession {
+    let number: Int
     var values: [String: String]
     var cookies = CookieJar()
+    private var stoppedAt: Double?
 
     /// The placeholders that every journey has.
     static let builtInNames = ["n", "uuid", "shared"]
@@ -21,16 +24,29 @@ struct JourneySession {
         var id = ResourceID(of: "journey \(number)")
         id.high = id.high & ~0xF000 | 0x4000
         id.low = id.low >> 2 | 1 << 63
+        self.number = number
         self.values = ["n": "\(number)", "uuid": id.text, "shared": "\(shared)"]
     }
 
+    /// The time by which cookies expire, in seconds since 1970.
+    var now: Double { self.stoppedAt ?? Double(LocalTimeFormat.now) / 1e9 }
+
+    /// Keeps the cookies from expiring, so that a recheck sends those of the original call.
+    mutating func stopClock() { self.stoppedAt = self.now }
+
     var byteCount: Int {
-        self.values.values.reduce(self.cookies.header?.utf8.count ?? 0) { $0 + $1.utf8.count + 64 }
+        self.values.values.reduce(self.cookies.byteCount) { $0 + $1.utf8.count + 64 }
     }
 }
 
 /// One call of a journey, and the response that it expects.
 struct JourneyStep: Sendable {
+    /// The place of a saved value in a response.
+    enum Source: Sendable {
+        case body(JSONPath)
+        case header(String)
+    }
+
     var method: String
     var path: JourneyText
     var headers: [(name: String, value: JourneyText)] = []
@@ -38,16 +54,54 @@ struct JourneyStep: Sendable {
     var bodyEncoding = JourneyText.Encoding.plain
     var statuses: [ClosedRange<Int>] = [200...299]
     var match: JourneyText?
-    var saves: [(name: String, path: JSONPath)] = []
+    var saves: [(name: String, source: Source)] = []
     var timeout: Nanoseconds = .seconds(1)
     /// The pause before the call.
     var pause: Nanoseconds = 0
     var isRechecked = false
+    /// The age from which stale data is a wrong answer: zero for `fresh`, or that of `recheck`.
+    var stalenessMax: Nanoseconds?
+    var retries = 0
 
     private static let savedBytesMax = 8_192
     private static let shownLengthMax = 200
 
     var name: String { "\(self.method) \(self.path.source)" }
+
+    var readsConfirmedData: Bool { self.isRechecked || self.stalenessMax != nil }
+
+    func makeRule(named name: String) -> JourneyRule {
+        var rule = JourneyRule(name: name)
+        rule.timeout = self.timeout
+        rule.readsConfirmedData = self.readsConfirmedData
+        rule.stalenessMax = self.stalenessMax
+        rule.checksSuccess =
+            self.match != nil || !self.saves.isEmpty || !self.statuses.contains(200...299)
+        return rule
+    }
+
+    /// Returns the milliseconds before a retry: 250 after the first try, doubling up to 4 s.
+    static func retryPause(after tries: Int) -> UInt64 { 250 << UInt64(min(tries - 1, 4)) }
+
+    /// Returns the path and the query of the call.
+    ///
+    /// A path that starts with a saved value takes that value as a URL, without its host.
+    func target(in session: JourneySession) -> String {
+        guard self.path.source.hasPrefix("{"), let name = self.path.names.first else {
+            return self.path.expand(session.values, as: .url)
+        }
+        var url = session.values[name, default: ""].prefix { $0 != "#" }
+        if let scheme = ["http://", "https://", "//"].first(where: url.lowercased().hasPrefix) {
+            url = url.dropFirst(scheme.count).drop { $0 != "/" && $0 != "?" }
+        }
+        let rest = JourneyText(String(self.path.source.dropFirst(name.count + 2)))
+        let escaped = url.utf8.map {
+            $0 > 0x20 && $0 < 0x7F
+                ? String(UnicodeScalar($0)) : "%\($0 < 16 ? "0" : "")\(String($0, radix: 16))"
+        }
+        return (url.hasPrefix("/") ? "" : "/") + escaped.joined()
+            + rest.expand(session.values, as: .url)
+    }
 
     var texts: [JourneyText] {
         ([self.path, self.body, self.match] + self.headers.map(\.value)).compactMap { $0 }
@@ -66,7 +120,7 @@ struct JourneyStep: Sendable {
         tag: JourneyTag? = nil,
         on loop: EventLoop
     ) async -> RunReport.Journeys.Call {
-        let target = self.path.expand(session.values, as: .url)
+        let target = self.target(in: session)
         var call = RunReport.Journeys.Call()
         call.request = "\(self.method) \(target.prefix(Self.shownLengthMax))"
         guard let request = self.makeRequest(target, port: port, session: session, tag: tag) else {
@@ -82,7 +136,9 @@ struct JourneyStep: Sendable {
         case .success(let response):
             call.status = response.status
             call.region = response.values(ofHeader: "x-atoll-region").first
-            for line in response.values(ofHeader: "set-cookie") { session.cookies.store(line) }
+            for line in response.values(ofHeader: "set-cookie") {
+                session.cookies.store(line, from: target, now: session.now)
+            }
             call.problem = self.judge(response, session: &session)
             call.body = String(decoding: response.body.prefix(Self.shownLengthMax), as: UTF8.self)
         case .failure(.timedOut):
@@ -106,11 +162,13 @@ struct JourneyStep: Sendable {
         for (name, value) in headers where !["host", "cookie"].contains(name.lowercased()) {
             builder.setHeader(name, value)
         }
-        let cookies = [own("cookie"), session.cookies.header].compactMap { $0 }
+        let cookies = [own("cookie"), session.cookies.header(for: target, now: session.now)]
+            .compactMap { $0 }
         if !cookies.isEmpty { builder.setHeader("Cookie", cookies.joined(separator: "; ")) }
         if self.bodyEncoding == .json, own("content-type") == nil {
             builder.setHeader("Content-Type", "application/json")
         }
+        if own("user-agent") == nil { builder.setHeader("User-Agent", "atoll-journey") }
         if let tag { builder.setHeader(JourneyTag.header, tag.value) }
         builder.setHeader("Connection", "close")
         let body = self.body.expand(session.values, as: self.bodyEncoding)
@@ -127,15 +185,20 @@ struct JourneyStep: Sendable {
             return "the body lacks \"\(text)\""
         }
         guard !self.saves.isEmpty else { return nil }
-        guard let json = try? JSONValue(parsing: response.body) else {
-            return "the body is no JSON"
-        }
-        for (name, path) in self.saves {
-            guard let value = path.text(in: json), !value.isEmpty else {
-                return "the body has no value at \(path.source)"
+        let json = try? JSONValue(parsing: response.body)
+        for (name, source) in self.saves {
+            let (value, place) =
+                switch source {
+                case .body(let path): (json.flatMap(path.text), "value at \(path.source)")
+                case .header(let name):
+                    (response.values(ofHeader: name.lowercased()).first, "header \(name)")
+                }
+            guard let value, !value.isEmpty else {
+                if case .body = source, json == nil { return "the body is no JSON" }
+                return "the response has no \(place)"
             }
             guard value.utf8.count <= Self.savedBytesMax else {
-                return "the value at \(path.source) exceeds \(Self.savedBytesMax) bytes"
+                return "the \(place) exceeds \(Self.savedBytesMax) bytes"
             }
             session.values[name] = value
         }
@@ -144,8 +207,5 @@ struct JourneyStep: Sendable {
 }
 
 extension RunReport.Journeys.Call {
-    /// Whether the service worked, but did not respond as the step expects.
-    var isMismatch: Bool {
-        self.problem != nil && self.status.map { $0 < 500 && $0 != 408 && $0 != 429 } == true
-    }
+    var result: JourneyReply.Result { .init(status: self.status, isExpected: self.problem == nil) }
 }

@@ -15,9 +15,14 @@ public struct JourneyTag: Sendable {
 
     init?(elements: [String]) {
         let numbers = elements.compactMap { UInt32($0) }.map { Int($0) }
-        guard numbers.count == 3 else { return nil }
-        self.init(.init(journey: numbers[0], step: numbers[1]), round: numbers[2])
+        guard numbers.count == 4 else { return nil }
+        self.init(
+            .init(journey: numbers[0], step: numbers[1], attempt: numbers[2]),
+            round: numbers[3]
+        )
     }
 
-    public var value: String { "\(self.step.journey), \(self.step.step), \(self.round)" }
+    public var value: String {
+        "\(self.step.journey), \(self.step.step), \(self.step.attempt), \(self.round)"
+    }
 }

@@ -17,6 +17,8 @@ public final class RegionRelay {
     private static let connectionsMax = 1_024
 
     public private(set) var port: UInt16 = 0
+    /// Receives the round trip of each connection and message; nil if it cannot complete.
+    public var onCall: (_ roundTrip: Nanoseconds?) -> Void = { _ in }
     fileprivate var forward = Path(), backward = Path()
     fileprivate let target: UInt16
     fileprivate let loop: EventLoop
@@ -41,6 +43,11 @@ public final class RegionRelay {
         self.forward = forward
         self.backward = backward
         for connection in self.connections.values { connection.advance() }
+    }
+
+    fileprivate func reportCall() {
+        let isCut = self.forward.isCut || self.backward.isCut
+        self.onCall(isCut ? nil : self.forward.delay + self.backward.delay)
     }
 
     public func stop() {
@@ -77,6 +84,7 @@ private final class RelayedConnection {
     }
 
     func start() {
+        self.relay.reportCall()
         self.observe(self.caller)
         // A caller that has finished sending may still wait for the response.
         self.caller.tcp?.onEnd = { self.caller.tcp?.keepHalfOpen() }
@@ -85,6 +93,7 @@ private final class RelayedConnection {
 
     private func observe(_ side: Side) {
         side.tcp?.onRead = {
+            if side === self.caller { self.relay.reportCall() }
             side.chunks.append((max(self.relay.loop.now, self.openAt), Array($0)))
             side.byteCount += $0.count
             self.advance()
@@ -121,6 +130,7 @@ private final class RelayedConnection {
         self.isConnecting = true
         self.relay.loop.connect(to: .localhost, port: self.relay.target) { result in
             self.callee.tcp = try? result.get()
+            if self.callee.tcp == nil { self.relay.onCall(nil) }
             guard self.callee.tcp != nil, !self.isFinished else { return self.reset() }
             self.observe(self.callee)
             self.advance()

@@ -142,7 +142,11 @@ struct RoutingState: Sendable {
             region: link.map { self.links[$0].region },
             isProbe: request?.isProbe ?? false
         )
-        call.origin = route?.origin
+        call.origin = route.map { route in
+            var origin = route.origin
+            origin.delay = route.roundTrip + self.links[route.link].delay
+            return origin
+        }
         call.journeyStep = request?.journey?.step
         self.updates.append(.started(call))
         return self.callCount

@@ -12,14 +12,15 @@ public import Topology
     /// The header that marks the probe's calls; the router does not forward it.
     public nonisolated static let probeHeader = "x-atoll-probe"
     public static let eventsMax = 100_000
+    private static let copyCallsMax = 500_000
     private static let collectInterval: Nanoseconds = 100_000_000
 
     /// The port on `localhost`; zero before ``start()``.
     public private(set) var port: UInt16 = 0
     /// The port for the customers of each location.
     public private(set) var locations: [(name: String, port: UInt16)] = []
-    /// The index of each journey's call that has no verdict yet.
-    private var unjudged: [RoutedCall.JourneyStep: Int] = [:]
+    /// The index of each journey's call that its player has yet to take.
+    private var journeyCalls: [RoutedCall.JourneyStep: Int] = [:]
     private var settings: RouterSettings
     private let shared: SharedRoutingState
     private let loop: EventLoop
@@ -139,15 +140,19 @@ public import Topology
 
     // MARK: Journeys
 
-    public func setJourneySteps(_ names: [String]) { self.log.journeySteps = names }
+    public func setJourneyRules(_ rules: [JourneyRule]) { self.log.journeyRules = rules }
 
-    /// Records a journey's verdict on a call, and returns that call; nil if the log lacks it.
-    @discardableResult
-    public func judge(_ step: RoutedCall.JourneyStep, isAccepted: Bool) -> RoutedCall? {
+    /// Returns the index and the region of a journey's call, once; nil if the log lacks the call.
+    public func takeCall(_ step: RoutedCall.JourneyStep) -> (index: Int, region: String?)? {
         self.collect()
-        guard let index = self.unjudged.removeValue(forKey: step) else { return nil }
-        self.log.judge(index, isAccepted: isAccepted)
-        return self.log.calls[index]
+        return self.journeyCalls.removeValue(forKey: step).map { ($0, self.log.calls[$0].region) }
+    }
+
+    public func record(_ reply: JourneyReply, of index: Int) { self.log.record(reply, of: index) }
+
+    /// Records a call from one region's copies to a copy in another, up to a limit.
+    public func record(_ call: CopyCall) {
+        if self.log.copyCalls.count < Self.copyCallsMax { self.log.copyCalls.append(call) }
     }
 
     /// Returns the port of the copy that serves a path in one of the router's regions.
@@ -210,7 +215,7 @@ public import Topology
             switch update {
             case .started(let call):
                 let index = self.log.append(call)
-                if let step = call.journeyStep { self.unjudged[step] = index }
+                if let step = call.journeyStep { self.journeyCalls[step] = index }
                 self.rates.add(call)
             case .openedSession(let index): self.log.markSessionStart(index)
             case .openedEventStream: self.log.hasEventStreams = true

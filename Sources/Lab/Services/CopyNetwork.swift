@@ -1,8 +1,10 @@
 import CommandKit
 import ControlAPI
 import EventLoop
+import ExperimentMetrics
 import OperatingSystem
 import Primitives
+import RunReports
 import ServiceRouting
 
 /// The network between the copies in different regions.
@@ -34,6 +36,24 @@ import ServiceRouting
         }
         if !guarded.isEmpty {
             MainLoop.startTask { await self.findDirectCalls(from: copies, to: guarded) }
+        }
+    }
+
+    /// Adds the later calls between copies to a router's log.
+    func recordCalls(in router: ServiceRouter) {
+        for (source, target, relay) in self.relays {
+            let (copy, isDown) = (target.outcome, { target.state != .running })
+            relay.onCall = { [loop] roundTrip in
+                router.record(
+                    CopyCall(
+                        time: loop.now,
+                        source: source,
+                        destination: copy.region,
+                        copy: copy.name,
+                        roundTrip: isDown() ? nil : roundTrip
+                    )
+                )
+            }
         }
     }
 

@@ -246,6 +246,7 @@ public import Topology
         )
         try router.start()
         self.router = router
+        self.network.recordCalls(in: router)
         self.log("router  \(router.url)")
         await self.registration.awaitSync()
         await self.awaitRouter(isInterrupted: isInterrupted) { router, healthy in

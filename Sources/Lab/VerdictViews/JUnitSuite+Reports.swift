@@ -17,8 +17,7 @@ extension JUnitSuite {
             return
         }
         self.className = report.name
-        let cause =
-            report.cause.flatMap { $0.isExplanation ? ["Cause: \($0.sentence)."] : nil } ?? []
+        let cause = report.cause.flatMap { $0.isExplanation ? $0.lines : nil } ?? []
         self.cases = report.expectations.map { check in
             let result = report.effectiveResult(of: check)
             var message = check.failure ?? "\(check.text): measured \(check.measured)"

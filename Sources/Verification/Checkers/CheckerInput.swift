@@ -93,6 +93,12 @@ public struct CheckerInput: Sendable {
     public var pageCount: Int { self.pages.pages.count }
     /// The Query and Scan requests.
     public var pageRequests: [PageRequest] { self.pages.pages.map(\.request) }
+    /// The pages of indexes that arrived, with the keys of their items.
+    public var indexPages: [(request: PageRequest, keys: [InternedKey])] {
+        self.pages.pages.filter { $0.isReceived && $0.request.index != nil }.map {
+            ($0.request, self.pages.rows[$0.rows].map(\.key))
+        }
+    }
     /// The time of the first event, which reported times are relative to.
     public private(set) var startsAt: HistoryTime = 0
     /// Whether items may have existed before recording began.

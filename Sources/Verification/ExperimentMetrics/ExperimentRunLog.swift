@@ -25,6 +25,8 @@ public struct ExperimentRunLog: Sendable {
     private(set) var callers: [UInt64: InternedString] = [:]
     /// The times at which writes were rejected because another region was writing their item.
     private(set) var rejections: [HistoryTime] = []
+    /// The times at which a fault hit a request.
+    private(set) var faultHits: [HistoryTime] = []
     /// The time of the last event.
     public private(set) var end: HistoryTime = 0
     /// The attempts in flight, by operation id.
@@ -48,7 +50,7 @@ public struct ExperimentRunLog: Sendable {
     }
 
     /// The first id of operations that nodes start themselves, such as TTL deletes.
-    private static let firstInternalID: UInt64 = 1 << 63
+    static let firstInternalID: UInt64 = 1 << 63
 
     public mutating func addEvent(_ event: HistoryEvent, names: HistoryStringTable)
         throws(MalformedHistoryError)
@@ -78,7 +80,12 @@ public struct ExperimentRunLog: Sendable {
             self.completeAttempt(completion.id, outcome: response, at: completion.time)
         case .page(let page): self.completeAttempt(page.id, outcome: response, at: page.time)
         case .fail(let rejection):
-            if let index = self.open[rejection.id] { self.attempts[index].error = rejection.error }
+            // The other parts of a transaction only report that it was cancelled.
+            if let index = self.open[rejection.id],
+                self.attempts[index].error.map(names.displayName) != FailedOperation.conditionFailed
+            {
+                self.attempts[index].error = rejection.error
+            }
             self.completeAttempt(rejection.id, outcome: response, at: rejection.time)
             if names.bytes(of: rejection.error).starts(with: "ReplicatedWriteConflict".utf8) {
                 self.rejections.append(rejection.time)
@@ -96,7 +103,7 @@ public struct ExperimentRunLog: Sendable {
             self.abandoned.insert(index)
         case .fault(let logEvent):
             // A request fault's hit starts no outage of its own.
-            guard !logEvent.isHit else { break }
+            guard !logEvent.isHit else { return self.faultHits.append(logEvent.time ?? self.end) }
             let (id, title) = logEvent.faultLabel(in: names)
             let start = logEvent.time ?? self.end
             self.injections.append(

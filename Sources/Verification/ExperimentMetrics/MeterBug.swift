@@ -19,4 +19,8 @@ public enum MeterBug: CaseIterable, Sendable {
     case partialReturnIgnored
     case harmOverlooked
     case droppedWritesIgnored
+    case wrongCountsAsDowntime
+    case secondWinnersIgnored
+    case ownFailuresIgnored
+    case stalenessExcused
 }

@@ -9,6 +9,9 @@ public struct RunMeasurements: Sendable {
     public internal(set) var attempts: [ClientAttempt]
     /// The DynamoDB requests of services.
     let serviceAttempts: [ClientAttempt]
+    /// The requests as the gateway saw them, which shows their items even for generated load.
+    let recordedAttempts: [ClientAttempt]
+    let faultHits: [HistoryTime]
     /// The faults, and the planned evacuations.
     public internal(set) var outages: [Outage]
     /// The measured period, from the first request until the recording ends.
@@ -61,6 +64,8 @@ public struct RunMeasurements: Sendable {
     /// The service that all of a program's requests show; nil for generated load.
     var service: ServiceAnalysis?
     private(set) var serviceWithoutEvacuations: ServiceAnalysis?
+    /// The meaning of each response to the journeys; nil without journeys.
+    public private(set) var answers: JourneyAnswers?
     /// The router's calls; nil without a router.
     private(set) var routed: RoutedTraffic?
     var serviceWork: [ServiceWork] { self.routed?.work ?? [] }
@@ -109,6 +114,7 @@ public struct RunMeasurements: Sendable {
         self.names = history.names
         self.attempts = attempts.ordered { $0.start }
         self.outages = outages
+        (self.recordedAttempts, self.faultHits) = (log.attempts, log.faultHits)
         self.serviceAttempts = (isOpenLoop ? log.attempts : attempts).selecting {
             $0.caller != nil && $0.end >= since
         }
@@ -167,6 +173,10 @@ public struct RunMeasurements: Sendable {
             self.serviceWithoutEvacuations = self.analyzeService(MetricSelector(.rto))
             self.outages = (self.outages + evacuations).sorted { $0.from < $1.from }
         }
+        if self.playsJourneys {
+            self.answers = self.observation.routedCalls.map { JourneyAnswers($0, in: self) }
+        }
+        let calls = calls.map { self.answers?.annotating($0) ?? $0 }
         self.routed = calls.map { RoutedTraffic($0, in: self) }
         if let routed = self.routed, let services = self.observation.routedCalls?.services,
             !services.isEmpty,

@@ -80,7 +80,7 @@ import Testing
     /// Only one journey reaches its second step during the fault, and fails there first.
     @Test func theEvidenceOfAJourneyHasTheFailuresOfAllSteps() throws {
         var log = RoutedCallLog()
-        log.journeySteps = ["POST /orders", "GET /orders"]
+        log.journeyRules = ["POST /orders", "GET /orders"].map(JourneyRule.init)
         for time in stride(from: UInt64(95), to: 12_000, by: 100) {
             for (step, method) in ["POST", "GET"].enumerated() {
                 let start = time + 5 * UInt64(step)
@@ -94,7 +94,9 @@ import Testing
                     outcome: .responded
                 )
                 call.journeyStep = .init(journey: Int(time), step: step)
-                if let index = log.append(call) { log.judge(index, isAccepted: isServed) }
+                if let index = log.append(call) {
+                    log.record(.init(isServed ? .expected : .error), of: index)
+                }
                 if !isServed { break }
             }
         }

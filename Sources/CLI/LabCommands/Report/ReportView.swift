@@ -14,7 +14,7 @@ struct ReportView {
         var text = self.style.colored(report.verdict.label, as: report.verdict)
         text += ": \(TerminalText.sanitizedLine(report.reason))\n"
         if let cause = report.cause, cause.isExplanation {
-            text += self.style.paragraph("Cause: \(cause.sentence).", indent: 2)
+            text += cause.lines.map { self.style.paragraph($0, indent: 2) }.joined()
         }
         text += self.expectations(of: report) + ModeComparisonView.render(report, style: self.style)
         text += report.parts.map { application.output(of: $0, includingSuccess: isVerbose) }

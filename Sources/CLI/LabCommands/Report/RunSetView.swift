@@ -91,7 +91,10 @@ struct RunSetView {
         let audit = row.audit == .inconclusive ? "unknown" : row.audit?.label ?? "–"
         return self.line(
             name: row.name,
-            verdict: self.style.colored(row.verdict.label, as: row.verdict),
+            verdict: self.style.colored(
+                row.verdict.label + (row.isUnexercised ? "*" : ""),
+                as: row.verdict
+            ),
             metrics: Self.cells(of: row, regions: self.regions),
             audit: self.style.colored(audit, as: row.audit)
         ) + "\n"
@@ -133,6 +136,7 @@ struct RunSetView {
         )
         var text = self.style.colored(label, as: row.verdict) + names.dropFirst(label.count)
         text += self.style.paragraph(RunSetRow.explain(rows), indent: 6)
+        if let remedy = row.remedy { text += self.style.paragraph(remedy, indent: 6) }
         if let audit = row.decidingRun?.otherAuditFailure {
             text += self.style.paragraph(audit, indent: 6)
         }

@@ -39,9 +39,6 @@ extension RunRecord {
         }
         report.assumptions += self.describeRouting(router, hasPassed: report.verdict == .passed).map
         { ReportNotice(.routing, $0) }
-        if let text = self.describeUntestedPartition(in: report) {
-            report.assumptions.append(ReportNotice(.routing, text))
-        }
         let stuck = flows.map(\.stuck).reduce(0, +)
         // The run has waited for the connections that a short keep-alive closes.
         if stuck > 0, router.routing.redirectionTime == router.routing.timeToLive {
@@ -57,21 +54,6 @@ extension RunRecord {
                 + "so open more of them, or call $\(VariableText.urlName("service", location))."
             report.warnings.append(ReportNotice(.measurement, text))
         }
-    }
-
-    /// Says why a PASS proves little if the customers stayed on one side of a partition.
-    private func describeUntestedPartition(in report: RunReport) -> String? {
-        guard report.verdict == .passed, self.measures.usesEventualTable,
-            report.faults.contains(where: { $0.effect?.kind == .partition })
-        else { return nil }
-        let advice = "To move customers during one, use --scenario failover-in-partition."
-        if let writers = report.writingRegions, writers.count == 1 {
-            return "Only \(writers[0]) writes, so a partition causes no conflict. \(advice)"
-        }
-        // A health check or a worker may write in a region that has no customers.
-        guard let servers = report.servingRegions, servers.count == 1 else { return nil }
-        return "Only \(servers[0]) serves customers, so the other side of a partition has none. "
-            + advice
     }
 
     /// Counts the calls from each location to each region.

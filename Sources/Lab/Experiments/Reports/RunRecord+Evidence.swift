@@ -6,7 +6,11 @@ import ServiceRouting
 
 /// The observations from which `FailureCause` explains a failed run.
 extension RunRecord {
-    private static let groupsMax = 100
+    private static let groupsMax = RunReport.Evidence.groupsMax
+
+    private var converter: EvidenceConverter {
+        EvidenceConverter(self.measures, reportTime: self.reportTime)
+    }
 
     func evidence(for checks: [RunReport.Check]) -> RunReport.Evidence {
         var evidence = RunReport.Evidence()
@@ -28,7 +32,10 @@ extension RunRecord {
         }
         evidence.hasGlobalEndpoint = self.measures.routes != nil && evidence.routing == nil
         evidence.hasDNSChanged = self.measures.hasDNSChanged
-        evidence.requests = self.makeTraffic(self.measures.requestGroups.filter { $0.failed > 0 })
+        evidence.requests = self.converter.makeTraffic(
+            self.measures.requestGroups.filter { $0.failed > 0 }
+        )
+        evidence.expiredItems = self.events.expiredItems
         self.addWrites(to: &evidence)
         return evidence
     }
@@ -42,7 +49,7 @@ extension RunRecord {
                 $0.table = calls.table
                 $0.count = calls.count
                 $0.withFailedWrite = calls.withFailedWrite
-                $0.period = self.makePeriod(calls.span)
+                $0.period = self.converter.makePeriod(calls.span)
             }
         }
         evidence.returns = self.measures.trafficReturns().prefix(Self.groupsMax).map { event in
@@ -53,7 +60,7 @@ extension RunRecord {
                 $0.staleWrites = event.staleWrites
                 $0.lost = event.lost
                 $0.age = RunMetricFormat.seconds(event.age)
-                $0.period = self.makePeriod(event.span)
+                $0.period = self.converter.makePeriod(event.span)
             }
         }
         evidence.losses = self.measures.lossGroups().prefix(Self.groupsMax).map { group in
@@ -78,47 +85,9 @@ extension RunRecord {
     }
 
     private func makeUnmetCheck(_ expectation: Expectation) -> RunReport.Evidence.UnmetCheck {
-        .init {
-            $0.text = expectation.text
-            $0.region = expectation.subject.region
-            $0.destination = expectation.subject.destination
-            $0.service = expectation.subject.service
-            $0.harm = self.describeHarm(expectation.subject)
-            guard let traffic = self.measures.trafficEvidence(for: expectation.subject) else {
-                return
-            }
-            $0.period = self.makePeriod(traffic.period)
-            $0.calls = self.makeTraffic(traffic.calls)
-            $0.requests = self.makeTraffic(traffic.requests)
-        }
-    }
-
-    private func makeTraffic(_ groups: [TrafficGroup]) -> [RunReport.Evidence.Traffic] {
-        groups.sorted { $0.failed > $1.failed }.prefix(Self.groupsMax).map { group in
-            .init {
-                $0.region = group.region
-                $0.caller = group.caller
-                $0.target = group.target
-                $0.isRead = group.isRead
-                $0.count = group.count
-                $0.earlier = group.earlier
-                $0.failed = group.failed
-                $0.slow = group.slow
-                $0.unanswered = group.unanswered
-                $0.error = group.error
-                $0.failing = group.failing.map(self.makePeriod)
-                $0.stuck = group.stuck.map(self.makePeriod)
-                $0.longestWait = group.longestWait.map(self.makePeriod)
-            }
-        }
-    }
-
-    private func makePeriod(_ interval: HistoryInterval) -> ReportPeriod {
-        let end = self.measures.watchedSpan.until
-        return ReportPeriod(
-            from: self.reportTime(min(interval.from, end)),
-            until: self.reportTime(min(interval.until, end))
-        )
+        var check = self.converter.makeUnmetCheck(expectation)
+        check.harm = self.describeHarm(expectation.subject)
+        return check
     }
 }
 

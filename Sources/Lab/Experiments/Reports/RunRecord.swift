@@ -47,6 +47,8 @@ final class RunRecord: Sendable {
         self.addNotices(to: &report)
         self.addCustomers(to: &report)
         if report.verdict != .passed { report.evidence = self.evidence(for: report.expectations) }
+        self.addJourneys(to: &report)
+        self.addExercise(to: &report)
         report.addConclusions()
         return report
     }

@@ -46,6 +46,7 @@ extension ExperimentRun {
         guard let player = self.journeys else { return }
         await player.stop { self.isInterrupted }
         self.events.journeys = player.summary
+        self.events.journeyTraces = player.traces
         self.events.applicationProblem = self.events.applicationProblem ?? player.problem
     }
 
@@ -62,6 +63,7 @@ extension ExperimentRun {
             self.isInterrupted || self.cluster.isGone
         }
         self.events.observation.missing = result.missing
+        self.events.observation.routedCalls?.missingJourneys = player.recheck.missingJourneys
         self.events.journeys?.recheck = result.details
         self.events.isClusterGone = self.cluster.isGone
     }

@@ -68,6 +68,8 @@ struct ExperimentRunEvents: Sendable {
     var applicationProblem: String?
     var verify: VerifyOutcome?
     var journeys: RunReport.Journeys?
+    /// The calls of the journeys that the report may show, by their numbers.
+    var journeyTraces: [Int: RunReport.Journeys.Trace] = [:]
     /// The number of items that TTL deleted just before the recheck and `verify`, by table.
     ///
     /// A table without such an item has no entry.

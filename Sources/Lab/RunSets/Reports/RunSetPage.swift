@@ -79,7 +79,7 @@ struct RunSetPage {
             let command = first.verdict == .notApplicable ? "" : self.escape(first.command)
             return "<div class=\"cause\"><div class=\"\(first.verdict.rawValue)\">"
                 + "<p>\(self.label(first.verdict)) <b>\(names)</b></p>"
-                + self.paragraphs([RunSetRow.explain(rows)])
+                + self.paragraphs([RunSetRow.explain(rows), first.remedy].compactMap { $0 })
                 + "<code>\(command)</code></div></div>\n"
         }
         return blocks.isEmpty ? "" : "<h2>Causes</h2>\n" + blocks.joined()
@@ -98,8 +98,8 @@ struct RunSetPage {
         return """
             <tbody><tr><th scope="row">\(self.escape(row.name))
             <small>\(self.escape(title))</small></th>
-            <td>\(self.label(row.verdict))</td>\(metrics.joined())
-            <td class="number">\(row.failedCallsText)</td>\(regions.joined())
+            <td>\(self.label(row.verdict))\(row.isUnexercised ? "*" : "")</td>
+            \(metrics.joined())<td class="number">\(row.failedCallsText)</td>\(regions.joined())
             <td>\(row.audit.map(self.label) ?? "–")</td><td>\(self.links(of: row))</td></tr></tbody>
 
             """

@@ -59,6 +59,8 @@ public struct TrafficEvidence: Sendable {
     /// Empty unless the metric comes from the router's calls.
     public let calls: [TrafficGroup]
     public let requests: [TrafficGroup]
+    /// Nil if nothing failed, and the clients only fell silent.
+    public let failures: FailureEvidence?
 }
 
 extension RunMeasurements {
@@ -75,8 +77,15 @@ extension RunMeasurements {
         let worst = periods.max { $0.1.length < $1.1.length }
         let period = worst?.1 ?? self.faultSpan
         guard let traffic = self.routedTraffic(for: subject) else {
-            let requests = self.groupRequests(self.selectedAttempts(subject), during: period)
-            return TrafficEvidence(period: period, calls: [], requests: requests)
+            let own = self.selectedAttempts(subject)
+            // Only the gateway knows the errors that generated load got.
+            let recorded = self.isOpenLoop ? self.recordedAttempts : own
+            return TrafficEvidence(
+                period: period,
+                calls: [],
+                requests: self.groupRequests(own, during: period),
+                failures: self.failureEvidence(ofRequests: recorded, during: period)
+            )
         }
         let routes =
             worst?.0.source == .probe
@@ -84,7 +93,8 @@ extension RunMeasurements {
         var named = routes.filter { $0.name == worst?.0.route }
         // A journey ends at its first failed step, so a later step lacks most of the failures.
         if named.first?.isJourney == true { named = routes.filter { $0.isJourney } }
-        let calls = (named.isEmpty ? routes : named).flatMap { route in
+        if named.isEmpty { named = routes }
+        let calls = named.flatMap { route in
             route.attempts.grouped { $0.region }.map { attempts -> TrafficGroup in
                 var group = TrafficGroup(attempts, target: route.name, during: period, in: self)
                 group.stuck = group.failing.flatMap {
@@ -94,8 +104,12 @@ extension RunMeasurements {
             }
         }
         let own = self.selectedAttempts(subject) + self.routedServiceAttempts
-        let requests = self.groupRequests(own, during: period)
-        return TrafficEvidence(period: period, calls: calls, requests: requests)
+        return TrafficEvidence(
+            period: period,
+            calls: calls,
+            requests: self.groupRequests(own, during: period),
+            failures: self.failureEvidence(of: named, during: period)
+        )
     }
 
     /// The DynamoDB requests of the whole run.

@@ -111,6 +111,26 @@ struct RouteTraffic: Sendable {
         return copy
     }
 
+    /// Returns one call for each journey: its first try, or a retry that succeeded in time.
+    func mergingRetries(within timeout: HistoryTime) -> RouteTraffic {
+        guard self.calls.contains(where: { $0.journeyStep?.attempt ?? 0 > 0 }) else { return self }
+        var copy = self
+        copy.calls = []
+        copy.attempts = []
+        for tries in Array(self.calls.indices).grouped(by: { self.calls[$0].journeyStep?.journey })
+        {
+            let (start, last) = (self.attempts[tries[0]].start, tries[tries.count - 1])
+            let isInTime = self.attempts[last].isGood && self.attempts[last].end <= start + timeout
+            let index = isInTime ? last : tries[0]
+            var (call, attempt) = (self.calls[index], self.attempts[index])
+            call.span.from = start
+            attempt.start = start
+            copy.calls.append(call)
+            copy.attempts.append(attempt)
+        }
+        return copy
+    }
+
     /// Returns the route with only the selected calls, or nil if there are none.
     func filter(_ isIncluded: (ClientAttempt) -> Bool) -> RouteTraffic? {
         let indexes = self.attempts.indices.filter { isIncluded(self.attempts[$0]) }
@@ -207,6 +227,19 @@ extension RoutedCallLog {
         var sample = Array(self.calls.prefix(Self.sampleMax) + later.suffix(Self.sampleMax))
         for index in sample.indices where sample[index].outcome == .open {
             sample[index].span.until = max(now, sample[index].span.from)
+        }
+        // The history is not at hand, so a mismatch fails unless it also occurred without faults.
+        let kind = { (call: RoutedCall) in [call.journeyStep?.step, call.status] }
+        let usual = Set(
+            sample.filter { $0.reply?.result == .mismatch && $0.span.from < faultAt ?? .max }.map(
+                kind
+            )
+        )
+        for (index, call) in sample.enumerated() {
+            sample[index].isAccepted = call.reply.map {
+                let isUsual = usual.contains(kind(call)) || $0.contest != nil && call.status == 409
+                return $0.result == .expected || $0.result == .mismatch && isUsual
+            }
         }
         let window = IntervalSet(faultAt.map { [HistoryInterval($0, .max)] } ?? [])
         return RouteClassifier.classify(sample, journeySteps: self.journeySteps)

@@ -20,6 +20,8 @@ public struct RoutedCall: Equatable, Sendable {
         public var routedSince: HistoryTime
         /// Whether an open connection kept the call from the region that DNS gives the customer.
         public var isStuck: Bool
+        /// The time for which the router holds a call before its copy receives it.
+        public var delay: HistoryTime = 0
 
         public init(location: String, routedSince: HistoryTime, isStuck: Bool = false) {
             self.location = location
@@ -32,10 +34,13 @@ public struct RoutedCall: Equatable, Sendable {
     public struct JourneyStep: Hashable, Sendable {
         public var journey: Int
         public var step: Int
+        /// The number of earlier calls for the same step.
+        public var attempt: Int
 
-        public init(journey: Int, step: Int) {
+        public init(journey: Int, step: Int, attempt: Int = 0) {
             self.journey = journey
             self.step = step
+            self.attempt = attempt
         }
     }
 
@@ -46,6 +51,7 @@ public struct RoutedCall: Equatable, Sendable {
         var isProbe: Bool
         var origin: Origin?
         var journeyStep: JourneyStep?
+        var reply: JourneyReply?
     }
 
     /// The time from the request to the outcome, on the history's clock.
@@ -57,8 +63,8 @@ public struct RoutedCall: Equatable, Sendable {
     public var outcome: Outcome
     /// Whether the call was the first of several on its connection.
     public fileprivate(set) var opensSession = false
-    /// Whether the journey's customer was served; nil until that is known.
-    public fileprivate(set) var isAccepted: Bool?
+    /// Whether the journey's customer was served; nil until the call has been judged.
+    var isAccepted: Bool?
 
     public var method: String { self.common.value.method }
     /// The region that the router chose, if any.
@@ -81,6 +87,9 @@ public struct RoutedCall: Equatable, Sendable {
         get { self.common.value.journeyStep }
         set { self.update { $0.journeyStep = newValue } }
     }
+
+    /// Nil until the journey has its response, and for a read that only measures staleness.
+    public var reply: JourneyReply? { self.common.value.reply }
 
     public init(
         span: HistoryInterval,
@@ -111,8 +120,12 @@ public struct RoutedCallLog: Sendable {
     public var service: String?
     /// The other services, which get the calls to some paths.
     public var pathServices: [String] = []
-    /// The names of the journey's steps, such as `GET /orders/{id}`.
-    public var journeySteps: [String] = []
+    /// The journey's steps; empty without a journey.
+    public var journeyRules: [JourneyRule] = []
+    /// The journeys whose data the recheck did not find; nil before the recheck.
+    public var missingJourneys: Set<Int>?
+    /// The first calls between copies in different regions.
+    public var copyCalls: [CopyCall] = []
     /// Whether any response was an event stream, whose call ends with its head.
     public var hasEventStreams = false
     public private(set) var calls: [RoutedCall] = []
@@ -133,6 +146,7 @@ public struct RoutedCallLog: Sendable {
         self.capacity = capacity
     }
 
+    var journeySteps: [String] { self.journeyRules.map { $0.name } }
     var services: [String] { (self.service.map { [$0] } ?? []) + self.pathServices }
 
     /// Adds a call, in any order, and returns its index, or nil if the log is full.
@@ -157,9 +171,10 @@ public struct RoutedCallLog: Sendable {
 
     public mutating func markSessionStart(_ index: Int) { self.calls[index].opensSession = true }
 
-    /// Records a journey's verdict on one of its calls.
-    public mutating func judge(_ index: Int, isAccepted: Bool) {
-        self.calls[index].isAccepted = isAccepted
+    /// Records what a journey observed of one of its calls.
+    public mutating func record(_ reply: JourneyReply, of index: Int) {
+        precondition(self.calls[index].journeyStep != nil, "only a journey's call has a reply")
+        self.calls[index].update { $0.reply = reply }
     }
 
     /// Ends a call that was added while open.

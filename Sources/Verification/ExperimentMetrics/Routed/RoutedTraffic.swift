@@ -87,8 +87,21 @@ struct RoutedTraffic: Sendable {
             !$0.tookEffect
         }
         let new = routes.map { $0.attempts }.filter { $0[0].start >= context.faults.start }
+        let rules = run.observation.routedCalls?.journeyRules ?? []
+        let merge = { (route: RouteTraffic) in
+            route.mergingRetries(within: rules[route.calls[0].journeyStep?.step ?? 0].timeout)
+        }
         self.routes = routes.map { route in
-            if route.isJourney || route.isSlow || route.hasFinished(context) {
+            if route.isJourney {
+                // Every try shows whether the service is down, but a customer counts only once.
+                return RouteAnalysis(
+                    route: route,
+                    downtime: RouteAnalysis(outcomesOf: route, context, window: window).downtime,
+                    unservedShare: RouteAnalysis(outcomesOf: merge(route), context, window: window)
+                        .unservedShare
+                )
+            }
+            if route.isSlow || route.hasFinished(context) {
                 return RouteAnalysis(outcomesOf: route, context, window: window)
             }
             let newWork = new.times(until: end) { $0.tookEffect && $0.isRead == route.isRead }
@@ -102,8 +115,9 @@ struct RoutedTraffic: Sendable {
         }
         let steps = routes.filter { $0.isJourney }
         guard steps.count > 1 else { return }
-        let journeys = steps.flatMap { $0.calls }.grouped { $0.journeyStep?.journey }.map { calls in
-            var last = calls[calls.count - 1]
+        let journeys = steps.flatMap { merge($0).calls }.grouped { $0.journeyStep?.journey }.map {
+            calls in
+            var last = calls.first { $0.isAccepted == false } ?? calls[calls.count - 1]
             last.span.from = calls[0].span.from
             return last
         }.sorted { $0.span.from < $1.span.from }

@@ -1,3 +1,5 @@
+import ExperimentMetrics
+
 /// Explains replication lag and failed audits.
 struct DataCauses {
     let run: RunEvidence
@@ -25,8 +27,24 @@ struct DataCauses {
             "\(recheck.missing) of \(CauseText.count(recheck.confirmed, of: "confirmed journey")) "
             + "failed the recheck in \(regions.joined(separator: " or "))"
         let dropped = self.run.observed.expectations.compactMap(\.harm).first { $0.route != nil }
-        return (dropped.map(Self.describeHarm) ?? self.explainAudit())?.appending("; " + finding)
-            ?? FailureCause(kind: .missingJourneys, sentence: finding)
+        return
+            (dropped.map(Self.describeHarm) ?? self.explainExpiry(recheck) ?? self.explainAudit())?
+            .appending("; " + finding) ?? FailureCause(kind: .missingJourneys, sentence: finding)
+    }
+
+    /// Finds that TTL deleted enough items of a table that the missing journey had written.
+    private func explainExpiry(_ recheck: RunReport.Journeys.Recheck) -> FailureCause? {
+        let requests = (recheck.example?.calls ?? []).flatMap { $0.requests ?? [] }
+        return requests.lazy.filter { !$0.isRead && $0.hasResponse && $0.error == nil }.compactMap {
+            guard let count = self.run.observed.expiredItems?[$0.table], 2 * count > recheck.missing
+            else { return nil }
+            return FailureCause(
+                kind: .expiredItem,
+                subject: [$0.table],
+                sentence:
+                    "TTL deleted \(CauseText.count(count, of: "item")) of the table \($0.table)"
+            )
+        }.first
     }
 
     static func describeHarm(_ harm: RunReport.Evidence.Harm) -> FailureCause {

@@ -9,7 +9,7 @@ extension DowntimeCauses {
             kind: .stuckConnections,
             sentence: "open connections kept calling \(group.region) for "
                 + "\(CauseText.duration(group.stuck?.length ?? 0)) after DNS had moved their "
-                + "customers; reconnect after an error, or shorten the router's keep-alive"
+                + "customers"
         )
     }
 
@@ -47,13 +47,6 @@ extension DowntimeCauses {
         }
         let requests = self.requests.first {
             $0.home == group.region && $0.mostlyFailed && 2 * $0.failed >= group.failed
-        }
-        let stale = self.run.observed.returns.first {
-            $0.region == group.region && 2 * $0.staleReads > group.failed
-                && self.isSubstantial($0.period?.intersection(failing).length ?? 0)
-        }
-        if let stale, requests == nil {
-            return DataCauses.describeReturn(stale, effect: group.failures)
         }
         return self.explainOperator(of: group, failing: failing)
             ?? self.explainHealth(

@@ -1,10 +1,15 @@
 import ExperimentMetrics
 
 /// Explains the longest downtime of one expectation by the traffic during it.
+///
+/// A cause has two parts. ``ObservedCauses`` tells why calls failed. This type tells why that
+/// lasted, which matters only if moving the customers would have ended it.
 struct DowntimeCauses {
     let run: RunEvidence
     let period: ReportPeriod
     let calls, requests: [ReportedTraffic]
+    /// Nil if nothing failed, and in the reports of earlier releases.
+    private let failures: FailureEvidence?
     private let hasRecovered: Bool
 
     /// A shorter wait, in seconds, is no hang.
@@ -16,20 +21,60 @@ struct DowntimeCauses {
         }
         self.run = run
         self.period = period
+        self.failures = evidence.failures
         self.hasRecovered = check.bounds?.isNever != true
         self.calls = run.traffic(evidence.calls, areCalls: true)
         self.requests = run.traffic(evidence.requests)
     }
 
     func explain() -> FailureCause? {
-        if let cause = self.hiddenErrors ?? self.brokenDependency ?? self.earlierFailures {
+        if let cause = self.hiddenErrors ?? self.brokenDependency { return cause }
+        guard let failures = self.failures else { return self.earlierFailures ?? self.duration }
+        let noun = self.calls.isEmpty ? "failed request" : "failed call"
+        let observed = ObservedCauses(evidence: failures, noun: noun)
+        let duration = self.duration
+        guard observed.isSpecific else {
+            if let cause = self.earlierFailures { return cause }
+            // These kinds do not suggest that the customers should have left their region.
+            let isNeutral = [
+                .hangingRequests, .standbyFailed, .noHealthyRegion, .stoppedCopy,
+                .severalRegionsFailed,
+            ]
+            .contains(duration?.kind)
+            return (failures.wouldMovingHelp || isNeutral ? duration : nil) ?? observed.explain()
+        }
+        if let cause = self.staleFailback(failures) { return cause }
+        var cause = observed.explain()
+        // A standby that is still fenced rejects its writes by a condition.
+        if let duration, duration.kind == .standbyFailed, cause.kind == .failedCondition {
+            return duration.appending("; " + cause.sentence)
+        }
+        guard failures.wouldMovingHelp, let duration, duration.kind != .standbyFailed else {
             return cause
         }
+        cause.prolongedBy = duration.kind
+        return cause.appending("; " + duration.sentence)
+    }
+
+    /// The reason why the failures lasted.
+    private var duration: FailureCause? {
         guard self.calls.isEmpty else {
             return self.findHang(in: self.calls) ?? self.stuckConnections ?? self.noHealthyRegion
                 ?? self.misroutedCalls
         }
         return self.stoppedCopy ?? self.findHang(in: self.requests) ?? self.missingFailover
+    }
+
+    /// Finds that calls lacked versions because their customers had returned to a region too early.
+    private func staleFailback(_ failures: FailureEvidence) -> FailureCause? {
+        guard failures.obstacle?.kind == .replicationLag else { return nil }
+        return self.run.observed.returns.first {
+            $0.region == failures.region
+                && self.isSubstantial($0.period?.intersection(self.period).length ?? 0)
+        }.map {
+            let calls = CauseText.count(failures.failedWithObstacle, of: "call")
+            return DataCauses.describeReturn($0, effect: "\(calls) failed for lack of those writes")
+        }
     }
 
     /// Whether an observation lasted for enough of the downtime to explain it.
@@ -54,7 +99,7 @@ struct DowntimeCauses {
             kind: .failingBeforeFault,
             sentence: "\(before.failed) of \(before.requests) "
                 + "\(self.calls.isEmpty ? "requests" : "calls") had already failed before the "
-                + "first fault; fix that first"
+                + "first fault"
         )
     }
 

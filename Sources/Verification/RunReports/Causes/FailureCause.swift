@@ -71,6 +71,11 @@ public struct FailureCause: Codable, Equatable, Sendable {
         ![.expectation, .audit, .crash, .inconclusive].contains(self.kind)
     }
 
+    /// The cause and its remedy, as text for people.
+    public var lines: [String] {
+        ["Cause: \(self.sentence)."] + (self.remedy.map { ["Fix: " + $0] } ?? [])
+    }
+
     /// The key that is equal for runs that failed in the same way.
     public var identity: [String] { [self.kind.rawValue] + (self.subject ?? [self.sentence]) }
 
@@ -92,7 +97,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
             return check.flatMap { DowntimeCauses(run, check: $0)?.hiddenErrors }
                 ?? FailureCause(kind: .inconclusive, subject: nil, sentence: report.reason)
         }
-        let failed = report.expectations.filter { $0.result == .failed }
+        let failed = report.failuresByWeight
         let crash = failed.first { $0.kind == .service }
         if crash == nil, let failure = failed.first(where: { $0.kind == .operator })?.failure {
             return FailureCause(kind: .runbookFailed, sentence: failure)
@@ -130,6 +135,11 @@ public struct FailureCause: Codable, Equatable, Sendable {
         return switch check.metric {
         case .repeated:
             RepeatedCallCauses(report: run.report).explain(service: check.scope?.service)
+        case .wrongAnswers, .staleReads:
+            evidence.failures.map {
+                let noun = check.metric == .staleReads ? "stale answer" : "wrong answer"
+                return ObservedCauses(evidence: $0, noun: noun).explain()
+            }
         case .missing: data.explainMissingJourneys()
         case .dropped, .discardedRecords: evidence.harm.map(DataCauses.describeHarm)
         case .lost, .discarded: LossCauses(run: run).explain(includingVanished: true)
@@ -143,5 +153,14 @@ public struct FailureCause: Codable, Equatable, Sendable {
         var cause = self
         cause.sentence += text
         return cause
+    }
+}
+
+extension RunReport {
+    /// The failed checks in their order, except that wrong answers precede the others.
+    public var failuresByWeight: [Check] {
+        let failed = self.expectations.filter { $0.result == .failed }
+        return failed.filter { $0.metric == .wrongAnswers }
+            + failed.filter { $0.metric != .wrongAnswers }
     }
 }

@@ -19,6 +19,8 @@ public struct ReportNotice: Codable, Hashable, Sendable {
         case setup
         /// The customers and the health checks of a router.
         case routing
+        /// The run passed, but no customer met one of its faults.
+        case unmetFault = "unmet-fault"
         /// The scenario has its own expectations.
         case ownExpectations = "own-expectations"
     }

@@ -24,6 +24,7 @@ extension RunReport {
             @OmitIfNil public var period: ReportPeriod?
             @OmitIfNil public var calls: [Traffic]?
             @OmitIfNil public var requests: [Traffic]?
+            @OmitIfNil public var failures: FailureEvidence?
 
             public init() {}
         }
@@ -94,6 +95,8 @@ extension RunReport {
         public var returns: [Return] = []
         public var losses: [Losses] = []
         public var repeatedWrites: [RepeatedWrites] = []
+        /// The number of items that TTL deleted before the recheck, by table.
+        public var expiredItems: [String: Int]?
 
         public init() {}
     }

@@ -1,3 +1,5 @@
+public import ExperimentMetrics
+
 extension RunReport {
     /// The journeys that Atoll played; the services' text in them is not escaped.
     public struct Journeys: ReportPart {
@@ -12,6 +14,10 @@ extension RunReport {
             public var body = ""
             /// Nil if the step succeeded.
             public var problem: String?
+            /// The index of the step, and the number of its earlier calls; nil for a recheck.
+            public var step, attempt: Int?
+            /// The DynamoDB requests behind the call; nil for a recheck.
+            public var requests: [TracedRequest]?
 
             public init() {}
 
@@ -52,7 +58,20 @@ extension RunReport {
         public var lostToRivals = 0
         public var failedExample: Trace?
         public var recheck: Recheck?
+        /// The journeys that got a wrong answer, and the calls that `retries` repeated.
+        public var wrong, retries: Int?
+        /// The steps that only one rival may win; nil without `{shared}`.
+        public var exclusiveSteps: [String]?
+        /// If the wrong answer is a second winner's, ``rivalExample`` is the first winner.
+        public var wrongExample, rivalExample, staleExample: Trace?
 
         public init() {}
+
+        public var examples: [Trace] {
+            [
+                self.wrongExample, self.rivalExample, self.recheck?.example, self.failedExample,
+                self.staleExample,
+            ].compactMap { $0 }
+        }
     }
 }

@@ -26,6 +26,8 @@ extension RunReport {
         public var title = ""
         public var from, until: Seconds?
         public var effect: RecordedFault?
+        /// Whether a customer could have noticed the fault; nil if the records cannot show it.
+        public var wasMet: Bool?
 
         public init() {}
     }

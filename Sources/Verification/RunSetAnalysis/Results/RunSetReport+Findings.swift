@@ -31,6 +31,11 @@ extension RunSetReport {
 
     /// The notes, and what a reader must know to interpret the table.
     public var tableNotes: [String] {
+        let legend = "* No customer met the fault, so the row tested little."
+        return (self.rows.contains(where: \.isUnexercised) ? [legend] : []) + self.rangeNotes
+    }
+
+    private var rangeNotes: [String] {
         if self.rows.contains(where: { $0.runs.count > 1 }) {
             return ["A range covers all runs of its row."] + self.notes
         }

@@ -50,6 +50,11 @@ public struct RunSetRow: Equatable, Sendable {
         return RunVerdict(worstOf: self.runs.map(\.verdict) + (self.isComplete ? [] : [.notRun]))
     }
 
+    /// Whether the row passed although no customer met its faults.
+    public var isUnexercised: Bool {
+        self.verdict == .passed && self.runs.allSatisfy(\.isUnexercised)
+    }
+
     public var audit: RunVerdict? {
         guard self.runs.contains(where: { $0.audit != nil }) else { return nil }
         return RunVerdict(worstOf: self.runs.map { $0.audit ?? .inconclusive })
@@ -84,6 +89,9 @@ public struct RunSetRow: Equatable, Sendable {
         let text = rows[0].explanation ?? ""
         return rows.allSatisfy { $0.explanation == text } ? text : "In \(rows[0].name), \(text)"
     }
+
+    /// The sentence on what to change, if the row's cause has one.
+    public var remedy: String? { self.decidingRun?.cause?.remedy.map { "Fix: " + $0 } }
 
     public func spread(of metric: RunMetric) -> MetricSpread? {
         MetricSpread(self.runs.map { $0.metrics[metric] })

@@ -13,6 +13,8 @@ public struct RunSummary: Equatable, Sendable {
     public let otherAuditFailure: String?
     /// Whether the scenario replaced the experiment's expectations.
     public let hasOwnExpectations: Bool
+    /// Whether the run had faults, and no customer met any of them.
+    public let isUnexercised: Bool
     /// The known metrics.
     public private(set) var metrics: [RunMetric: MetricBounds] = [:]
     let checks: [RunCheck]
@@ -44,6 +46,10 @@ public struct RunSummary: Equatable, Sendable {
             report.cause?.includesAudit == true
             ? nil : report.expectations.first { $0.kind == .verify && $0.failure != nil }?.failure
         self.hasOwnExpectations = parts.contains { $0.scenario?.ownExpectations == true }
+        self.isUnexercised = parts.allSatisfy { run in
+            run.assumptions.contains { $0.kind == .unmetFault }
+                && run.faults.allSatisfy { $0.wasMet == false }
+        }
         self.checks = report.expectations.map {
             RunCheck($0, result: report.effectiveResult(of: $0))
         }
@@ -108,6 +114,7 @@ public struct RunSummary: Equatable, Sendable {
             "audit": .stringOrNull(self.audit?.rawValue), "reason": .string(self.reason),
             "cause": JSONValue(encoding: self.cause), "directory": .string(self.directory),
             "ownExpectations": .bool(self.hasOwnExpectations),
+            "unexercised": .bool(self.isUnexercised),
             "warnings": JSONValue(encoding: self.warnings),
             "assumptions": JSONValue(encoding: self.assumptions),
             "otherAuditFailure": .stringOrNull(self.otherAuditFailure),
@@ -128,6 +135,7 @@ public struct RunSummary: Equatable, Sendable {
         self.servingRegions = try fields.optional("servingRegions")
         self.writingRegions = try fields.optional("writingRegions")
         self.hasOwnExpectations = json["ownExpectations"] == true
+        self.isUnexercised = json["unexercised"] == true
         self.checks = try fields.objects("expectations", RunCheck.init(_:))
         self.warnings = json.stringArrayMember("warnings")
         self.assumptions = json.stringArrayMember("assumptions")

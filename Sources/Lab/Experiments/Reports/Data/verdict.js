@@ -26,7 +26,8 @@ export function showVerdict() {
     make("h1", {}, result(verdict, `${word}: `), make("bdi", {}, abridged(reason, 150))),
     baseline && comparison(baseline),
     cause && !unexplained.includes(cause.kind)
-      && make("p", { class: "story" }, make("strong", {}, "Cause: "), make("bdi", {}, `${abridged(cause.sentence, 400)}.`)),
+      && make("p", { class: "story" }, make("strong", {}, "Cause: "), make("bdi", {}, `${abridged(cause.sentence, 500)}.`)),
+    cause?.remedy && make("p", { class: "story" }, make("strong", {}, "Fix: "), visible(cause.remedy)),
     losses && make("p", { class: "story warning" }, result("broken", losses.text, "warning")),
     report.summary && make("p", { class: "story" }, make("bdi", {}, abridged(report.summary, 220))),
     make("p", { class: "soft" }, facts.filter(Boolean).join(" · ")),

@@ -1,0 +1,159 @@
+import Checkers
+import History
+
+/// Judges each call of the journeys: right, unavailable, stale or wrong.
+///
+/// The judge sees the whole run, because the meaning of a response depends on the call's DynamoDB
+/// requests, on its rivals, and on how stale the step is without faults.
+public struct JourneyAnswers: Sendable {
+    public enum Answer: Sendable {
+        case right
+        case unavailable
+        /// The step lacked its confirmed data for no longer than is usual or allowed.
+        case stale
+        /// The step was stale for longer than it ever was without faults, which is downtime too.
+        case overdue
+        case wrong
+        /// An exclusive step succeeded, although it had already succeeded for a rival.
+        case secondWinner
+        /// The answer is wrong, unless it reported the failure of a request at the same time.
+        case doubtful
+        case lostToRival
+
+        public var isWrong: Bool { self == .wrong || self == .secondWinner }
+        public var isStale: Bool { self == .stale || self == .overdue }
+        public var isDowntime: Bool { [.unavailable, .overdue, .doubtful].contains(self) }
+    }
+
+    public struct JudgedCall: Sendable {
+        public let call: RoutedCall
+        public let place: RoutedCall.JourneyStep
+        public fileprivate(set) var answer: Answer
+        let reply: JourneyReply
+
+        var contest: Int? { self.reply.contest }
+    }
+
+    /// The calls that have a reply, in the order of their starts.
+    public private(set) var calls: [JudgedCall] = []
+    let rules: [JourneyRule]
+
+    /// Returns the age beyond which data is overdue, if it was stale for `usual` without faults.
+    ///
+    /// The margin keeps a lag that varies from counting as an outage.
+    static func overdueAge(_ usual: HistoryTime) -> HistoryTime { usual + usual / 2 }
+
+    init(_ log: RoutedCallLog, in run: RunMeasurements) {
+        self.rules = log.journeyRules
+        for call in log.calls {
+            guard let place = call.journeyStep, let reply = call.reply else { continue }
+            precondition(self.rules.indices.contains(place.step), "every step has a rule")
+            let answer: Answer = reply.result == .expected ? .right : .unavailable
+            self.calls.append(JudgedCall(call: call, place: place, answer: answer, reply: reply))
+        }
+        self.calls = self.calls.ordered { $0.call.span.from }
+        let refusals = self.judgeContests(in: run)
+        self.judgeMismatches(except: refusals, in: run)
+    }
+
+    // MARK: Rivals
+
+    /// Marks the losers and the second winners, and returns the indexes of all refusals.
+    private mutating func judgeContests(in run: RunMeasurements) -> Set<Int> {
+        let contested = self.calls.indices.filter { self.calls[$0].contest != nil }
+        let usual = Set(
+            contested.map { self.calls[$0] }.filter {
+                $0.reply.result == .mismatch && $0.call.span.from < run.firstFaultTime
+            }.map { [$0.place.step, $0.call.status] }
+        )
+        var refusals: Set<Int> = []
+        for rivals in contested.grouped(by: { [self.calls[$0].contest, self.calls[$0].place.step] })
+        {
+            let step = self.calls[rivals[0]].place.step
+            let rule = self.rules[step]
+            let winners = rivals.filter {
+                self.calls[$0].answer == .right && self.calls[$0].call.status ?? 400 < 400
+            }.sorted { self.calls[$0].call.span.until < self.calls[$1].call.span.until }
+            if rule.refusal != nil, run.observation.bug != .secondWinnersIgnored {
+                for index in winners.dropFirst() { self.calls[index].answer = .secondWinner }
+            }
+            for index in rivals where self.calls[index].reply.result == .mismatch {
+                guard let status = self.calls[index].call.status, !rule.readsConfirmedData,
+                    status == rule.refusal || status == 409
+                        || status >= 400 && usual.contains([step, status])
+                else { continue }
+                refusals.insert(index)
+                if !winners.isEmpty { self.calls[index].answer = .lostToRival }
+            }
+        }
+        return refusals
+    }
+
+    // MARK: Mismatches
+
+    private mutating func judgeMismatches(except refusals: Set<Int>, in run: RunMeasurements) {
+        let mismatches = self.calls.indices.filter { index in
+            let call = self.calls[index]
+            return call.reply.result == .mismatch && !refusals.contains(index)
+                && (self.rules[call.place.step].readsConfirmedData || call.call.status ?? 400 < 400)
+        }
+        guard !mismatches.isEmpty, run.observation.bug != .wrongCountsAsDowntime else { return }
+        let excuses = RequestFailures(run, calls: self.calls)
+        for index in mismatches {
+            let (call, rule) = (self.calls[index], self.rules[self.calls[index].place.step])
+            let isAllowed =
+                rule.readsConfirmedData && call.reply.staleFor < rule.stalenessMax ?? .max
+            let hasFailed =
+                run.observation.bug == .ownFailuresIgnored ? false : excuses.hasFailed(call)
+            self.calls[index].answer =
+                switch hasFailed {
+                case true?: .unavailable
+                case false?: isAllowed ? .stale : .wrong
+                case nil: isAllowed ? .unavailable : .doubtful
+                }
+        }
+        let unlimited = mismatches.filter {
+            self.calls[$0].answer == .stale
+                && self.rules[self.calls[$0].place.step].stalenessMax == nil
+        }
+        for stale in unlimited.grouped(by: { self.calls[$0].place.step }) {
+            self.markOverdue(among: stale, in: run)
+        }
+    }
+
+    /// Marks the stale reads of one step that lasted longer than any without faults.
+    private mutating func markOverdue(among stale: [Int], in run: RunMeasurements) {
+        let start = run.firstFaultTime
+        let early = stale.map { self.calls[$0] }.filter { $0.call.span.from < start }
+        let hasEnded = { (read: JudgedCall) in
+            read.reply.rightAfter.map { read.call.span.from + $0 < start } ?? false
+        }
+        var usual = early.filter(hasEnded).compactMap { $0.reply.rightAfter }.max() ?? 0
+        // A read that was still stale when the first fault began shows only a lower bound.
+        let waits = early.filter { !hasEnded($0) }
+            .map { min(start - $0.call.span.from, $0.reply.staleFor) }
+        if let longest = waits.max(), longest >= usual {
+            let healed = run.healedAt ?? .max
+            let late = stale.map { self.calls[$0] }.filter { $0.call.span.from > healed }
+            let times = (late.isEmpty ? early : late).compactMap { $0.reply.rightAfter }.sorted()
+            usual = max(longest, times.dropFirst(times.count / 2).first ?? 0)
+        }
+        guard run.observation.bug != .stalenessExcused || early.isEmpty else { return }
+        for index in stale where self.calls[index].call.span.from >= start {
+            if early.isEmpty || self.calls[index].reply.staleFor > Self.overdueAge(usual) {
+                self.calls[index].answer = .overdue
+            }
+        }
+    }
+
+    /// Returns the calls with the verdicts that the meters of downtime need.
+    func annotating(_ calls: [RoutedCall]) -> [RoutedCall] {
+        let down = Set(self.calls.lazy.filter { $0.answer.isDowntime }.map { $0.place })
+        return calls.map { call in
+            guard let place = call.journeyStep, call.reply != nil else { return call }
+            var call = call
+            call.isAccepted = !down.contains(place)
+            return call
+        }
+    }
+}
