@@ -59,6 +59,15 @@ def test_an_idempotency_key_or_one_consumer_mails_once(tmp_path, consumer, is_tw
     assert ["delivered twice" in text for text in harm] == [True] * is_twice
 
 
+def test_a_set_states_the_harm_of_its_rows_once(tmp_path):
+    plan = mailer(tmp_path, "all", {})
+    _, report = rehearse(tmp_path, plan, "--scenarios", "no-fault,partition")
+    assert len(report["rows"]) == 2
+    assert [text for text in report["warnings"] if "delivered twice" in text] == [
+        "Trigger functions processed changes more than once (delivered twice)."
+    ]
+
+
 @pytest.mark.parametrize(("consumer", "is_orphaned"), [(US, True), ("all", False)])
 def test_the_records_of_a_lost_consumer(tmp_path, consumer, is_orphaned):
     plan = counter(tmp_path, consumer, f"region-down {US}") | {"expect": ["rto < 60s"]}

@@ -55,6 +55,12 @@ import Testing
         #expect(report.warnings.map(\.text) == ["Customers got wrong answers (wrong answers: 15)."])
     }
 
+    @Test(arguments: [(1, 1), (17, 0)] as [(Double, Int)])
+    func aLimitOnOneRouteDoesNotHideLongerDowntime(measured: Double, warnings: Int) {
+        let report = Self.makeReport([(.rto, .known(17))], checks: [(.rto, .passed, measured)])
+        #expect(report.warnings.count == warnings)
+    }
+
     @Test func uncertainHarmIsMarkedAsSuch() {
         let report = Self.makeReport([
             (.unhandledRecords, .between(0, 9, "R")), (.rto, .between(0, 1, "R")),

@@ -42,8 +42,13 @@ extension RunReport {
                 }
             case .downtime:
                 // Generated load has no failover, so its downtime is only the length of the fault.
-                return checks.isEmpty && !self.expectations.isEmpty && self.traffic?.by != .load
-                    && row.bounds?.low ?? 0 > 0
+                guard let low = row.bounds?.low, low > 0, !self.expectations.isEmpty,
+                    self.traffic?.by != .load
+                else { return false }
+                // A limit on one route or table can leave out the worst downtime.
+                return checks.allSatisfy {
+                    $0.metric == metric && $0.worstValue ?? $0.value ?? 0 < low
+                }
             case .aspect, nil: return false
             }
         }
