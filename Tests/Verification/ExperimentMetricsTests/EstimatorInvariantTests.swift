@@ -77,7 +77,8 @@ import Testing
         observation.ending = [.open, .programExited, .complete][draw(3)]
         observation.until = [nil, Record.ms(now / 2), Record.ms(now + 4_000)][draw(3)]
         observation.probe = draw(3) == 0 ? probe : nil
-        observation.routedCalls = draw(2) == 0 ? calls : nil
+        // A run with a router always records when it stopped watching.
+        observation.routedCalls = observation.until != nil && draw(4) > 0 ? calls : nil
         return try self.measure(record, observation)
     }
 
@@ -95,6 +96,21 @@ import Testing
             }
         }
         #expect(bounded > 50)
+    }
+
+    @Test func theBoundsIncludeFailuresOfCallsThatUsuallyRedirect() throws {
+        var (record, calls) = (Record(), RoutedCallLog(service: "api"))
+        for number in 1...1_200 {
+            let start = UInt64(10 * number)
+            let form = (4_000..<10_000).contains(start) ? 503 : 303
+            calls.append(self.makeCall(at: start, taking: 2, status: number % 10 == 0 ? 200 : form))
+        }
+        record.fault("region-down us-east-1", from: 4_000, until: 10_000)
+        var observation = ExperimentRunMetadata()
+        observation.routedCalls = calls
+        let route = try #require(try self.measure(record, observation).routeSummaries.first)
+        // Nine calls in ten fail for six of the eight seconds that count.
+        #expect(try #require(route.availability.worstValue(in: .share)) < 340_000)
     }
 
     @Test func aJourneyStepCanHaveTheNameOfAnotherRoute() throws {

@@ -64,7 +64,7 @@ private struct AbandonedWriteFinder {
             return !later.prefix(Self.laterWritesMax).contains {
                 $0.invokedAt < call.end
                     ? self.run.callers[$0.id] == request.caller
-                    : $0.invokedAt < self.run.observedUntil - ClientAttempt.timeout
+                    : $0.invokedAt + ClientAttempt.timeout < self.run.observedUntil
                         && !busy.overlaps(HistoryInterval($0.invokedAt, $0.invokedAt + 1))
             }
         }

@@ -95,6 +95,14 @@ extension RouteAnalysis {
         {
             self.unservedShare = self.unservedShare.map { 0...$0.upperBound }
         }
+        // The normal rate omits usual rejections, so it does not fall when those calls fail.
+        if redirects || 5 * early.count(where: { $0.outcome == .rejected }) > early.count,
+            let counted = RouteAnalysis(outcomesOf: route, context, window: window).unservedShare
+        {
+            self.unservedShare = self.unservedShare.map {
+                $0.lowerBound...max($0.upperBound, counted.upperBound)
+            }
+        }
 
         self.raiseUpperBounds(
             during: route.failingWordPeriods(until: context.span.until).compactMap(
