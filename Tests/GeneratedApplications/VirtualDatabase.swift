@@ -63,12 +63,15 @@ final class VirtualDatabase: Environment {
 
     // MARK: Requests
 
-    private static let unresolved = "UnknownHost"
+    private static let unresolved = RecordedFault.failedLookupError
 
     func send(_ request: Request, then completion: @escaping (Bool) -> Void) {
         guard self.now < self.scenario.end else { return }
         let (latency, error) = self.response(to: request)
-        guard error != Self.unresolved else { return self.after(latency) { completion(false) } }
+        // Only a service's failed lookup is recorded.
+        guard error != Self.unresolved || request.service != nil else {
+            return self.after(latency) { completion(false) }
+        }
         let visit = self.visits.count
         self.visits.append(Visit(region: request.region, start: self.now))
         let ids = request.items.indices.map { self.lastID + 1 + UInt64($0) }
