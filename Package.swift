@@ -339,7 +339,10 @@ let verification = folder(
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
         tests(
             "ExperimentMetricsTests",
-            ["Checkers", "ExperimentMetrics", "GeneratedApplications", "History", "Primitives"]
+            [
+                "Checkers", "ExperimentMetrics", "GeneratedApplications", "History", "Primitives",
+                "RunReports",
+            ]
         ),
         tests("ExploreAnalysisTests", ["ExploreAnalysis", "JSON", "RequestFaults"]),
         tests("HistoryTests", ["History", "Primitives"]),

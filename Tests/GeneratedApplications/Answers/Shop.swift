@@ -27,7 +27,11 @@ public struct Shop: Sendable {
         case forwarding, remoteTable, regionalTable, fencing, cache, rivals, bug
     }
 
-    enum Checks { case none, process, database }
+    /// Who notices an outage: nobody, a health check of some depth, or an operator.
+    enum Checks { case none, process, database, `operator` }
+
+    /// Whether an order is mailed before it is stored, and whether the mail has a key.
+    enum Mail { case none, plain, idempotent }
 
     public let seed: UInt64
     public let trouble: Trouble
@@ -46,7 +50,10 @@ public struct Shop: Sendable {
     var pause: Seconds
     let checks: Checks
     let detectionTime, ttl: Seconds
+    /// Whether customers keep their connections to a copy that responds, whatever DNS says.
+    let keepsConnections: Bool
     let hasLogWriter: Bool
+    let mail: Mail
     let replicationDelay: Seconds
     var indexDelay: Seconds
     /// The time in which the trouble acts, and the share of requests that it hits.
@@ -70,9 +77,11 @@ public struct Shop: Sendable {
         self.retries = random.pick(0, 0, 1, 3)
         self.requestRetries = random.pick(0, 0, 2)
         self.pause = random.pick(0, 0.2, 0.6)
-        self.checks = random.pick(.none, .process, .database, .database)
+        self.checks = random.pick(.none, .process, .database, .database, .operator)
         self.detectionTime = random.between(0.5, 6)
         self.ttl = random.pick(0.5, 1, 6)
+        self.keepsConnections = self.trouble == .regionErrors && random.chance(0.3)
+        self.mail = random.pick(.none, .none, .plain, .idempotent)
         self.hasLogWriter = random.chance(0.3)
         self.replicationDelay = random.pick(0.04, 0.3, 0.9)
         self.indexDelay = random.pick(0, 0, 0.02)
@@ -114,13 +123,13 @@ public struct Shop: Sendable {
 
     func isTroubled(at time: Seconds) -> Bool { self.from <= time && time < self.until }
 
-    /// Whether the health checks of region 0 notice the trouble.
+    /// Whether the health checks or the operator notice the trouble.
     var isDetected: Bool {
         self.trouble == .regionDown && self.checks != .none
-            || self.trouble == .regionErrors && self.checks == .database
+            || self.trouble == .regionErrors && [.database, .operator].contains(self.checks)
     }
 
-    /// Returns the region that a customer reaches; `phase` is its share of the TTL.
+    /// Returns the region that DNS gives a customer; `phase` is its share of the TTL.
     func region(of location: Int, phase: Double, at time: Seconds) -> Int {
         let delay = phase * self.ttl + (self.evacuates ? 1 : self.detectionTime)
         let isMoved =

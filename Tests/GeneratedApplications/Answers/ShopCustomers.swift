@@ -25,7 +25,7 @@ final class ShopCustomers {
     private(set) var ledger: [Entry] = []
     private let shop: Shop
     private let database: ShopDatabase
-    private let service: ShopService
+    let service: ShopService
     private var schedule: StalenessSchedule
 
     init(_ shop: Shop, _ database: ShopDatabase) {
@@ -161,9 +161,10 @@ final class ShopCustomers {
         then done: @escaping (Int, JourneyReply.Result, ShopService.Truth) -> Void
     ) {
         let phase = Double(journey.round * 37 % 50) / 50
-        let reach = { (time: Seconds) in
+        let resolve = { (time: Seconds) in
             self.shop.region(of: journey.location, phase: phase, at: time)
         }
+        let reach = { (time: Seconds) in resolve(self.shop.keepsConnections ? 0 : time) }
         let (now, region) = (self.database.now, reach(self.database.now))
         var call = RoutedCall(
             span: HistoryInterval(self.database.time, self.database.time),
@@ -178,6 +179,7 @@ final class ShopCustomers {
             location: Scenario.regions[journey.location],
             routedSince: VirtualDatabase.nanoseconds(movedAt ?? 0)
         )
+        call.origin?.isStuck = region != resolve(now)
         call.origin?.delay = region == journey.location ? 0 : 70_000_000
         call.journeyStep = place
         guard let index = self.log.append(call) else {

@@ -20,6 +20,11 @@ final class ShopService {
     }
 
     private(set) var copyCalls: [CopyCall] = []
+    private(set) var mailLog = OutsideCallLog(
+        OutsideService(name: "mail", once: "$.order", idempotent: "$.key")
+    )
+    /// The number of mails that each order's customer received.
+    private(set) var inboxes: [String: Int] = [:]
     private let shop: Shop
     private let database: ShopDatabase
     private var random: SplitMix64
@@ -118,6 +123,7 @@ final class ShopService {
         switch (shop.business, step) {
         case (.counter, _): send(.add, "total") { _ in confirm(.none) }
         case (.order, 0):
+            if shop.mail != .none { self.mail(key, from: home) }
             send(.put(ifAbsent: false), key) { _ in
                 self.confirmed[key] = nil
                 confirm(.none)
@@ -151,6 +157,19 @@ final class ShopService {
                 $0.hasItem ? refuse() : send(.put(ifAbsent: false), key) { _ in confirm(.rivals) }
             }
         }
+    }
+
+    private func mail(_ order: String, from region: Int) {
+        let key = self.shop.mail == .idempotent ? order : "\(self.random.next())"
+        self.inboxes[order] = key == order ? 1 : self.inboxes[order, default: 0] + 1
+        self.mailLog.append(
+            OutsideCall(
+                region: Scenario.regions[region],
+                time: self.database.time,
+                key: order,
+                idempotencyKey: key
+            )
+        )
     }
 
     /// Sends a request as an SDK does, which retries every error but a failed condition.

@@ -27,6 +27,7 @@ public struct ShopTrial {
         observation.until = VirtualDatabase.nanoseconds(shop.end)
         observation.routedCalls = customers.finalLog
         observation.missing = .known(0)
+        observation.outside = [customers.service.mailLog]
         observation.bug = bug
         self.shop = shop
         self.measurements = RunMeasurements(
@@ -46,6 +47,10 @@ public struct ShopTrial {
         if shop.business == .order, shop.freshness != .none {
             limits.append((MetricSelector(.staleReads), oracle.staleReads, random.pick(1, 1_000)))
         }
+        if !customers.service.inboxes.isEmpty {
+            let extra = Double(customers.service.inboxes.values.reduce(0) { $0 + $1 - 1 })
+            limits.insert((MetricSelector(.repeated), Bounds(extra, extra), 1), at: 1)
+        }
         self.comparisons = limits.map {
             Comparison($0, in: self.measurements, truth: $1, limit: $2)
         }
@@ -57,7 +62,8 @@ public struct ShopTrial {
             ofWrong: subject.metric == .wrongAnswers,
             stale: subject.metric == .staleReads
         )
-        self.rightKinds = trouble.map(shop.kinds) ?? []
+        self.rightKinds =
+            subject.metric == .repeated ? [.repeatedCall] : trouble.map(shop.kinds) ?? []
     }
 
     public var violations: [String] {
@@ -82,15 +88,27 @@ public struct ShopTrial {
         ]
         report.router = .init {
             $0.service = "api"
+            $0.operatorActions = shop.routerEvents.filter {
+                shop.checks == .operator && $1 == .switchedOff
+            }.map { time, _ in
+                .init { ($0.at, $0.region) = (time, Scenario.regions[0]) }
+            }
             $0.events = shop.routerEvents.map { time, kind in
                 .init { ($0.at, $0.kind, $0.region) = (time, kind, Scenario.regions[0]) }
+            }
+        }
+        report.outside = self.measurements.observation.outside.map { log in
+            .init {
+                ($0.name, $0.once, $0.repeated) = (
+                    "mail", log.service.once, Int(log.countRepeated().value ?? 0)
+                )
             }
         }
         report.evidence = .init {
             $0.expectations = [converter.makeUnmetCheck(Expectation("", subject, .equal, 0))]
             $0.routing = .init {
                 ($0.interval, $0.timeout, $0.ttl, $0.hasChecks) = (
-                    0.5, 0.5, shop.ttl, shop.checks != .none
+                    0.5, 0.5, shop.ttl, [.process, .database].contains(shop.checks)
                 )
             }
         }
@@ -132,6 +150,10 @@ extension Shop {
         if self.evacuates { return [(self.from + 1, .switchedOff), (self.until + 1, .switchedOn)] }
         guard self.isDetected else { return [] }
         let detected = self.from + self.detectionTime
+        guard self.checks != .operator else {
+            return detected < self.until
+                ? [(detected, .switchedOff), (self.until + 1, .switchedOn)] : []
+        }
         return [(self.from + 0.5, .checkFailed)]
             + (detected < self.until ? [(detected, .unhealthy), (self.until + 1, .healthy)] : [])
     }
@@ -156,10 +178,17 @@ extension Shop {
             guard self.isDetected else {
                 return [self.checks == .none ? .noFailover : .checksPassed]
             }
+            let detection: FailureCause.Kind =
+                self.checks == .operator ? .slowOperator : .slowDetection
+            let rest = self.until - self.from - self.detectionTime
+            guard rest > 0 else { return [self.checks == .operator ? .noFailover : detection] }
             // Both phases are a fair answer unless one takes half as long again as the other.
-            let redirection = min(self.ttl, self.until - self.from - self.detectionTime)
-            return (1.5 * self.detectionTime > redirection ? [.slowDetection] : [])
-                + (1.5 * redirection > self.detectionTime ? [.slowRedirection] : [])
+            let redirection = self.keepsConnections ? rest : min(self.ttl, rest)
+            var kinds = 1.5 * self.detectionTime > redirection ? [detection] : []
+            if 1.5 * redirection > self.detectionTime {
+                kinds.append(self.keepsConnections ? .stuckConnections : .slowRedirection)
+            }
+            return kinds
         case .errorsEverywhere: return [.requestErrors]
         case .throttling: return [.throttling]
         case .strongConflicts: return [.replicatedWriteConflict]

@@ -66,7 +66,7 @@ def test_two_regions_sell_one_seat_twice(tmp_path, policy, status):
     plan = shop(router=ROUTER | {"policy": policy}, **playing(book, read, regions="all"))
     result, report = rehearse(tmp_path, plan, "--scenario", "partition")
     assert (result, report["journeys"]["recheck"]["missing"] > 0) == (status, bool(status))
-    assert ("a partition causes no conflict" in str(report["assumptions"])) == (status == 0)
+    assert [fault["wasMet"] for fault in report["faults"]] == [bool(status)]
 
 
 def test_a_health_check_that_writes_does_not_hide_an_untested_partition(tmp_path):
@@ -74,7 +74,7 @@ def test_a_health_check_that_writes_does_not_hide_an_untested_partition(tmp_path
     status, report = rehearse(tmp_path, plan, "--scenario", "partition")
     assert (status, report["servingRegions"], report["writingRegions"]) == (0, [US], [US, EU])
     assert f"--scenario {advice}" in str(report["assumptions"])
-    assert "causes no conflict" not in str(report["assumptions"])
+    assert [fault["wasMet"] for fault in report["faults"]] == [False]
 
     status, report = rehearse(tmp_path, plan, "--scenario", advice)
     assert (status, report["servingRegions"]) == (0, [US, EU])
@@ -161,6 +161,13 @@ def test_a_saved_value_cannot_add_a_header(tmp_path):
         ("{call: GET /, status: 7}", "200, 2xx"),
         ("{call: GET /, rechek: true}", "recheck"),
         ("{call: GET /, url: /}", "either call"),
+        ("{call: GET /, retries: 11}", "0 to 10"),
+        ("{call: GET /, recheck: soon}", "or a duration"),
+        ("{call: GET /, recheck: 11m}", "up to 10m"),
+        ("{call: GET /, recheck: 5s, fresh: true}", "write recheck: true"),
+        ("{call: GET /, fresh: 1s}", "true or false"),
+        ("{call: GET /, save: {url: header}}", "header Location"),
+        ('{call: "GET {n}"}', "a saved URL"),
     ],
 )
 def test_a_bad_step_is_refused_with_its_line(tmp_path, step, message):

@@ -1,6 +1,7 @@
 import ExperimentMetrics
 import GeneratedApplications
 import History
+import RunReports
 import Testing
 
 /// `scripts/check-meters show SEED` explains a failing seed.
@@ -27,6 +28,22 @@ import Testing
     @Test func everyPropertyHoldsForEveryFaultAndSpelling() throws {
         let campaign = try Campaign(seeds: 1...(Self.isSample ? 3 : 100), family: .allFaults)
         #expect(campaign.violations == [])
+    }
+
+    @Test func answersAreJudgedAndCausesAreFound() throws {
+        let campaign = try ShopCampaign(seeds: 1...(Self.isSample ? 10 : 500))
+        #expect(campaign.violations == [])
+        guard !Self.isSample else { return }
+        #expect(campaign.isUseful, "\(campaign)")
+        let kinds: Set<FailureCause.Kind> = [
+            .checksPassed, .crossRegionCall, .crossRegionDependency, .expiredItem, .indexLag,
+            .missingTable,
+            .noFailover, .noRequest, .pausedIndex, .repeatedCall, .replicatedWriteConflict,
+            .replicationLag, .requestErrors,
+            .slowDetection, .slowOperator, .slowRedirection, .staleRead, .stuckConnections,
+            .throttling, .transactionConflict, .twoWinners, .undetermined,
+        ]
+        #expect(kinds.subtracting(campaign.foundKinds) == [])
     }
 
     @Test func everyKindAndShapeOfFaultIsDrawn() {
