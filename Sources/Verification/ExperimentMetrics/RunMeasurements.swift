@@ -65,7 +65,7 @@ public struct RunMeasurements: Sendable {
     var service: ServiceAnalysis?
     private(set) var serviceWithoutEvacuations: ServiceAnalysis?
     /// The meaning of each response to the journeys; nil without journeys.
-    public private(set) var answers: JourneyAnswers?
+    public private(set) var responses: JourneyResponses?
     /// The router's calls; nil without a router.
     private(set) var routed: RoutedTraffic?
     var serviceWork: [ServiceWork] { self.routed?.work ?? [] }
@@ -174,9 +174,9 @@ public struct RunMeasurements: Sendable {
             self.outages = (self.outages + evacuations).sorted { $0.from < $1.from }
         }
         if self.playsJourneys {
-            self.answers = self.observation.routedCalls.map { JourneyAnswers($0, in: self) }
+            self.responses = self.observation.routedCalls.map { JourneyResponses($0, in: self) }
         }
-        let calls = calls.map { self.answers?.annotating($0) ?? $0 }
+        let calls = calls.map { self.responses?.annotating($0) ?? $0 }
         self.routed = calls.map { RoutedTraffic($0, in: self) }
         if let routed = self.routed, let services = self.observation.routedCalls?.services,
             !services.isEmpty,
@@ -329,8 +329,8 @@ public struct RunMeasurements: Sendable {
         case .partialVisibility: return self.maxPartialTransactionTime()
         case .lost, .discarded, .overwritten: return self.countLosses(subject)
         case .missing: return self.observation.missing ?? .unknown("no journey was rechecked")
-        case .wrongAnswers: return self.countWrongAnswers()
-        case .staleReads where self.playsJourneys: return self.countStaleAnswers(subject)
+        case .wrongAnswers: return self.countWrongResponses()
+        case .staleReads where self.playsJourneys: return self.countStaleResponses(subject)
         case .dropped: return self.countDroppedWrites(subject)
         case .discardedRecords: return self.countDiscardedRecords(subject)
         case .conflicts: return self.writeCountMetric(count: self.conflicts.count)

@@ -81,7 +81,7 @@ def test_the_wrong_answers_are_the_double_charges_of_the_ledger(tmp_path):
     assert (report["cause"]["kind"], figure(report, "rto")) == ("replication-lag", 0)
     first, second = report["journeys"]["wrongExample"]["calls"]
     assert (first["region"], second["region"]) == (US, EU)
-    lookup = next(r for r in second["requests"] if r["obstacle"] == "replication-lag")
+    lookup = next(r for r in second["requests"] if r["factor"] == "replication-lag")
     assert (lookup["operation"], "/pay/" + lookup["key"]) == ("GetItem", second["request"][5:])
 
 

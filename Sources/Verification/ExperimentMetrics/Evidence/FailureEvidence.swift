@@ -3,8 +3,8 @@ import History
 
 /// What the failing calls met, and the successful calls did not.
 ///
-/// The obstacle is the one whose share differs most between the two groups. It must account for a
-/// third of the failures. Of obstacles with similar shares, the most specific one counts.
+/// The factor is the one whose share differs most between the two groups. It must account for a
+/// third of the failures. Of factors with similar shares, the most specific one counts.
 public struct FailureEvidence: Codable, Equatable, Sendable {
     /// The contests in which an exclusive step succeeded for more than one rival.
     public struct Winners: Codable, Equatable, Sendable {
@@ -23,10 +23,10 @@ public struct FailureEvidence: Codable, Equatable, Sendable {
     public var status: Int?
     /// The numbers of failing and of successful calls that were examined.
     public var failed = 0, succeeded = 0
-    /// Nil if the records single out no obstacle.
-    public var obstacle: ObservedObstacle?
-    /// The numbers of those calls that met the obstacle.
-    public var failedWithObstacle = 0, succeededWithObstacle = 0
+    /// Nil if the records single out no factor.
+    public var factor: ObservedFactor?
+    /// The numbers of those calls that met the factor.
+    public var failedWithFactor = 0, succeededWithFactor = 0
     /// Whether another region served, or was free of the fault that the calls met.
     public var wouldMovingHelp = false
     public var winners: Winners?
@@ -37,11 +37,12 @@ public struct FailureEvidence: Codable, Equatable, Sendable {
     public init() {}
 
     /// Compares what each failing call met with what each successful call met.
-    fileprivate init(failing: [[ObservedObstacle]], successful: [[ObservedObstacle]]) {
+    fileprivate init(failing: [[ObservedFactor]], successful: [[ObservedFactor]]) {
         self.failed = failing.count
         self.succeeded = successful.count
-        let scores = Obstacle.allCases.compactMap { kind -> (Obstacle, Int, Int, Double)? in
-            let hasMet = { (call: [ObservedObstacle]) in call.contains { $0.kind == kind } }
+        let scores = FailureFactor.allCases.compactMap {
+            kind -> (FailureFactor, Int, Int, Double)? in
+            let hasMet = { (call: [ObservedFactor]) in call.contains { $0.kind == kind } }
             let (bad, good) = (failing.count(where: hasMet), successful.count(where: hasMet))
             let score =
                 Double(bad) / Double(max(1, failing.count))
@@ -52,15 +53,15 @@ public struct FailureEvidence: Codable, Equatable, Sendable {
         guard let (kind, bad, good, _) = scores.first(where: { $0.3 >= best - 0.15 }) else {
             return
         }
-        self.obstacle = failing.joined().filter { $0.kind == kind }.mostFrequent
-        self.failedWithObstacle = bad
-        self.succeededWithObstacle = good
+        self.factor = failing.joined().filter { $0.kind == kind }.mostFrequent
+        self.failedWithFactor = bad
+        self.succeededWithFactor = good
     }
 
-    fileprivate init(failing: [RoutedCall], successful: [RoutedCall], finder: ObstacleFinder) {
+    fileprivate init(failing: [RoutedCall], successful: [RoutedCall], finder: FactorFinder) {
         self.init(
-            failing: failing.sample(of: Self.sampleMax).map(finder.obstacles),
-            successful: successful.sample(of: Self.sampleMax).map(finder.obstacles)
+            failing: failing.sample(of: Self.sampleMax).map(finder.factors),
+            successful: successful.sample(of: Self.sampleMax).map(finder.factors)
         )
         self.region = failing.map { $0.region }.mostFrequent ?? nil
         self.status = failing.map { $0.status }.mostFrequent ?? nil
@@ -69,20 +70,20 @@ public struct FailureEvidence: Codable, Equatable, Sendable {
 
 extension RunMeasurements {
     /// Explains the wrong answers or the stale reads of journeys; nil for another metric.
-    public func answerEvidence(for subject: MetricSelector) -> FailureEvidence? {
-        guard let all = self.answers, let counted = self.answers(countedBy: subject),
+    public func responseEvidence(for subject: MetricSelector) -> FailureEvidence? {
+        guard let all = self.responses, let counted = self.calls(countedBy: subject),
             let step = counted.map({ $0.place.step }).mostFrequent
         else { return nil }
         let failing = counted.filter { $0.place.step == step }
-        let right = all.calls.filter { $0.place.step == step && $0.answer == .right }
-        let finder = ObstacleFinder(self)
+        let right = all.calls.filter { $0.place.step == step && $0.meaning == .right }
+        let finder = FactorFinder(self)
         var evidence = FailureEvidence(
             failing: failing.map { $0.call },
             successful: right.map { $0.call },
             finder: finder
         )
         evidence.route = all.rules[step].name
-        let seconds = failing.filter { $0.answer == .secondWinner }
+        let seconds = failing.filter { $0.meaning == .secondWinner }
         guard 2 * seconds.count > failing.count else { return evidence }
         let firsts = Dictionary(right.map { ($0.contest, $0.call.region) }) { first, _ in first }
         let writes = seconds.sample(of: FailureEvidence.sampleMax)
@@ -124,7 +125,7 @@ extension RunMeasurements {
         var evidence = FailureEvidence(
             failing: failing.map { $0.call },
             successful: successful.map { $0.call },
-            finder: ObstacleFinder(self)
+            finder: FactorFinder(self)
         )
         evidence.route = route
         let span = HistoryInterval(
@@ -150,14 +151,14 @@ extension RunMeasurements {
         -> FailureEvidence?
     {
         let failing = all.filter { request in
-            let error = Obstacle(errorOf: request, names: self.names)
+            let error = FailureFactor(errorOf: request, names: self.names)
             return request.start <= period.until && request.end >= period.from
                 && (error?.isFailure ?? !request.isGood)
         }.sample(of: FailureEvidence.sampleMax)
         guard let region = failing.map({ $0.region }).mostFrequent else { return nil }
-        let finder = ObstacleFinder(self)
+        let finder = FactorFinder(self)
         var evidence = FailureEvidence(
-            failing: failing.map { finder.obstacles(of: $0, in: nil, written: []) },
+            failing: failing.map { finder.factors(of: $0, in: nil, written: []) },
             successful: []
         )
         evidence.region = self.names.displayName(region: region)

@@ -74,7 +74,11 @@ extension RunMeasurements {
         let periods = self.measureDowntimes(subject).flatMap { downtime in
             (downtime.periods + [downtime.unfinished].compactMap { $0 }).map { (downtime, $0) }
         }
-        let worst = periods.max { $0.1.length < $1.1.length }
+        // Certain downtime is what fails a limit, even if a possible one is longer.
+        let weight = { (downtime: Downtime, period: HistoryInterval) in
+            (downtime.certain.intersection(IntervalSet([period])).longest, period.length)
+        }
+        let worst = periods.max { weight($0.0, $0.1) < weight($1.0, $1.1) }
         let period = worst?.1 ?? self.faultSpan
         guard let traffic = self.routedTraffic(for: subject) else {
             let own = self.selectedAttempts(subject)

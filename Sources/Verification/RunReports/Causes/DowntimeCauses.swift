@@ -67,12 +67,12 @@ struct DowntimeCauses {
 
     /// Finds that calls lacked versions because their customers had returned to a region too early.
     private func staleFailback(_ failures: FailureEvidence) -> FailureCause? {
-        guard failures.obstacle?.kind == .replicationLag else { return nil }
+        guard failures.factor?.kind == .replicationLag else { return nil }
         return self.run.observed.returns.first {
             $0.region == failures.region
                 && self.isSubstantial($0.period?.intersection(self.period).length ?? 0)
         }.map {
-            let calls = CauseText.count(failures.failedWithObstacle, of: "call")
+            let calls = CauseText.count(failures.failedWithFactor, of: "call")
             return DataCauses.describeReturn($0, effect: "\(calls) failed for lack of those writes")
         }
     }

@@ -23,7 +23,7 @@ public struct EvidenceConverter {
             $0.region = expectation.subject.region
             $0.destination = expectation.subject.destination
             $0.service = expectation.subject.service
-            $0.failures = self.measures.answerEvidence(for: expectation.subject)
+            $0.failures = self.measures.responseEvidence(for: expectation.subject)
             guard let traffic = self.measures.trafficEvidence(for: expectation.subject) else {
                 return
             }

@@ -6,9 +6,9 @@ struct ObservedCauses {
     /// Describes the calls, as in `failed calls`.
     var noun: String
 
-    /// Whether the obstacle says more than that a region was down.
+    /// Whether the factor says more than that a region was down.
     var isSpecific: Bool {
-        switch self.evidence.obstacle?.kind {
+        switch self.evidence.factor?.kind {
         case .unreachable, .requestErrors, .slowRequests, .noRequest, nil: false
         case .missingTable, .crossRegionCall, .crossRegionRequest, .replicatedWriteConflict,
             .transactionConflict, .throttling, .pausedIndex, .expiredItem, .replicationLag,
@@ -23,7 +23,7 @@ struct ObservedCauses {
         let calls =
             CauseText.count(total, of: self.noun) + (route.map { " to \($0)" } ?? "")
             + (self.evidence.region.map { " in \($0)" } ?? "")
-        guard let obstacle = self.evidence.obstacle else {
+        guard let factor = self.evidence.factor else {
             let status = self.evidence.status.map { ", most with HTTP \($0)" } ?? ""
             return FailureCause(
                 kind: .undetermined,
@@ -31,31 +31,31 @@ struct ObservedCauses {
                 sentence: "the records do not single out a cause for the \(calls)\(status)"
             )
         }
-        let (met, others) = (self.evidence.failedWithObstacle, self.evidence.succeededWithObstacle)
+        let (met, others) = (self.evidence.failedWithFactor, self.evidence.succeededWithFactor)
         let share = met < total ? "\(met) of " : total > 1 ? "all " : ""
         let control =
             self.evidence.succeeded == 0
             ? ""
             : ", as did \(others == 0 ? "none" : "\(others)") of "
                 + CauseText.count(self.evidence.succeeded, of: "successful one")
-        let (kind, finding) = Self.describe(obstacle)
+        let (kind, finding) = Self.describe(factor)
         return FailureCause(
             kind: kind,
-            subject: [obstacle.table ?? route ?? ""],
+            subject: [factor.table ?? route ?? ""],
             sentence: "\(share)\(calls) \(finding)\(control)",
-            remedy: obstacle.kind == .unreachable
+            remedy: self.evidence.wouldMovingHelp && !self.isSpecific && factor.kind != .noRequest
                 ? "Move the customers sooner, with more frequent health checks and a shorter TTL."
                 : nil
         )
     }
 
     /// Returns the kind of cause, and the predicate of its sentence.
-    private static func describe(_ obstacle: ObservedObstacle) -> (FailureCause.Kind, String) {
-        let table = "the table \(obstacle.table ?? "")"
-        let index = "the index \(obstacle.index ?? "") of \(obstacle.table ?? "")"
-        let target = obstacle.target ?? "another region"
-        let error = obstacle.error.map { " (\($0))" } ?? ""
-        return switch obstacle.kind {
+    private static func describe(_ factor: ObservedFactor) -> (FailureCause.Kind, String) {
+        let table = "the table \(factor.table ?? "")"
+        let index = "the index \(factor.index ?? "") of \(factor.table ?? "")"
+        let target = factor.target ?? "another region"
+        let error = factor.error.map { " (\($0))" } ?? ""
+        return switch factor.kind {
         case .missingTable: (.missingTable, "did not find \(table) in \(target)")
         case .crossRegionCall: (.crossRegionCall, "waited for \(target), in another region")
         case .crossRegionRequest: (.crossRegionDependency, "waited for \(table) in \(target)")
@@ -79,7 +79,7 @@ struct ObservedCauses {
         case .requestErrors:
             (
                 .requestErrors,
-                "met failed requests to \(obstacle.table == nil ? "DynamoDB" : table)\(error)"
+                "met failed requests to \(factor.table == nil ? "DynamoDB" : table)\(error)"
             )
         case .slowRequests: (.requestErrors, "waited for slow requests to \(table)")
         case .noRequest: (.noRequest, "caused no DynamoDB request")

@@ -62,7 +62,7 @@ extension RunReport {
         public var wrong, retries: Int?
         /// The steps that only one rival may win; nil without `{shared}`.
         public var exclusiveSteps: [String]?
-        /// If the wrong answer is a second winner's, ``rivalExample`` is the first winner.
+        /// If the wrong answer is a second winner's, `rivalExample` is the first winner.
         public var wrongExample, rivalExample, staleExample: Trace?
 
         public init() {}

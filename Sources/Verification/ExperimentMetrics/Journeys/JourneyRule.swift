@@ -25,7 +25,7 @@ public struct JourneyRule: Equatable, Sendable {
 
 /// What a customer observed of one call.
 ///
-/// ``JourneyAnswers`` decides what that means.
+/// ``JourneyResponses`` decides what that means.
 public struct JourneyReply: Hashable, Sendable {
     public enum Result: Sendable {
         case expected
@@ -86,7 +86,7 @@ public struct StalenessSchedule: Sendable {
         precondition(first <= last, "reads follow each other")
         let next = last + max(Self.pauseMin, last - first)
         guard let limit = self.limit else {
-            let isSettled = self.openCount == 0 && last > JourneyAnswers.overdueAge(self.usual)
+            let isSettled = self.openCount == 0 && last > JourneyResponses.overdueAge(self.usual)
             return isSettled || next > first + Self.ageMax ? nil : next
         }
         return last >= limit ? nil : min(next, limit)

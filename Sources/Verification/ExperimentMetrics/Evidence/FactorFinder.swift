@@ -1,9 +1,9 @@
 import Checkers
 import History
 
-/// An obstacle, with the place at which a call met it.
-public struct ObservedObstacle: Codable, Hashable, Sendable {
-    public var kind: Obstacle
+/// A factor, with the place at which a call met it.
+public struct ObservedFactor: Codable, Hashable, Sendable {
+    public var kind: FailureFactor
     public var table, index: String?
     /// The region of the request, or the copy that was called.
     public var target: String?
@@ -23,7 +23,7 @@ public struct TracedRequest: Codable, Equatable, Sendable {
     /// Nil if the request succeeded or got no response.
     public var error: String?
     public var hasResponse: Bool
-    public var obstacle: Obstacle?
+    public var factor: FailureFactor?
     /// Whether no other call was in flight that the request could belong to.
     public var isCertain: Bool
     /// The members in one line.
@@ -31,7 +31,7 @@ public struct TracedRequest: Codable, Equatable, Sendable {
 
     fileprivate func addingText() -> TracedRequest {
         let finding: String? =
-            switch self.obstacle {
+            switch self.factor {
             case .pausedIndex: "the index was paused"
             case .expiredItem: "TTL had deleted the item"
             case .replicationLag: "another region's write had not arrived"
@@ -51,7 +51,7 @@ public struct TracedRequest: Codable, Equatable, Sendable {
 }
 
 /// Looks up what the DynamoDB requests behind a call met.
-public struct ObstacleFinder {
+public struct FactorFinder {
     private let run: RunMeasurements
     let index: CallRequests
     private let pending: PendingVersions
@@ -78,21 +78,21 @@ public struct ObstacleFinder {
             run.history.evidence.indexPages.map { ($0.request.time, Set($0.keys)) }
         ) { $0.union($1) }
         self.expiries = Dictionary(expiries.map { ($0.key, $0.invokedAt) }, uniquingKeysWith: min)
-        self.journeys = Dictionary(grouping: run.answers?.calls ?? []) { $0.place.journey }
+        self.journeys = Dictionary(grouping: run.responses?.calls ?? []) { $0.place.journey }
             .mapValues { $0.map { $0.call } }
     }
 
     /// Returns everything that a call met.
-    func obstacles(of call: RoutedCall) -> [ObservedObstacle] {
+    func factors(of call: RoutedCall) -> [ObservedFactor] {
         let own = self.index.requests(of: call).prefix(Self.requestsMax)
         let written = self.itemsWritten(before: call)
-        var found = own.flatMap { self.obstacles(of: $0.request, in: call, written: written) }
+        var found = own.flatMap { self.factors(of: $0.request, in: call, written: written) }
         let isSlow = { (time: HistoryTime) in
             time >= Downtime.precision && 3 * time > call.span.length
         }
         let copyCalls = self.index.copyCalls(of: call)
         if let blocked = copyCalls.first(where: { $0.roundTrip.map(isSlow) ?? true }) {
-            found.append(ObservedObstacle(kind: .crossRegionCall, target: blocked.copy))
+            found.append(ObservedFactor(kind: .crossRegionCall, target: blocked.copy))
         }
         let isStopped = self.run.outages.contains {
             $0.isActive(during: call.span.extended(before: Downtime.second))
@@ -100,11 +100,11 @@ public struct ObstacleFinder {
                 && ![.errors, .refuse].contains($0.fault.shape)
         }
         if call.outcome == .failed || call.outcome != .responded && isStopped {
-            return [ObservedObstacle(kind: .unreachable)]
+            return [ObservedFactor(kind: .unreachable)]
         }
         if own.isEmpty, copyCalls.isEmpty {
-            let kind: Obstacle = self.index.mayLackRequests(call) ? .requestErrors : .noRequest
-            found.append(ObservedObstacle(kind: kind))
+            let kind: FailureFactor = self.index.mayLackRequests(call) ? .requestErrors : .noRequest
+            found.append(ObservedFactor(kind: kind))
         }
         return found
     }
@@ -120,7 +120,7 @@ public struct ObstacleFinder {
                 case .partition(let prefix): prefix.map { names.displayName($0) }
                 case .call, nil: nil
                 }
-            let obstacles = self.obstacles(of: request, in: call, written: written).map { $0.kind }
+            let factors = self.factors(of: request, in: call, written: written).map { $0.kind }
             return TracedRequest(
                 operation: request.work.details?.value.api.map { names.displayName($0) }
                     ?? request.kind.name,
@@ -131,7 +131,7 @@ public struct ObstacleFinder {
                 region: names.displayName(region: request.region),
                 error: request.outcome == .none ? nil : request.error.map { names.displayName($0) },
                 hasResponse: request.outcome != .none,
-                obstacle: Obstacle.allCases.first(where: obstacles.contains),
+                factor: FailureFactor.allCases.first(where: factors.contains),
                 isCertain: match.isCertain
             ).addingText()
         }
@@ -152,12 +152,12 @@ public struct ObstacleFinder {
             .filter { $0.kind.isWrite && $0.outcome == .ok }.map { $0.key }
     }
 
-    func obstacles(of request: ClientAttempt, in call: RoutedCall?, written: [InternedKey])
-        -> [ObservedObstacle]
+    func factors(of request: ClientAttempt, in call: RoutedCall?, written: [InternedKey])
+        -> [ObservedFactor]
     {
         let names = self.run.names
         let parts = self.parts(of: request)
-        var kinds = [Obstacle(errorOf: request, names: names)].compactMap { $0 }
+        var kinds = [FailureFactor(errorOf: request, names: names)].compactMap { $0 }
         let length = min(request.end, call?.span.until ?? .max) - request.start
         if kinds.isEmpty, length >= Downtime.precision, 3 * length > call?.span.length ?? 0 {
             kinds = [.slowRequests]
@@ -173,7 +173,7 @@ public struct ObstacleFinder {
                 ? self.staleness(ofPage: request, written: written) : parts.flatMap(self.staleness)
         }
         return kinds.map {
-            ObservedObstacle(
+            ObservedFactor(
                 kind: $0,
                 table: self.run.tableNames(of: request),
                 index: request.index.map { names.displayName($0) },
@@ -183,7 +183,7 @@ public struct ObstacleFinder {
         }
     }
 
-    private func staleness(of operation: HistoryOperation) -> [Obstacle] {
+    private func staleness(of operation: HistoryOperation) -> [FailureFactor] {
         let (history, key) = (self.run.history, operation.key)
         if self.expiries[key] ?? .max < operation.invokedAt { return [.expiredItem] }
         let isWeakRead = operation.kind == .get && !operation.isConsistent
@@ -208,7 +208,8 @@ public struct ObstacleFinder {
     }
 
     /// A page does not name the items that it lacks, so the journey's own items stand for them.
-    private func staleness(ofPage request: ClientAttempt, written: [InternedKey]) -> [Obstacle] {
+    private func staleness(ofPage request: ClientAttempt, written: [InternedKey]) -> [FailureFactor]
+    {
         let region = self.run.names.displayName(region: request.region)
         let isPaused = self.run.outages.contains {
             $0.fault.kind == .pauseIndex && $0.fault.regions.contains(region)

@@ -160,7 +160,7 @@ struct CallRequests {
 
 extension RoutedCall {
     /// The earliest time at which the copy can have received the call.
-    fileprivate var arrival: HistoryTime {
+    var arrival: HistoryTime {
         let time = self.span.from + (self.origin?.delay ?? 0)
         // The router's timer may fire a little early.
         let earliest = max(self.span.from, time - min(time, 1_000_000))

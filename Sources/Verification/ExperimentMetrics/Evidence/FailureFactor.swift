@@ -1,7 +1,7 @@
 import History
 
 /// Something that a call or one of its DynamoDB requests met, from the most specific to the least.
-public enum Obstacle: String, CaseIterable, Codable, Sendable {
+public enum FailureFactor: String, CaseIterable, Codable, Sendable {
     case missingTable = "missing-table"
     /// A copy called another region's copy, which was cut off, stopped or slow to reach.
     case crossRegionCall = "cross-region-call"
@@ -28,7 +28,7 @@ public enum Obstacle: String, CaseIterable, Codable, Sendable {
     /// The copy responded without a DynamoDB request.
     case noRequest = "no-request"
 
-    private static let errors: [String: Obstacle] = [
+    private static let errors: [String: FailureFactor] = [
         "ProvisionedThroughputExceededException": .throttling,
         "ProvisionedThroughputExceeded": .throttling, "ThrottlingException": .throttling,
         "ThrottlingError": .throttling, "RequestLimitExceeded": .throttling,

@@ -5,8 +5,8 @@ import History
 ///
 /// The judge sees the whole run, because the meaning of a response depends on the call's DynamoDB
 /// requests, on its rivals, and on how stale the step is without faults.
-public struct JourneyAnswers: Sendable {
-    public enum Answer: Sendable {
+public struct JourneyResponses: Sendable {
+    public enum Meaning: Sendable {
         case right
         case unavailable
         /// The step lacked its confirmed data for no longer than is usual or allowed.
@@ -16,19 +16,21 @@ public struct JourneyAnswers: Sendable {
         case wrong
         /// An exclusive step succeeded, although it had already succeeded for a rival.
         case secondWinner
-        /// The answer is wrong, unless it reported the failure of a request at the same time.
-        case doubtful
+        /// The answer is wrong or stale, unless it reported a request that failed at the same time.
+        case possiblyWrong, possiblyStale
         case lostToRival
 
         public var isWrong: Bool { self == .wrong || self == .secondWinner }
         public var isStale: Bool { self == .stale || self == .overdue }
-        public var isDowntime: Bool { [.unavailable, .overdue, .doubtful].contains(self) }
+        public var isDowntime: Bool {
+            [.unavailable, .overdue, .possiblyWrong, .possiblyStale].contains(self)
+        }
     }
 
     public struct JudgedCall: Sendable {
         public let call: RoutedCall
         public let place: RoutedCall.JourneyStep
-        public fileprivate(set) var answer: Answer
+        public fileprivate(set) var meaning: Meaning
         let reply: JourneyReply
 
         var contest: Int? { self.reply.contest }
@@ -48,8 +50,8 @@ public struct JourneyAnswers: Sendable {
         for call in log.calls {
             guard let place = call.journeyStep, let reply = call.reply else { continue }
             precondition(self.rules.indices.contains(place.step), "every step has a rule")
-            let answer: Answer = reply.result == .expected ? .right : .unavailable
-            self.calls.append(JudgedCall(call: call, place: place, answer: answer, reply: reply))
+            let meaning: Meaning = reply.result == .expected ? .right : .unavailable
+            self.calls.append(JudgedCall(call: call, place: place, meaning: meaning, reply: reply))
         }
         self.calls = self.calls.ordered { $0.call.span.from }
         let refusals = self.judgeContests(in: run)
@@ -72,10 +74,10 @@ public struct JourneyAnswers: Sendable {
             let step = self.calls[rivals[0]].place.step
             let rule = self.rules[step]
             let winners = rivals.filter {
-                self.calls[$0].answer == .right && self.calls[$0].call.status ?? 400 < 400
+                self.calls[$0].meaning == .right && self.calls[$0].call.status ?? 400 < 400
             }.sorted { self.calls[$0].call.span.until < self.calls[$1].call.span.until }
             if rule.refusal != nil, run.observation.bug != .secondWinnersIgnored {
-                for index in winners.dropFirst() { self.calls[index].answer = .secondWinner }
+                for index in winners.dropFirst() { self.calls[index].meaning = .secondWinner }
             }
             for index in rivals where self.calls[index].reply.result == .mismatch {
                 guard let status = self.calls[index].call.status, !rule.readsConfirmedData,
@@ -83,7 +85,7 @@ public struct JourneyAnswers: Sendable {
                         || status >= 400 && usual.contains([step, status])
                 else { continue }
                 refusals.insert(index)
-                if !winners.isEmpty { self.calls[index].answer = .lostToRival }
+                if !winners.isEmpty { self.calls[index].meaning = .lostToRival }
             }
         }
         return refusals
@@ -105,15 +107,15 @@ public struct JourneyAnswers: Sendable {
                 rule.readsConfirmedData && call.reply.staleFor < rule.stalenessMax ?? .max
             let hasFailed =
                 run.observation.bug == .ownFailuresIgnored ? false : excuses.hasFailed(call)
-            self.calls[index].answer =
+            self.calls[index].meaning =
                 switch hasFailed {
                 case true?: .unavailable
                 case false?: isAllowed ? .stale : .wrong
-                case nil: isAllowed ? .unavailable : .doubtful
+                case nil: isAllowed ? .possiblyStale : .possiblyWrong
                 }
         }
         let unlimited = mismatches.filter {
-            self.calls[$0].answer == .stale
+            self.calls[$0].meaning == .stale
                 && self.rules[self.calls[$0].place.step].stalenessMax == nil
         }
         for stale in unlimited.grouped(by: { self.calls[$0].place.step }) {
@@ -141,14 +143,14 @@ public struct JourneyAnswers: Sendable {
         guard run.observation.bug != .stalenessExcused || early.isEmpty else { return }
         for index in stale where self.calls[index].call.span.from >= start {
             if early.isEmpty || self.calls[index].reply.staleFor > Self.overdueAge(usual) {
-                self.calls[index].answer = .overdue
+                self.calls[index].meaning = .overdue
             }
         }
     }
 
     /// Returns the calls with the verdicts that the meters of downtime need.
     func annotating(_ calls: [RoutedCall]) -> [RoutedCall] {
-        let down = Set(self.calls.lazy.filter { $0.answer.isDowntime }.map { $0.place })
+        let down = Set(self.calls.lazy.filter { $0.meaning.isDowntime }.map { $0.place })
         return calls.map { call in
             guard let place = call.journeyStep, call.reply != nil else { return call }
             var call = call

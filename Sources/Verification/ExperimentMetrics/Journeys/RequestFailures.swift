@@ -1,0 +1,83 @@
+import Checkers
+import History
+
+/// Decides whether a call's own DynamoDB requests failed, which makes any response downtime.
+struct RequestFailures {
+    /// The requests of a step's right calls.
+    private struct Habit {
+        var kinds: Set<WorkKind> = []
+        var failsCondition = false
+    }
+
+    private let index: CallRequests
+    private let names: HistoryStringTable
+    /// The starts and the ends of the calls that were not right, by region and in ascending order.
+    private let suspects: [String?: (starts: [HistoryTime], ends: [HistoryTime])]
+    private var habits: [Int: Habit] = [:]
+
+    private static let sampleMax = 100
+
+    init(_ run: RunMeasurements, calls: [JourneyResponses.JudgedCall]) {
+        self.index = CallRequests(run)
+        self.names = run.names
+        let suspects = calls.filter { $0.reply.result != .expected }.map { $0.call }
+        self.suspects = Dictionary(grouping: suspects) { $0.region }.mapValues { calls in
+            (calls.map { $0.arrival }.sorted(), calls.map { $0.span.until }.sorted())
+        }
+        for right in calls.filter({ $0.meaning == .right }).grouped(by: { $0.place.step }) {
+            let sample = right.prefix(Self.sampleMax).map { self.index.requests(of: $0.call) }
+            let certain = sample.filter { $0.allSatisfy { $0.isCertain } }
+            self.habits[right[0].place.step] = Habit(
+                kinds: Set(certain.joined().map { $0.request.work }),
+                failsCondition: 2 * sample.count(where: self.hasFailedCondition) > sample.count
+            )
+        }
+    }
+
+    private func hasFailedCondition(_ requests: [CallRequests.Match]) -> Bool {
+        requests.contains {
+            FailureFactor(errorOf: $0.request, names: self.names) == .failedCondition
+        }
+    }
+
+    /// Returns nil if the records cannot tell.
+    ///
+    /// A failed request may be that of another call. An unusual failed condition may be a fence
+    /// that the response reports, or a rejection that the service overlooked.
+    func hasFailed(_ judged: JourneyResponses.JudgedCall) -> Bool? {
+        let (call, habit) = (judged.call, self.habits[judged.place.step] ?? Habit())
+        if self.index.copyCalls(of: call).contains(where: { $0.roundTrip == nil }) { return true }
+        let own = self.index.requests(of: call)
+        guard !own.isEmpty else { return self.index.mayLackRequests(call) }
+        let failed = own.indices.filter {
+            FailureFactor(errorOf: own[$0].request, names: self.names)?.isFailure == true
+        }
+        let served = own.indices.filter { !failed.contains($0) }
+        var isDoubtful = self.hasFailedCondition(own) && !habit.failsCondition
+        let final = failed.filter { position in
+            let request = own[position].request
+            let retry = served.first {
+                $0 > position && own[$0].request.work == request.work
+                    && own[$0].request.target == request.target
+            }
+            if let retry, !own[retry].isCertain { isDoubtful = true }
+            return retry == nil
+        }
+        if final.contains(where: { own[$0].isCertain }) { return true }
+        // The step needs each of its usual kinds of request, and none of this kind succeeded.
+        let kinds = Set(final.map { own[$0].request.work }).subtracting(
+            served.map { own[$0].request.work }
+        )
+        if served.isEmpty || !kinds.isDisjoint(with: habit.kinds) { return true }
+        guard !final.isEmpty else { return isDoubtful ? nil : false }
+        // A call that was right had no failed request, so the others must share these.
+        return Set(final.map { own[$0].request.target }).count >= self.countSuspects(during: call)
+            ? true : nil
+    }
+
+    private func countSuspects(during call: RoutedCall) -> Int {
+        guard let (starts, ends) = self.suspects[call.region] else { return 0 }
+        return starts.partitionPoint { $0 <= call.span.until }
+            - ends.partitionPoint { $0 < call.arrival }
+    }
+}
