@@ -133,7 +133,7 @@ struct CallRequests {
                 .prefix { $0.start <= call.span.until }
                 // A service that responded had received the responses that it waited for.
                 .filter {
-                    call.outcome != .responded || !$0.outcome.isServed || $0.end <= call.span.until
+                    call.outcome != .responded || $0.outcome == .none || $0.end <= call.span.until
                 }
                 .filter { !self.isBackground($0) }
                 .map { Match(request: $0, isCertain: self.callCount(at: $0.start, for: home) == 1) }
@@ -160,7 +160,7 @@ struct CallRequests {
 
 extension RoutedCall {
     /// The earliest time at which the copy can have received the call.
-    var arrival: HistoryTime {
+    fileprivate var arrival: HistoryTime {
         let time = self.span.from + (self.origin?.delay ?? 0)
         // The router's timer may fire a little early.
         let earliest = max(self.span.from, time - min(time, 1_000_000))

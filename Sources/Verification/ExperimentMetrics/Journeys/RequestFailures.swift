@@ -1,4 +1,3 @@
-import Checkers
 import History
 
 /// Decides whether a call's own DynamoDB requests failed, which makes any response downtime.
@@ -11,8 +10,6 @@ struct RequestFailures {
 
     private let index: CallRequests
     private let names: HistoryStringTable
-    /// The starts and the ends of the calls that were not right, by region and in ascending order.
-    private let suspects: [String?: (starts: [HistoryTime], ends: [HistoryTime])]
     private var habits: [Int: Habit] = [:]
 
     private static let sampleMax = 100
@@ -20,10 +17,6 @@ struct RequestFailures {
     init(_ run: RunMeasurements, calls: [JourneyResponses.JudgedCall]) {
         self.index = CallRequests(run)
         self.names = run.names
-        let suspects = calls.filter { $0.reply.result != .expected }.map { $0.call }
-        self.suspects = Dictionary(grouping: suspects) { $0.region }.mapValues { calls in
-            (calls.map { $0.arrival }.sorted(), calls.map { $0.span.until }.sorted())
-        }
         for right in calls.filter({ $0.meaning == .right }).grouped(by: { $0.place.step }) {
             let sample = right.prefix(Self.sampleMax).map { self.index.requests(of: $0.call) }
             let certain = sample.filter { $0.allSatisfy { $0.isCertain } }
@@ -69,15 +62,6 @@ struct RequestFailures {
             served.map { own[$0].request.work }
         )
         if served.isEmpty || !kinds.isDisjoint(with: habit.kinds) { return true }
-        guard !final.isEmpty else { return isDoubtful ? nil : false }
-        // A call that was right had no failed request, so the others must share these.
-        return Set(final.map { own[$0].request.target }).count >= self.countSuspects(during: call)
-            ? true : nil
-    }
-
-    private func countSuspects(during call: RoutedCall) -> Int {
-        guard let (starts, ends) = self.suspects[call.region] else { return 0 }
-        return starts.partitionPoint { $0 <= call.span.until }
-            - ends.partitionPoint { $0 < call.arrival }
+        return final.isEmpty && !isDoubtful ? false : nil
     }
 }

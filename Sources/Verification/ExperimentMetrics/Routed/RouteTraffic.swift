@@ -100,8 +100,9 @@ struct RouteTraffic: Sendable {
     /// Selects the calls by whether their response may mean success, as a usual redirect does.
     func attempts(confirmed: Bool) -> [ClientAttempt] {
         zip(self.calls, self.attempts).filter { call, attempt in
-            let isRedirect = attempt.outcome == .rejected && call.status ?? 400 < 400
-            return (attempt.outcome == .served || isRedirect) == confirmed
+            // A journey can accept a refusal, which confirms nothing.
+            ([.served, .rejected].contains(attempt.outcome) && call.status ?? 400 < 400)
+                == confirmed
         }.map { $1 }
     }
 
