@@ -24,8 +24,9 @@ extension RunRecord {
             guard (try? ExpectationParser(self.plan).parse(text))?.subject == subject else {
                 return nil
             }
+            let items = exclusion.prefixes.joined(separator: " and ")
             let note =
-                "\"\(limit.text)\" failed only on \(exclusion.prefixes.joined(separator: " and ")), "
+                "\"\(limit.text)\" failed only on \(items), "
                 + "which the services write without a customer's call, as a health check does. "
                 + "If no customer's data is there, expect \"\(text)\" instead."
             return TextEscaper.escapeForTerminal(note, max: 1_000)

@@ -46,7 +46,7 @@ extension ExperimentRun {
     /// Rechecks the journeys, and returns the period in which Atoll's own calls caused writes.
     ///
     /// The recheck calls every region at once, which no customer does. If those calls write, they
-    /// conflict. Their writes replicate before `verify` starts, so they cannot conflict with its own.
+    /// conflict. They replicate before `verify` starts, so they cannot conflict with its writes.
     func runRecheck() async -> HistoryInterval {
         let start = self.loop.now
         await self.recheckJourneys()

@@ -88,8 +88,27 @@ extension RouteAnalysis {
             possible: periods,
             window: window
         ).map { min($0.low, 1)...min(1, max($0.low, $0.inDowntime + $0.inErrors)) }
+        self.allowForRejections(context, window: window, redirects: redirects)
+        self.raiseUpperBounds(
+            during: route.failingWordPeriods(until: context.span.until).compactMap(
+                context.faults.intervalAfterFirstFault
+            ),
+            window: window,
+            because: "some paths or queries of \(route.name) kept failing while others were "
+                + "served; select or probe the one that counts"
+        )
+        self.checkInvariants()
+    }
+
+    /// Widens the bounds on the unserved share where a rejection may be a normal response.
+    private mutating func allowForRejections(
+        _ context: ServiceContext,
+        window: IntervalSet,
+        redirects: Bool
+    ) {
         // With so few early calls, scattered rejections may be normal.
-        let early = route.attempts.prefix { $0.end < context.faults.start }
+        let (route, start) = (self.route, context.faults.start)
+        let early = route.attempts.prefix { $0.end < start }
         if early.count < RouteTraffic.statusSamplesMin, route.attempts.allSatisfy({ $0.isGood }),
             self.downtime.lowerBound < 2 * Downtime.second
         {
@@ -103,16 +122,6 @@ extension RouteAnalysis {
                 $0.lowerBound...max($0.upperBound, counted.upperBound)
             }
         }
-
-        self.raiseUpperBounds(
-            during: route.failingWordPeriods(until: context.span.until).compactMap(
-                context.faults.intervalAfterFirstFault
-            ),
-            window: window,
-            because: "some paths or queries of \(route.name) kept failing while others were "
-                + "served; select or probe the one that counts"
-        )
-        self.checkInvariants()
     }
 
     private mutating func raiseUpperBounds(
