@@ -42,7 +42,7 @@ import Testing
         let draw = { (count: Int) in Int.random(in: 0..<count, using: &random) }
         let pick = { (values: [UInt64]) in values[draw(values.count)] }
         var (record, calls) = (Record(), RoutedCallLog(service: "api"))
-        calls.journeySteps = ["POST /orders", "POST /orders"]
+        calls.journeyRules = ["POST /orders", "POST /orders"].map(JourneyRule.init)
         var (now, probe) = (pick([0, 1_000]), [ServiceProbeResult]())
         for _ in 0..<draw(6) {
             let (pause, length) = (pick([0, 1, 30, 100, 900]), pick([0, 2, 2, 400, 3_000]))
@@ -64,7 +64,7 @@ import Testing
                 if isFailure { call.outcome = [.responded, .failed, .abandoned, .open][draw(4)] }
                 if draw(3) == 0 { call.journeyStep = .init(journey: draw(40), step: draw(2)) }
                 if let index = calls.append(call), call.journeyStep != nil {
-                    calls.judge(index, isAccepted: !isFailure)
+                    calls.record(.init(.init(status: status, isExpected: !isFailure)), of: index)
                 }
                 probe.append(ServiceProbeResult(call.span, isFailure ? .failed : .succeeded))
             }
@@ -115,13 +115,13 @@ import Testing
 
     @Test func aJourneyStepCanHaveTheNameOfAnotherRoute() throws {
         var (record, calls) = (Record(), RoutedCallLog(service: "api"))
-        calls.journeySteps = ["POST /orders"]
+        calls.journeyRules = [JourneyRule(name: "POST /orders")]
         for number in 1...60 {
             let start = UInt64(100 * number)
             var call = self.makeCall(at: start, taking: 10, status: 200)
             call.journeyStep = number % 10 == 0 ? nil : .init(journey: number, step: 0)
             if let index = calls.append(call), call.journeyStep != nil {
-                calls.judge(index, isAccepted: true)
+                calls.record(.init(.expected), of: index)
             }
             if start < 3_000 { record.write("w\(number)", in: 0, at: start + 1, after: 5) }
         }

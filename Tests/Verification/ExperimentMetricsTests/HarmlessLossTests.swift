@@ -10,7 +10,7 @@ private struct Service {
     private(set) var now: UInt64 = 100
     private static let regions = ["us-east-1", "eu-west-1"]
 
-    init() { self.calls.journeySteps = ["PUT /drafts/{n}"] }
+    init() { self.calls.journeyRules = [JourneyRule(name: "PUT /drafts/{n}")] }
 
     /// Writes an item during a call of `journey`, or else between calls.
     mutating func write(
@@ -46,7 +46,7 @@ private struct Service {
             outcome: .responded
         )
         call.journeyStep = .init(journey: journey, step: 0)
-        if let index = self.calls.append(call) { self.calls.judge(index, isAccepted: true) }
+        if let index = self.calls.append(call) { self.calls.record(.init(.expected), of: index) }
     }
 
     mutating func read(in region: RegionRank) {
