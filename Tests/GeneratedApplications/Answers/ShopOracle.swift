@@ -58,8 +58,10 @@ struct ShopOracle {
         guard self.shop.freshness != .none else { return (trouble != .cache, trouble != .cache) }
         // The usual staleness is known only roughly, so a clear excess is required.
         let isLate = entry.start >= self.shop.from
+        // A paused index stays stale until it resumes, also after the customer has stopped reading.
+        let paused = trouble == .pausedIndex ? self.shop.until - entry.start : 0
         return (
-            isLate && entry.staleness.low > 2 * self.usualStaleness.high,
+            isLate && max(entry.staleness.low, paused) > 2 * self.usualStaleness.high,
             isLate && entry.staleness.high > self.usualStaleness.low
         )
     }

@@ -31,7 +31,7 @@ import Testing
     }
 
     @Test func answersAreJudgedAndCausesAreFound() throws {
-        let campaign = try ShopCampaign(seeds: 1...(Self.isSample ? 10 : 500))
+        let campaign = try ShopCampaign(seeds: 1...(Self.isSample ? 10 : 700))
         #expect(campaign.violations == [])
         guard !Self.isSample else { return }
         #expect(campaign.isUseful, "\(campaign)")
@@ -75,8 +75,10 @@ import Testing
 
     @Test(arguments: isSample ? [.queueIgnored] : MeterBug.allCases)
     func aPropertyFindsTheInjectedBug(_ bug: MeterBug) throws {
-        // About one seed in 2,000 has a queue that falls behind without a failing request.
-        let seeds: ClosedRange<UInt64> = bug == .queueIgnored ? 3_321...3_321 : 1...300
+        // About one seed in 2,000 has a queue that falls behind without a failing request, and as
+        // few have an index that both lags and is paused.
+        let rare: [MeterBug: UInt64] = [.queueIgnored: 3_321, .stalenessExcused: 2_396]
+        let seeds = rare[bug].map { $0...$0 } ?? 1...300
         #expect(try Campaign.firstSeed(thatFinds: bug, in: seeds) != nil)
     }
 }
