@@ -25,12 +25,13 @@ OPAQUE = ("key", "request", "finalItem", "proof")
 UNSTABLE = re.compile(
     r"\t(application|scenarios|search|vary|set-baseline|baseline\.json)\t.*\.("
     r"lagOverhead|lostWriteExport\.services\.|longestWait\.|expectations\[]\.requests\[]"
-    r"|(returns|losses|windows|changes)\[]|isPartial|warnings\[]|harm\.|sample\."
+    r"|(returns|losses|windows|changes)\[]|isPartial|warnings\[]|harm\.|sample\.|failures\."
     r"|(phases|routes)\[]\.\w+\.bounds\."
     r"|(runs\[]|before|after)\.(rto|rpo|lost|availability|latency|expectations\[]\.value))"
 )
-# The run with a journey records only these parts. The others repeat those of the application.
+# The runs with a journey record only these parts. The others repeat those of the application.
 JOURNEY = re.compile(r"\t\.(journeys|router\.customers|router\.operatorActions)\b")
+ANSWERS = re.compile(r"\t\.(journeys|outside|cause)\b")
 FILES = ("report.json", "report.html", "junit.xml", "baseline.json", "lost-writes.jsonl", "logs")
 
 # Each line has the exit status, the name of the entries, and the command.
@@ -165,6 +166,10 @@ def journey(project):
     yield from variables(max(project.folder.glob(".atoll/runs/journey-?")))
 
 
+def answers(project):
+    yield from filter(ANSWERS.search, step(project, 1, "answers", "run answers.yaml"))
+
+
 def demos_and_drafts(project):
     yield from stable_steps(project, CHECKS)
     yield from stable_steps(project, DEMOS)
@@ -217,7 +222,7 @@ def search(project):
     yield from (entry("run file", "search", path.name) for path in project.folder.glob("*-seed-*"))
 
 
-PARTS = (search, application, scenarios, journey, settings, simulations, demos_and_drafts)
+PARTS = (search, application, scenarios, journey, answers, settings, simulations, demos_and_drafts)
 
 
 def observe_part(part):

@@ -15,4 +15,4 @@ customers:
     - {url: "/seats/{shared}", method: PUT, body: '{"n": {n}}', status: "2xx,409", after: 10ms}
     - {call: GET /cart, headers: {X-User: "{uuid}"}, save: {id: "$.orders[0].id"}}
 steps: [{at: 1s, fault: partition us-east-1 rest --services-only --for 2s}]
-expect: [rto < 10s, dropped < 5]
+expect: [rto < 10s, dropped < 5, lost except prefix health except prefix lease = 0]
