@@ -178,7 +178,12 @@ struct JourneyStep: Sendable {
     /// Returns why a response fails the step, or nil after saving its values.
     private func judge(_ response: ServiceResponse, session: inout JourneySession) -> String? {
         guard self.statuses.contains(where: { $0.contains(response.status) }) else {
-            return "HTTP \(response.status)"
+            // An error speaks for itself, but a success does not look like a problem.
+            guard response.status < 400 else { return "HTTP \(response.status)" }
+            let expected = self.statuses.map {
+                $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound) to \($0.upperBound)"
+            }
+            return "HTTP \(response.status) instead of \(expected.joined(separator: " or "))"
         }
         if let match = self.match, !match.occurs(in: response.body, with: session.values) {
             let text = match.expand(session.values, as: .plain).prefix(Self.shownLengthMax)

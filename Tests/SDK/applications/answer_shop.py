@@ -40,14 +40,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.body = self.rfile.read(int(self.headers["Content-Length"] or 0)).decode()
-        self.extra = []
+        self.extra, self.text = [], "done"
         _, route, *rest = self.path.split("?")[0].split("/")
         try:
-            status, text = getattr(self, route)(*rest), "done"
+            status, text = getattr(self, route)(*rest), self.text
         except Exception:
             status, text = int(os.environ.get("ERROR_STATUS", 503)), "error"
         self.send_response(503 if (route, text) == ("health", "error") else status)
-        for name, value in [*self.extra, ("Content-Length", len(text))]:
+        for name, value in [*self.extra, ("Content-Length", len(text.encode()))]:
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(text.encode())
@@ -118,6 +118,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def broken(self, key):
         put(key)
         return 500 if int(key) > 40 else 200
+
+    def quote(self, key):
+        """Uses the request's text as a key and as the response; only the rehearsal gets a 201."""
+        self.text = json.loads(self.body)["text"]
+        put(self.text)
+        return 201 if key == "1" else 200
 
     def echo(self, *_):
         """Sets the cookies that the header X-Set lists, and records the request."""

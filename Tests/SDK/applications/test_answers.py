@@ -5,17 +5,23 @@ import email.message
 import http.cookiejar
 import json
 import random
+import re
 import subprocess
 import types
 import urllib.request
+from xml.etree import ElementTree
 
+import chromium
 import pytest
 from conftest import BINARY
 from experiments.test_run import environment, run
+from report_page import report_page
 
 from applications.test_customers import ROUTER
 from applications.test_journeys import NO_FAULT, script
 from applications.test_lost_write_export import EU, US, figure
+
+browser = chromium.browser
 
 TABLE = {
     "TableName": "shop",
@@ -81,6 +87,7 @@ def test_the_wrong_answers_are_the_double_charges_of_the_ledger(tmp_path):
     assert (report["cause"]["kind"], figure(report, "rto")) == ("replication-lag", 0)
     first, second = report["journeys"]["wrongExample"]["calls"]
     assert (first["region"], second["region"]) == (US, EU)
+    assert (first["problem"], second["problem"]) == (None, "HTTP 201 instead of 200")
     lookup = next(r for r in second["requests"] if r["factor"] == "replication-lag")
     assert (lookup["operation"], "/pay/" + lookup["key"]) == ("GetItem", second["request"][5:])
 
@@ -210,6 +217,25 @@ def test_a_set_marks_the_row_whose_fault_met_nobody(tmp_path):
     assert marked == ["slow-replication"] and "failover-with-lag" in str(report["assumptions"])
     assert all("slow-replication" in line for line in printed.splitlines() if "PASS*" in line)
     assert "PASS*" in printed
+
+
+def test_a_hostile_key_and_response_stay_text(tmp_path, browser):
+    markup = "</script><img src=x>]]>"
+    body = {"text": markup + "\x1b[31m\x9b2J\u202e\r\n::error::boom\x07"}
+    journey = [{"call": "POST /quote/{n}", "body": body, "status": 201}]
+    assert play(tmp_path, journey, *NO_FAULT, rate="2/s")[0] == 1
+    [folder] = (tmp_path / "atoll" / "runs").iterdir()
+    printed = subprocess.run([BINARY, "report", folder], capture_output=True).stdout.decode()
+    results = (folder / "junit.xml").read_text()
+    with report_page(browser, tmp_path, folder.name) as page:
+        page.check_layout()
+        assert page.tab.locator("img").count() == 0
+        shown = page.tab.inner_text("#journeys")
+    # The response and the key of the request each appear once.
+    assert printed.count(markup) == shown.count(markup) == 2
+    assert ElementTree.fromstring(results).find(".//failure") is not None
+    for text in (printed, shown, results):
+        assert not re.search("[\x07\x1b\x9b\u202e]|^\\s*::", text, re.MULTILINE)
 
 
 def echoed(place):

@@ -22,6 +22,7 @@ def test_a_service_that_cannot_fail_over_is_down_under_empty_dns(tmp_path):
     status, report = rehearse(tmp_path, SHOP | {"steps": EMPTY_DNS, "expect": ["rto < 3s"]})
     assert (status, report["expectations"][0]["result"]) == (1, "broken")
     assert {group["error"] for group in report["evidence"]["requests"]} == {"UnknownHost"}
+    assert "UnknownHost" in report["cause"]["sentence"]
     assert "new connections fail at once" in str(report["assumptions"])
 
 

@@ -17,12 +17,14 @@ enum JourneyView {
         }
         var traces = report.failedJourneys
         if traces.isEmpty, isVerbose { traces = journeys.examples.prefix(1).map { $0 } }
-        let lines = ["journeys: " + counts.joined(separator: ", ")] + traces.flatMap(self.lines)
+        let roles = traces.count == 2 ? [", the first winner", ", the second winner"] : [""]
+        let lines =
+            ["journeys: " + counts.joined(separator: ", ")] + zip(traces, roles).flatMap(self.lines)
         return lines.map(ReportView.line).joined()
     }
 
-    private static func lines(of trace: RunReport.Journeys.Trace) -> [String] {
-        var lines = ["journey \(trace.number), of a customer in \(trace.location):"]
+    private static func lines(of trace: RunReport.Journeys.Trace, role: String) -> [String] {
+        var lines = ["journey \(trace.number), of a customer in \(trace.location)\(role):"]
         for call in trace.calls {
             let time = call.at.map { ReportView.tenths($0) + " s" } ?? "recheck"
             let padding = String(repeating: " ", count: max(2, 9 - time.count))

@@ -99,7 +99,9 @@ public struct FactorFinder {
                 && $0.fault.mayStopApplication && $0.fault.regions.contains(call.region ?? "")
                 && ![.errors, .refuse].contains($0.fault.shape)
         }
-        if call.outcome == .failed || call.outcome != .responded && isStopped {
+        // A running copy can also drop a call's connection, when a request raises an exception.
+        let isLost = call.outcome == .failed && !found.contains { $0.error != nil }
+        if isLost || call.outcome != .responded && isStopped {
             return [ObservedFactor(kind: .unreachable)]
         }
         if own.isEmpty, copyCalls.isEmpty {

@@ -41,7 +41,15 @@ struct DowntimeCauses {
                 .severalRegionsFailed,
             ]
             .contains(duration?.kind)
-            return (failures.wouldMovingHelp || isNeutral ? duration : nil) ?? observed.explain()
+            guard let duration, failures.wouldMovingHelp || isNeutral else {
+                return observed.explain()
+            }
+            // A sentence about the router does not tell why the calls failed.
+            guard let factor = failures.factor, factor.kind == .requestErrors,
+                let error = factor.error, !self.calls.isEmpty, !isNeutral
+            else { return duration }
+            let count = CauseText.count(failures.failedWithFactor, of: noun)
+            return duration.appending("; \(count) met \(error)")
         }
         if let cause = self.staleFailback(failures) { return cause }
         var cause = observed.explain()

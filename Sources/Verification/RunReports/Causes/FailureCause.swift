@@ -137,7 +137,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
             RepeatedCallCauses(report: run.report).explain(service: check.scope?.service)
         case .wrongAnswers, .staleReads:
             evidence.failures.map {
-                let noun = check.metric == .staleReads ? "stale answer" : "wrong answer"
+                let noun = check.metric == .staleReads ? "stale read" : "wrong answer"
                 return ObservedCauses(evidence: $0, noun: noun).explain()
             }
         case .missing: data.explainMissingJourneys()

@@ -33,11 +33,10 @@ struct ObservedCauses {
         }
         let (met, others) = (self.evidence.failedWithFactor, self.evidence.succeededWithFactor)
         let share = met < total ? "\(met) of " : total > 1 ? "all " : ""
+        let successes = CauseText.count(self.evidence.succeeded, of: "successful one")
         let control =
             self.evidence.succeeded == 0
-            ? ""
-            : ", as did \(others == 0 ? "none" : "\(others)") of "
-                + CauseText.count(self.evidence.succeeded, of: "successful one")
+            ? "" : others == 0 ? ", unlike the \(successes)" : ", as did \(others) of \(successes)"
         let (kind, finding) = Self.describe(factor)
         return FailureCause(
             kind: kind,
@@ -82,7 +81,7 @@ struct ObservedCauses {
                 "met failed requests to \(factor.table == nil ? "DynamoDB" : table)\(error)"
             )
         case .slowRequests: (.requestErrors, "waited for slow requests to \(table)")
-        case .noRequest: (.noRequest, "caused no DynamoDB request")
+        case .noRequest: (.noRequest, "involved no DynamoDB request")
         }
     }
 

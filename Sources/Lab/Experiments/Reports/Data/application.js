@@ -148,6 +148,11 @@ function showOutside() {
   ], report.outside), report.outside.filter((service) => service.example).map(example));
 }
 
+export const outsideFold = () => report.outside && {
+  id: "outside", title: "Outside services", show: showOutside, isOpen: report.outside.some((service) => service.example),
+  note: plural(report.outside.reduce((sum, service) => sum + service.calls, 0), "call"),
+};
+
 export function showVerify() {
   const { command, text, lastOutput, log } = report.verify;
   fill("verify", make("p", {}, code(visible(command)), `: ${visible(text)}. `, log && ["Its output is in ", fileLink(log), "."]), outputBlock(lastOutput));
@@ -157,10 +162,6 @@ export function applicationFolds() {
   const { services = [], router } = report;
   const exited = services.filter((copy) => copy.exitCount > 0).length;
   return [
-    report.outside && {
-      id: "outside", title: "Outside services", show: showOutside, isOpen: report.outside.some((service) => service.example),
-      note: plural(report.outside.reduce((sum, service) => sum + service.calls, 0), "call"),
-    },
     services.length > 0 && {
       id: "services", title: "Services", show: showServices, isOpen: exited > 0,
       note: `${services.length} ${services.length > 1 ? "copies" : "copy"}${exited ? `, ${exited} exited` : ""}`,

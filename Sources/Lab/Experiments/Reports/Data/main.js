@@ -1,5 +1,5 @@
 // Assembles the page.
-import { applicationFolds, showVerify } from "report/application.js";
+import { applicationFolds, outsideFold, showVerify } from "report/application.js";
 import { charts } from "report/charts.js";
 import { report } from "report/data.js";
 import { showFigures, showSteps, showWrites } from "report/details.js";
@@ -32,6 +32,7 @@ function folds() {
     .filter(([number]) => number > 0).map(([number, word]) => make("span", { class: word === "lost" && "result broken" }, `${count(number)} ${word}`));
   return [
     report.verify && { id: "verify", title: "Verify", show: showVerify, note: result(report.verify.result), isOpen: report.verify.result !== "held" },
+    outsideFold(),
     journeyFold(),
     { id: "timeline", title: "Timeline", show: showTimeline, note: charts.length > 0 && plural(charts.length, "chart"), isOpen: true },
     { id: "causes", title: causesTitle(report), show: () => fill("causes", causeList(report, 3)), isOpen: true },
