@@ -46,6 +46,12 @@ import Testing
         #expect(kinds.subtracting(campaign.foundKinds) == [])
     }
 
+    /// Each of these seeds has a combination that fewer than one run in 500 draws.
+    @Test(arguments: isSample ? [] : [582, 1_076, 1_126, 703_830] as [UInt64])
+    func rareShopsGetNoFalseVerdict(seed: UInt64) throws {
+        #expect(try ShopCampaign(seeds: seed...seed).violations == [])
+    }
+
     @Test func everyKindAndShapeOfFaultIsDrawn() {
         let faults = (1...100).map(ScenarioFamily.allFaults.scenario).flatMap { scenario in
             scenario.faults.map { $0.recorded(in: scenario) }

@@ -56,6 +56,8 @@ struct CallRequests {
     /// The regions to which the copies of a region send requests.
     private var endpoints: [String: Set<String>] = [:]
     private var background: Set<Signature> = []
+    /// The other kinds of request that were ever sent outside a call.
+    private var mixed: Set<WorkKind> = []
 
     init(_ run: RunMeasurements) {
         let log = run.observation.routedCalls ?? RoutedCallLog()
@@ -78,11 +80,11 @@ struct CallRequests {
             let ends = own.map { $0.outcome == .open ? .max : $0.span.until }
             self.calls[own[0].region ?? ""] = (own.map { $0.arrival }.sorted(), ends.sorted())
         }
-        self.background = self.findBackground(before: run.firstFaultTime)
+        self.findBackground(before: run.firstFaultTime)
     }
 
-    /// Returns the kinds and items of which a third or more of the requests were outside any call.
-    private func findBackground(before end: HistoryTime) -> Set<Signature> {
+    /// Finds the kinds and items of which a third or more of the requests were outside any call.
+    private mutating func findBackground(before end: HistoryTime) {
         var counts: [Signature: (all: Int, outside: Int)] = [:]
         let early = self.requests.flatMap { home, own in
             own.prefix { $0.start < end }.map { ($0, self.callCount(at: $0.start, for: home) == 0) }
@@ -99,7 +101,10 @@ struct CallRequests {
             kinds[kind, default: (0, 0)].all += count.all
             kinds[kind]?.outside += count.outside
         }
-        return items.union(kinds.filter { $1.outside > 2 && 3 * $1.outside >= 2 * $1.all }.keys)
+        self.background = items.union(
+            kinds.filter { $1.outside > 2 && 3 * $1.outside >= $1.all }.keys
+        )
+        self.mixed = Set(kinds.filter { $1.outside > 0 }.keys.map { $0.work })
     }
 
     /// Counts the calls for which the copies of a region may be working.
@@ -136,7 +141,13 @@ struct CallRequests {
                     call.outcome != .responded || $0.outcome == .none || $0.end <= call.span.until
                 }
                 .filter { !self.isBackground($0) }
-                .map { Match(request: $0, isCertain: self.callCount(at: $0.start, for: home) == 1) }
+                .map {
+                    Match(
+                        request: $0,
+                        isCertain: self.callCount(at: $0.start, for: home) == 1
+                            && !self.mixed.contains($0.work)
+                    )
+                }
         }.ordered { $0.request.start }
     }
 

@@ -2,7 +2,7 @@ import History
 
 /// Decides whether a call's own DynamoDB requests failed, which makes any response downtime.
 struct RequestFailures {
-    /// The requests of a step's right calls.
+    /// The requests that most of a step's right calls have.
     private struct Habit {
         var kinds: Set<WorkKind> = []
         var failsCondition = false
@@ -20,8 +20,9 @@ struct RequestFailures {
         for right in calls.filter({ $0.meaning == .right }).grouped(by: { $0.place.step }) {
             let sample = right.prefix(Self.sampleMax).map { self.index.requests(of: $0.call) }
             let certain = sample.filter { $0.allSatisfy { $0.isCertain } }
+            let kinds = certain.flatMap { Set($0.map { $0.request.work }) }.grouped { $0 }
             self.habits[right[0].place.step] = Habit(
-                kinds: Set(certain.joined().map { $0.request.work }),
+                kinds: Set(kinds.filter { 2 * $0.count > certain.count }.map { $0[0] }),
                 failsCondition: 2 * sample.count(where: self.hasFailedCondition) > sample.count
             )
         }
