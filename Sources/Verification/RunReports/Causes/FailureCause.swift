@@ -32,6 +32,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case stuckConnections = "stuck-connections"
         case unreplicatedWrites = "unreplicated-writes"
 
+        case anomaly
         case crossRegionCall = "cross-region-call"
         case expiredItem = "expired-item"
         case failedCondition = "failed-condition"

@@ -88,6 +88,10 @@ public struct RunReport: ReportPart {
     public var verify: Audit?
     @OmitIfNil public var journeys: Journeys?
     @OmitIfNil public var outside: [OutsideService]?
+    /// The trials of `--all-orders`, whose report has no expectations and no metrics.
+    @OmitIfNil public var trials: [Trial]?
+    /// Lasting anomalies come first.
+    @OmitIfNil public var findings: [Finding]?
 
     // MARK: Other runs
 
