@@ -314,6 +314,9 @@ END
 BEGIN("report/timeline.js")
 #embed "../../Lab/Experiments/Reports/Data/timeline.js"
 END
+BEGIN("report/trials.js")
+#embed "../../Lab/Experiments/Reports/Data/trials.js"
+END
 BEGIN("report/verdict.js")
 #embed "../../Lab/Experiments/Reports/Data/verdict.js"
 END

@@ -40,6 +40,12 @@ public struct SavedExperimentRun {
                 hint: "See its report: \(directory.page)"
             )
         }
+        guard report.trials == nil else {
+            throw ClusterError(
+                "\(directory.folder) is a run of --all-orders, which has no recorded timeline",
+                hint: "Its report has a diagram and a command for each finding: \(directory.page)"
+            )
+        }
         return SavedExperimentRun(directory: directory, report: report)
     }
 

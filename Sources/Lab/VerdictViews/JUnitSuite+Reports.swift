@@ -1,10 +1,10 @@
 public import RunReports
 
 extension JUnitSuite {
-    /// Lists the expectations of a run, or its comparison with a baseline.
+    /// Lists the expectations or the trials of a run, or its comparison with a baseline.
     public init(_ report: RunReport) {
         self.init(name: report.title)
-        self.seconds = report.end ?? 0
+        self.seconds = report.trials == nil ? report.end ?? 0 : report.end
         self.warnings = report.warnings.map(\.text)
         self.assumptions = report.assumptions.map(\.text)
         if let model = report.replication {
@@ -17,6 +17,10 @@ extension JUnitSuite {
             return
         }
         self.className = report.name
+        guard report.trials == nil else {
+            self.addTrials(of: report)
+            return
+        }
         let cause = report.cause.flatMap { $0.isExplanation ? $0.lines : nil } ?? []
         self.cases = report.expectations.map { check in
             let result = report.effectiveResult(of: check)

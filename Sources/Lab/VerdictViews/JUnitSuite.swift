@@ -30,6 +30,8 @@ public struct JUnitSuite {
         public var className: String?
         public var source: (file: String, line: Int)?
         public var output: [String] = []
+        /// Whether the case gets a GitHub annotation if it did not pass.
+        var isAnnotated = true
 
         public init(_ name: String, outcome: Outcome, lines: [String]) {
             self.name = name
@@ -99,16 +101,18 @@ public struct JUnitSuite {
         lines.map(TextEscaper.escapeForXML).joined(separator: "\n")
     }
 
-    /// The workflow commands for each warning and each case that did not pass.
-    ///
-    /// They are empty outside GitHub Actions.
+    /// The workflow commands in GitHub Actions, and nothing elsewhere.
     public var gitHubAnnotations: String {
-        guard getenv("GITHUB_ACTIONS") != nil else { return "" }
+        getenv("GITHUB_ACTIONS") == nil ? "" : self.workflowCommands
+    }
+
+    /// The workflow commands for each warning and each case that did not pass.
+    public var workflowCommands: String {
         let command = { (level: String, name: String, text: String) in
             let title = TextEscaper.escapeForGitHubActions(name, isProperty: true)
             return "::\(level) title=\(title)::\(TextEscaper.escapeForGitHubActions(text))\n"
         }
-        let results = self.cases.filter { $0.outcome != .passed }.map {
+        let results = self.cases.filter { $0.outcome != .passed && $0.isAnnotated }.map {
             command(
                 $0.outcome == .failure ? "error" : "warning",
                 "\(self.name): \($0.name)",

@@ -67,7 +67,9 @@ def test_the_draft_for_a_template_runs_unchanged(tmp_path):
 
 def test_a_template_without_its_code_is_used_and_the_check_names_the_code(tmp_path):
     (tmp_path / "template.yaml").write_text(TEMPLATE)
-    assert "api (from template.yaml)" in atoll(tmp_path, "init").stdout
+    printed = atoll(tmp_path, "init").stdout
+    assert "api (from template.yaml)" in printed
+    assert "Next: atoll run atoll.yaml --all-orders" in printed
     done = atoll(tmp_path, "run", "atoll.yaml", "--check")
     assert done.returncode == 2 and "items" in done.stderr
 
@@ -117,6 +119,7 @@ def test_what_was_not_found_is_marked_and_fails_the_check(tmp_path):
     lines = (tmp_path / "atoll.yaml").read_text().splitlines()
     marked = [number for number, line in enumerate(lines, 1) if "TODO" in line]
     assert len(marked) == 4 and all(f"atoll.yaml:{number} " in printed for number in marked)
+    assert printed.endswith("Next: atoll run atoll.yaml --check\n")
     assert lines[-1].startswith("# Not used: broken.json")
     done = atoll(tmp_path, "run", "atoll.yaml", "--check")
     assert done.returncode == 2 and "command" in done.stderr

@@ -118,7 +118,7 @@ public struct CostCommand {
             }
             throw ClusterError(
                 "\(word) has no recorded traffic",
-                hint: "Only runs on real processes record traffic; simulated runs do not."
+                hint: "Simulated runs and runs of --all-orders do not record traffic."
             )
         }
         return (run.folder, try RunDirectory.readJSON(at: run.traffic))

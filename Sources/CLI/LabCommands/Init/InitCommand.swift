@@ -52,7 +52,15 @@ public enum InitCommand {
             console.print("The end of \(name) lists the files that were not used, and why.\n")
         }
         let word = TextEscaper.quoteForShell((path.hasPrefix("-") ? "./" : "") + path)
-        console.print("Next: atoll run \(word) --check\n")
+        console.print(
+            survey.services.isEmpty
+                ? "Next: atoll run \(word) --check\n"
+                : """
+                Next: atoll run \(word) --all-orders  # finds results that one copy never gives
+                Then: atoll run \(word)  # measures the loss of a region
+
+                """
+        )
         return ExitCode.success
     }
 }

@@ -8,6 +8,9 @@ struct ReportView {
     let style: TextStyle
 
     func render(_ report: RunReport, isVerbose: Bool) -> String {
+        guard report.trials == nil else {
+            return TrialsView(style: self.style, isVerbose: isVerbose).render(report)
+        }
         // Without expectations, the measurements are the only result.
         let isVerbose = isVerbose || report.expectations.isEmpty
         let application = ApplicationView(style: self.style)

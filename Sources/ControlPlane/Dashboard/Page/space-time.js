@@ -26,6 +26,7 @@ const label = (x, y, text, fill, textAnchor = "middle") => shape("text", { x, y 
 function captionOf(event, writes) {
   if (!event.loser) return [event.label, event.timestamp].filter(Boolean).map(shorten);
   const [loser, winner] = [writes.get(event.loser), writes.get(event.winner)];
+  if (!loser.timestamp) return [`${shorten(loser.label)} lost`];
   const reason = loser.timestamp === winner.timestamp ? "by less than 1 ms"
     : `${loser.timestamp} < ${winner.timestamp}`;
   return [`${shorten(loser.label)} lost`, reason];

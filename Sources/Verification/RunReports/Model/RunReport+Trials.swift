@@ -3,6 +3,20 @@ extension RunReport {
     public struct Trial: ReportPart {
         public enum Kind: String, CaseIterable, ReportEnum {
             case plain, move, rivals, race, index, fail, retry, drift
+
+            /// What the trials of this kind try.
+            public var summary: String {
+                switch self {
+                case .plain: "all calls go to one region, while replication runs"
+                case .move: "the customer changes region between two calls"
+                case .rivals: "two customers call two regions, in different orders"
+                case .race: "another call runs between two requests of a call"
+                case .index: "indexes lag behind their tables"
+                case .fail: "one write of a call fails"
+                case .retry: "a response is lost, and the retry goes to the other region"
+                case .drift: "only time passes after the calls"
+                }
+            }
         }
 
         public var name = "", title = ""
@@ -18,7 +32,9 @@ extension RunReport {
         public static func customerName(_ index: Int) -> String { index == 0 ? "A" : "B" }
     }
 
-    /// A result that one copy never gives. The services' text in it is not escaped.
+    /// A result that one copy never gives.
+    ///
+    /// The services' text in it is not escaped.
     public struct Finding: ReportPart {
         public enum Class: String, ReportEnum {
             /// A change, the final data or an outside effect differs, or a `fresh` read does.
@@ -29,6 +45,15 @@ extension RunReport {
             case refusal
             /// The final reads of one copy changed while only time passed.
             case drift
+
+            public var summary: String {
+                switch self {
+                case .lasting: "a lasting result that one copy never gives"
+                case .transient: "a read differs from one copy for a while"
+                case .refusal: "a call gets an error and leaves no effect"
+                case .drift: "a result changes while only time passes"
+                }
+            }
         }
 
         /// One DynamoDB request; of a batch or a transaction, the first item.
@@ -63,11 +88,21 @@ extension RunReport {
 
             public init() {}
 
-            /// Such as `201`, or `200, $.total is +1`.
-            public var result: String {
+            public var statusText: String {
                 (self.status.map { "\($0)" } ?? "no response")
                     + (self.isResponseLost ? " (lost)" : "")
-                    + (self.difference.map { ", " + $0 } ?? "")
+            }
+
+            /// Such as `201`, or `200, $.total is +1`.
+            public var result: String {
+                self.statusText + (self.difference.map { ", " + $0 } ?? "")
+            }
+
+            /// The call and its result, beside that of one copy.
+            public var text: String {
+                "\(self.isFinal ? "at the end, " : "")\(self.customer) in \(self.region): "
+                    + "\(self.request): \(self.result)"
+                    + (self.oneCopy.map { "; on one copy: " + $0 } ?? "")
             }
         }
 
@@ -97,12 +132,19 @@ extension RunReport {
 
         public init() {}
 
+        /// The anomaly and its class.
+        public var headline: String { "\(self.anomaly): \(self.class.summary)" }
+
+        public var otherTrials: [String] { self.trials.filter { $0 != self.trial } }
+
         /// The calls beside those of one copy, the observations, the fix and the command.
         public var lines: [String] {
-            self.calls.map { call in
-                "\(call.isFinal ? "at the end, " : "")\(call.customer) in \(call.region): \(call.request): \(call.result)"
-                    + (call.oneCopy.map { "; on one copy: " + $0 } ?? "")
-            } + self.observations + ["Fix: " + self.fix, "$ " + self.command]
+            self.calls.map(\.text) + self.observations + ["Fix: " + self.fix, "$ " + self.command]
         }
+    }
+
+    /// Returns the finding that a trial belongs to.
+    public func finding(of trial: Trial) -> Finding? {
+        self.findings?.first { $0.trial == trial.finding }
     }
 }

@@ -53,6 +53,12 @@ extension RunReport {
         if self.verdict == .passed, RunVerdict(worstOf: results) != .passed {
             throw JSONDecodingError("is held, but an expectation is not", at: "verdict")
         }
+        let hasFailedTrial =
+            self.trials?.contains { $0.result == .failed } == true
+            || self.findings?.contains { $0.class == .lasting } == true
+        if self.verdict == .passed, hasFailedTrial {
+            throw JSONDecodingError("is held, but a trial failed", at: "verdict")
+        }
     }
 
     /// The members that may hold any number, because no arithmetic depends on their size.

@@ -14,6 +14,12 @@ public struct ComparedReport: Sendable {
     public init(_ stored: StoredReport) throws(ReportError) {
         switch stored {
         case .run(let report):
+            guard report.trials == nil else {
+                throw ReportError(
+                    message: "a run of --all-orders has no metrics to compare",
+                    hint: "Use a run without --all-orders, or see this one alone: atoll report RUN"
+                )
+            }
             self.title = report.title + (report.scenario.map { " (\($0.name))" } ?? "")
             self.isSingleRun = report.kinds == nil
             self.isRepeated = report.runs != nil

@@ -11,11 +11,12 @@ import { showKinds } from "report/modes.js";
 import { showRepeat, showSettings } from "report/settings.js";
 import { causeList, causesTitle, metric, plural, showSummary } from "report/summary.js";
 import { showTimeline } from "report/timeline.js";
+import { trialFolds } from "report/trials.js";
 import { showVerdict } from "report/verdict.js";
 
 /** Counts results for the heading of a section: `2 FAIL, 5 PASS`. */
-const tally = (rows) => ["broken", "undecided", "held"]
-  .map((kind) => [rows.filter((row) => row.result === kind).length, verdictLabels[kind]])
+const tally = (rows) => ["broken", "undecided", "held", "notApplicable"]
+  .map((kind) => [rows.filter((row) => row.result === kind).length, verdictLabels[kind] ?? "N/A"])
   .filter(([number]) => number > 0).map((words) => words.join(" ")).join(", ");
 
 /** The sections that fold, in their order. `note` follows the title. */
@@ -25,6 +26,8 @@ function folds() {
     isOpen: report.verdict !== "held",
   };
   const repeat = { id: "repeat", title: "Run it again", show: showRepeat };
+  const settings = { id: "settings", title: "Versions and settings", show: showSettings };
+  if (report.trials) return [...trialFolds(tally(report.trials)), ...applicationFolds(), repeat, settings].filter(Boolean);
   if (report.kinds) return [expectations, { id: "kinds", title: "Side by side", show: showKinds, isOpen: true }, repeat];
   const failover = metric(report, "failover");
   const { late, overwritten, vanished, abandoned = 0 } = report.writes;
@@ -44,7 +47,7 @@ function folds() {
     { id: "figures", title: "All metrics", show: showFigures },
     { id: "steps", title: "Steps", show: showSteps, note: plural(report.steps.length, "step") },
     repeat,
-    { id: "settings", title: "Versions and settings", show: showSettings },
+    settings,
   ].filter(Boolean);
 }
 
@@ -69,7 +72,7 @@ function attempt(id, show) {
 }
 
 attempt("verdict", showVerdict);
-attempt("summary", showSummary);
+if (!report.trials) attempt("summary", showSummary);
 controlFolds(folds().map(({ id, title, note, show, isOpen }) => {
   const fold = make("details", { id, class: "fold", open: Boolean(isOpen) || location.hash === `#${id}` },
     make("summary", {}, make("h2", {}, title), " ", note && make("span", { class: "soft" }, note)));

@@ -4,16 +4,19 @@ import { worded } from "report/details.js";
 import { code, fill, make, verdictLabels, visible } from "report/elements.js";
 import { count, date, duration, isKnown } from "report/format.js";
 
-export function showRepeat() {
-  const commands = code(report.repeat.join("\n"));
+/** Command lines with a button that copies them. */
+export function commandBox(lines) {
+  const commands = code(lines.join("\n"));
   const button = make("button", { type: "button" }, "Copy");
   button.addEventListener("click", () => {
     // An old way, and the only one that every browser allows in a file.
     getSelection().selectAllChildren(commands);
     button.textContent = document.execCommand("copy") ? "Copied" : "Selected";
   });
-  fill("repeat", make("div", { class: "command" }, commands, button));
+  return make("div", { class: "command" }, commands, button);
 }
+
+export const showRepeat = () => fill("repeat", commandBox(report.repeat));
 
 export function showSettings() {
   const { traffic } = report;
@@ -31,10 +34,10 @@ export function showSettings() {
     "Lag overhead": report.lagOverhead?.text,
     "Probe": report.probe && [code(report.probe.target), `${report.probe.rate}/s, timeout ${duration(report.probe.timeout)}`],
     "Probe failures": report.probe?.failures.map((row) => `${count(row.count)} × ${row.cause}`).join(", "),
-    "Requests by": traffic.command ? code(traffic.command) : report.services?.length ? "the services" : "built-in load",
-    "Program result": worded(traffic.ended),
-    "Exit status": traffic.exitStatus,
-    "Requests measured": worded(traffic.note),
+    "Requests by": traffic?.command ? code(traffic.command) : report.services?.length || report.trials ? "the services" : "built-in load",
+    "Program result": worded(traffic?.ended),
+    "Exit status": traffic?.exitStatus,
+    "Requests measured": worded(traffic?.note),
   };
   const known = Object.entries(rows).filter(([, value]) => isKnown(value) && value !== "");
   const data = URL.createObjectURL(new Blob([source], { type: "application/json" }));

@@ -5,7 +5,9 @@ import { count, date, duration, isKnown } from "report/format.js";
 
 export function showVerdict() {
   // A comparison with a baseline decides the exit status, so it is the headline.
-  const { baseline, cause, warnings, assumptions } = report;
+  const { baseline, warnings, assumptions } = report;
+  // The findings below tell more than a cause.
+  const cause = report.findings?.length ? null : report.cause;
   const verdict = baseline?.verdict ?? report.verdict;
   const reason = baseline ? `compared with ${baseline.source}: ${baseline.reason}` : report.reason;
   const word = verdictLabels[verdict];
@@ -23,7 +25,7 @@ export function showVerdict() {
   header.textContent = "";
   fill("verdict",
     make("p", {}, make("bdi", {}, abridged(report.title, 110))),
-    make("h1", {}, result(verdict, `${word}: `), make("bdi", {}, abridged(reason, 150))),
+    make("h1", {}, result(verdict, `${word}: `), make("bdi", {}, abridged(reason, report.trials ? 400 : 150))),
     baseline && comparison(baseline),
     cause && !unexplained.includes(cause.kind)
       && make("p", { class: "story" }, make("strong", {}, "Cause: "), make("bdi", {}, `${abridged(cause.sentence, 500)}.`)),
