@@ -6,7 +6,7 @@ import Testing
 import VerdictViews
 
 @Suite("Views of trials") struct TrialsViewTests {
-    private typealias Finding = RunReport.Finding
+    typealias Finding = RunReport.Finding
 
     private static func trial(
         _ kind: RunReport.Trial.Kind,
@@ -85,7 +85,7 @@ import VerdictViews
                 Also in rivals-2.
                 $ atoll run a.yaml --all-orders --trial rivals-1
 
-              3 trials: 2 FAIL, 1 N/A
+              Trials: 2 FAIL, 1 N/A
 
             """
         #expect(self.render(Self.report(.lasting)) == expected)
@@ -100,7 +100,8 @@ import VerdictViews
         for part in ["PutItem", "Fix: ", "rivals-2", "no second request"] {
             #expect(!short.contains(part) && full.contains(part))
         }
-        #expect(short.contains("2  rivals  two customers") && short.contains("(1 not applicable)"))
+        #expect(short.contains("2  rivals  two customers"))
+        #expect(short.contains("0  race") && short.contains("(1 not applicable)"))
     }
 
     @Test("an inconclusive trial is always listed with its reason") func inconclusive() {

@@ -125,8 +125,7 @@ public struct TrialsView {
             let count = trials.count { $0.result == result }
             return count > 0 ? "\(count) \(result.label)" : nil
         }
-        let total = DisplayFormat.pluralize(trials.count, "trial")
-        var text = self.wrap("\(total): \(counts.joined(separator: ", "))", indent: 2)
+        var text = self.wrap("Trials: \(counts.joined(separator: ", "))", indent: 2)
         if report.verdict == .passed { text += self.kinds(of: trials) }
         var table = ReportTable(indent: 4)
         for trial in trials where self.isVerbose || trial.result == .inconclusive {
@@ -139,7 +138,7 @@ public struct TrialsView {
         return text + table.rendered(self.pageStyle)
     }
 
-    /// Counts the trials of each kind, and says how many of them tested nothing.
+    /// Counts the trials of each kind, and separately those that tested nothing.
     private func kinds(of trials: [RunReport.Trial]) -> String {
         var table = ReportTable(indent: 4)
         for kind in RunReport.Trial.Kind.allCases {
@@ -147,7 +146,7 @@ public struct TrialsView {
             guard !own.isEmpty else { continue }
             let unused = own.count { $0.result == .notApplicable }
             table.addRow([
-                .number("\(own.count)"), .plain(kind.rawValue),
+                .number("\(own.count - unused)"), .plain(kind.rawValue),
                 .dim(kind.summary + (unused > 0 ? " (\(unused) not applicable)" : "")),
             ])
         }
