@@ -25,7 +25,7 @@ enum Optimization {
             self = .cold
         case "AWSServiceHosts", "Agent", "AutoScalingService", "BackupService", "CloudWatchService",
             "ClusterProcesses", "DaxControl", "ExploreAnalysis", "FISService", "Faults",
-            "KMSService", "Pricing", "RunReports", "RunSetAnalysis", "Salvage", "YAML":
+            "KMSService", "OneCopy", "Pricing", "RunReports", "RunSetAnalysis", "Salvage", "YAML":
             self = .off
         case "Tracing":
             self = .full
@@ -334,6 +334,7 @@ let verification = folder(
         ),
         module("ExploreAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RequestFaults"]),
         module("RunReports", ["DNSFailover", "ExperimentMetrics", "History", "JSON"]),
+        module("OneCopy", ["JSON", "RunReports"]),
         module("OutageAnalysis", ["Checkers", "ExperimentMetrics", "History"]),
         module("RunSetAnalysis", ["ExperimentMetrics", "JSON", "Primitives", "RunReports"]),
         tests("CheckersTests", ["Checkers", "History", "Primitives"]),
@@ -346,6 +347,7 @@ let verification = folder(
         ),
         tests("ExploreAnalysisTests", ["ExploreAnalysis", "JSON", "RequestFaults"]),
         tests("HistoryTests", ["History", "Primitives"]),
+        tests("OneCopyTests", ["JSON", "OneCopy", "Primitives", "RunReports"]),
         tests(
             "OutageAnalysisTests",
             ["ExperimentMetrics", "History", "OutageAnalysis", "Primitives"]
@@ -677,10 +679,10 @@ let lab = folder(
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
                 "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics", "FISService",
                 "FaultModel", "FaultSyntax", "Functions", "HTTP", "HTTPClient", "History", "JSON",
-                "Journeys", "LoadEngine", "OperatingSystem", "Primitives", "RequestFaults",
-                "RunReports", "ServiceRouting", "Services", "Simulation", "SimulationHost",
-                "TableTemplates", "TemporaryClusters", "Throttling", "Topology", "UserText",
-                "VerdictViews", "YAML",
+                "Journeys", "LoadEngine", "OperatingSystem", "Primitives",
+                "RequestFaults", "RunReports", "ServiceRouting", "Services", "Simulation",
+                "SimulationHost", "TableTemplates", "TemporaryClusters", "Throttling", "Topology",
+                "UserText", "VerdictViews", "YAML",
             ],
             files: "Reports/Data"
         ),

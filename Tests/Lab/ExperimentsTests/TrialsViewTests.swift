@@ -152,7 +152,7 @@ import VerdictViews
         #expect(passed.warnings.count == 1 && passed.warnings[0].contains("on one copy: 409"))
     }
 
-    @Test("each finding is one GitHub annotation", arguments: [Finding.Class.lasting, .refusal])
+    @Test("each finding is one GitHub annotation", arguments: [Finding.Class.lasting, .rejection])
     func annotations(kind: Finding.Class) {
         let lines = JUnitSuite(Self.report(kind)).workflowCommands.split(separator: "\n")
         #expect(lines.count == 1 && lines[0].contains("--trial rivals-1"))

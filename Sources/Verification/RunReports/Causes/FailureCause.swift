@@ -157,6 +157,17 @@ public struct FailureCause: Codable, Equatable, Sendable {
     }
 }
 
+extension FailureCause {
+    public init(_ finding: RunReport.Finding) {
+        self.init(
+            kind: .anomaly,
+            subject: [finding.anomaly],
+            sentence: "\(finding.anomaly) in the trial \(finding.trial) (\(finding.title))",
+            remedy: finding.fix
+        )
+    }
+}
+
 extension RunReport {
     /// The failed checks in their order, except that wrong answers precede the others.
     public var failuresByWeight: [Check] {

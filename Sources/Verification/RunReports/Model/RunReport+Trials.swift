@@ -42,7 +42,7 @@ extension RunReport {
             /// Only a read differs.
             case transient
             /// A call got an error and left no effect.
-            case refusal
+            case rejection = "refusal"
             /// The final reads of one copy changed while only time passed.
             case drift
 
@@ -50,7 +50,7 @@ extension RunReport {
                 switch self {
                 case .lasting: "a lasting result that one copy never gives"
                 case .transient: "a read differs from one copy for a while"
-                case .refusal: "a call gets an error and leaves no effect"
+                case .rejection: "a call gets an error and leaves no effect"
                 case .drift: "a result changes while only time passes"
                 }
             }

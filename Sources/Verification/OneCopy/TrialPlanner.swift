@@ -1,0 +1,214 @@
+public import RunReports
+
+/// A script that two regions, a race or a fault may make differ from one copy.
+public struct Trial: Sendable {
+    public typealias Kind = RunReport.Trial.Kind
+
+    public let kind: Kind
+    /// Such as `rivals-1`.
+    ///
+    /// The same journey and application always give the same names.
+    public fileprivate(set) var name = ""
+    public let title: String
+    public let script: Script
+}
+
+/// Lists the trials of a journey.
+public struct TrialPlanner {
+    private let profile: JourneyProfile
+    private var trials: [Trial] = []
+    /// The number of orders of rivals that were not listed; a lower bound.
+    public private(set) var unlistedCount = 0
+
+    /// The most orders of two rivals for each point at which replication stops.
+    private static let ordersMax = 35
+    /// The most requests and writes of one call at which a race or a failure is tried.
+    private static let positionsMax = 20
+
+    /// All trials, the shortest first.
+    ///
+    /// Those within the limit include the shortest of every kind.
+    public var ordered: [Trial] {
+        let length = { (trial: Trial) in trial.kind == .drift ? .max : trial.script.calls.count }
+        var counts: [Trial.Kind: Int] = [:]
+        let ranked = self.trials.sorted { length($0) < length($1) }.enumerated().map {
+            index,
+            trial in
+            counts[trial.kind, default: 0] += 1
+            return (rank: counts[trial.kind, default: 0], index: index, trial: trial)
+        }.sorted { $0.rank < $1.rank }
+        let parts = [
+            ranked.prefix(OneCopyCheck.trialsMax), ranked.dropFirst(OneCopyCheck.trialsMax),
+        ]
+        return parts.flatMap { $0.sorted { $0.index < $1.index }.map(\.trial) }
+    }
+
+    public init(_ profile: JourneyProfile) {
+        self.profile = profile
+        for region in 0...1 {
+            self.add(
+                .plain,
+                "all calls in \(profile.regions[region])",
+                self.calls(0..., in: region)
+            )
+        }
+        self.planMoves()
+        if profile.hasRivals { self.planRivals() }
+        if profile.readsIndex { self.planIndexes() }
+        for step in profile.changes {
+            self.planRaces(at: step)
+            self.planFailures(at: step)
+            if profile.steps[step].hasRetries { self.planRetries(at: step) }
+        }
+        let calls = Script(journeyOf: profile.steps.count, in: 0).calls
+        let script = Script(reference: calls, in: 0, customerCount: 1).waiting(.drift)
+        self.trials.append(
+            Trial(
+                kind: .drift,
+                name: "drift-1",
+                title: "one copy, and then only time passes",
+                script: script
+            )
+        )
+    }
+
+    private mutating func add(_ kind: Trial.Kind, _ title: String, _ actions: [Script.Action]) {
+        var script = Script(actions)
+        let hasRival = script.calls.contains { $0.customer == 1 || $0.rival?.customer == 1 }
+        script.customerCount = hasRival ? 2 : 1
+        let name = "\(kind.rawValue)-\(self.trials.count { $0.kind == kind } + 1)"
+        self.trials.append(Trial(kind: kind, name: name, title: title, script: script))
+    }
+
+    private func calls(_ steps: some RangeExpression<Int>, in region: Int, of customer: Int = 0)
+        -> [Script.Action]
+    {
+        steps.relative(to: self.profile.steps).map {
+            .call(PlannedCall(customer: customer, step: $0, region: region))
+        }
+    }
+
+    private var hold: [Script.Action] { self.profile.canHoldReplication ? [.holdReplication] : [] }
+
+    private mutating func planMoves() {
+        for (from, to) in [(0, 1), (1, 0)] {
+            for step in self.profile.steps.indices.dropFirst() {
+                let earlier =
+                    self.profile.canHoldReplication ? self.profile.changes.filter { $0 < step } : []
+                // With nothing held before the move, only later changes can cross each other.
+                for held in earlier.isEmpty ? [step] : earlier {
+                    let title =
+                        "the customer moves to \(self.profile.regions[to]) before call \(step + 1)"
+                        + (held < step ? ", ahead of the data of call \(held + 1)" : "")
+                    let before = self.calls(..<held, in: from) + self.hold
+                    self.add(
+                        .move,
+                        title,
+                        before + self.calls(held..<step, in: from) + self.calls(step..., in: to)
+                    )
+                }
+            }
+        }
+    }
+
+    private mutating func planRivals() {
+        for held in self.profile.canHoldReplication ? self.profile.changes : [0] {
+            let start = held == self.profile.changes.first ? 0 : held
+            let units = [0, 1].map {
+                self.profile.units(of: Script(self.calls(start..., in: $0, of: $0)).calls)
+            }
+            let orders = interleavings(units[0][...], units[1][...], limit: Self.ordersMax + 1)
+            self.unlistedCount += max(0, orders.count - Self.ordersMax)
+            let before =
+                self.calls(..<start, in: 0) + self.calls(..<start, in: 1, of: 1) + self.hold
+            for order in orders.prefix(Self.ordersMax) {
+                let names = order.joined().map {
+                    "\(RunReport.Trial.customerName($0.customer))\($0.step + 1)"
+                }
+                let title =
+                    "two customers in two regions, in the order \(names.joined(separator: " "))"
+                self.add(.rivals, title, before + order.joined().map { .call($0) })
+            }
+        }
+    }
+
+    private mutating func planIndexes() {
+        let first = self.profile.changes.first
+        for held in self.profile.changes {
+            let start = held == first ? 0 : held
+            let before = self.calls(..<start, in: 0)
+            let title = "indexes lag from call \(start + 1) on"
+            self.add(.index, title, before + [.holdIndexes] + self.calls(start..., in: 0))
+            guard self.profile.hasRivals else { continue }
+            let rest = self.calls(start..., in: 0) + self.calls(start..., in: 0, of: 1)
+            self.add(
+                .index,
+                title + ", for two customers",
+                before + self.calls(..<start, in: 0, of: 1) + [.holdIndexes] + rest
+            )
+        }
+    }
+
+    private mutating func planRaces(at step: Int) {
+        let profile = self.profile.steps[step]
+        self.unlistedCount += max(0, profile.requestCount - Self.positionsMax)
+        for request in stride(from: 2, through: min(profile.requestCount, Self.positionsMax), by: 1)
+        {
+            for region in 0...1 {
+                var call = PlannedCall(customer: 0, step: step, region: 0)
+                let place =
+                    "in \(self.profile.regions[region]) before request \(request) "
+                    + "of call \(step + 1)"
+                let (before, after) = (self.calls(..<step, in: 0), step + 1)
+                if self.profile.hasRivals {
+                    call.rival = .init(request: request, customer: 1, region: region)
+                    let rest = self.calls(after..., in: 0) + self.calls(after..., in: region, of: 1)
+                    self.add(
+                        .race,
+                        "a rival runs " + place,
+                        before + self.calls(..<step, in: region, of: 1) + [.call(call)] + rest
+                    )
+                }
+                guard profile.hasRetries else { continue }
+                call.rival = .init(request: request, customer: 0, region: region)
+                call.isHidden = true
+                self.add(
+                    .race,
+                    "a retry runs " + place,
+                    before + [.call(call)] + self.calls(after..., in: region)
+                )
+            }
+        }
+    }
+
+    private mutating func planFailures(at step: Int) {
+        let profile = self.profile.steps[step]
+        self.unlistedCount += max(0, profile.writeCount - Self.positionsMax)
+        for write in stride(from: 1, through: min(profile.writeCount, Self.positionsMax), by: 1) {
+            var call = PlannedCall(customer: 0, step: step, region: 0)
+            call.failingWrite = write
+            let title = "write \(write) of call \(step + 1) fails"
+            self.add(
+                .fail,
+                title,
+                self.calls(..<step, in: 0) + [.call(call)] + self.calls((step + 1)..., in: 0)
+            )
+        }
+    }
+
+    private mutating func planRetries(at step: Int) {
+        for (from, to) in [(0, 1), (1, 0)] {
+            var call = PlannedCall(customer: 0, step: step, region: from)
+            call.isHidden = true
+            let title =
+                "the response to call \(step + 1) is lost, "
+                + "and the retry goes to \(self.profile.regions[to])"
+            self.add(
+                .retry,
+                title,
+                self.calls(..<step, in: from) + self.hold + [.call(call)]
+                    + self.calls(step..., in: to)
+            )
+        }
+    }
+}
