@@ -1,4 +1,5 @@
 import ExperimentMetrics
+import Services
 import Topology
 import YAML
 
@@ -43,7 +44,7 @@ extension ExperimentPlan {
             return "the first region creates the tables, so it cannot be the witness"
         }
         guard case .load(let load) = self.traffic else {
-            return !self.definesTables
+            return !self.definesTables && self.services.allSatisfy { $0.functions == nil }
                 ? "consistency applies to load or tables, but the experiment has neither" : nil
         }
         return load.rates.first { $0.region == self.witness }.map {
