@@ -679,7 +679,7 @@ let lab = folder(
                 "ClusterFiles", "ClusterReports", "CommandKit", "ControlAPI", "DNSFailover",
                 "Dashboard", "DynamoAPI", "EventLoop", "ExperimentMetrics", "FISService",
                 "FaultModel", "FaultSyntax", "Functions", "HTTP", "HTTPClient", "History", "JSON",
-                "Journeys", "LoadEngine", "OperatingSystem", "Primitives",
+                "Journeys", "LoadEngine", "OneCopy", "OperatingSystem", "Primitives",
                 "RequestFaults", "RunReports", "ServiceRouting", "Services", "Simulation",
                 "SimulationHost", "TableTemplates", "TemporaryClusters", "Throttling", "Topology",
                 "UserText", "VerdictViews", "YAML",

@@ -24,6 +24,11 @@ public enum ExampleCommand {
             requirements: "Python 3.9 or later, and boto3: pip install 'boto3>=1.28'"
         ),
         (
+            name: "signup", start: "signup",
+            summary: "a service that grants one user name in two regions; try --all-orders",
+            requirements: "Python 3.9 or later, and boto3: pip install 'boto3>=1.28'"
+        ),
+        (
             name: "write-modes", start: "any-region",
             summary: "AWS's three write modes, each with its typical flaw and its fix",
             requirements: "Python 3.9 or later, and boto3: pip install 'boto3>=1.28'"

@@ -13,6 +13,8 @@ public enum ExperimentCommands {
         [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
         (with only a program or a probe: the busiest region goes silent)
         -- PROGRAM …: the program to test; replaces the file's program
+        --all-orders: compare the journey, in every order of calls and regions, with one copy
+        --trial NAME: with --all-orders: play only this trial, such as rivals-1
         --check: validate the experiment and its tables, and start nothing
         --cluster NAME: use a cluster started with --record (default: start a new one)
         --expect LIMIT: replace the file's limits, such as "rto < 5s"; may be repeated
@@ -58,6 +60,7 @@ public enum ExperimentCommands {
         --verbose: also print the other metrics, the phases and the lost writes
         --json: print the report as JSON
         $ atoll run # list the built-in experiments
+        $ atoll run app.yaml --all-orders # is it safe in two regions?
         $ atoll run -- npm test # test against an outage of the busiest region
         $ atoll run --probe http://localhost:8080/ -- npm start # the same for a service
         $ atoll run app.yaml --scenarios standard # which failures does it survive?
@@ -101,7 +104,8 @@ public enum ExperimentCommands {
         if ListExperimentsCommand.isRequested(by: command) {
             return ListExperimentsCommand.run(command, console)
         }
-        return try ScalingModelCommand.run(command, console)
+        return try AllOrdersCommand.run(command, console, version: version)
+            ?? ScalingModelCommand.run(command, console)
             ?? RunSetCommand.run(command, console)
             ?? RunCommand.run(command, console, version: version)
     }

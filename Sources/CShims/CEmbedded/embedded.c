@@ -536,6 +536,12 @@ END
 BEGIN("examples/shop/worker.py")
 #embed "../../../scripts/examples/shop/worker.py"
 END
+BEGIN("examples/signup/api.py")
+#embed "../../../scripts/examples/signup/api.py"
+END
+BEGIN("examples/signup/signup.yaml")
+#embed "../../../scripts/examples/signup/signup.yaml"
+END
 BEGIN("examples/write-modes/any-region.yaml")
 #embed "../../../scripts/examples/write-modes/any-region.yaml"
 END

@@ -27,7 +27,7 @@ public struct JourneySettings: Sendable {
     }
 
     /// Whether the locations compete for the same value.
-    var isContested: Bool { self.steps.contains { $0.placeholders.contains("shared") } }
+    public var isContested: Bool { self.steps.contains { $0.placeholders.contains("shared") } }
 }
 
 extension YAMLConfigReader {
@@ -127,7 +127,7 @@ extension YAMLConfigReader {
         guard case .mapping = node.content else { return self.readCall(node) }
         let keys = [
             "call", "url", "method", "body", "headers", "status", "match", "timeout", "after",
-            "save", "recheck", "fresh", "retries",
+            "save", "recheck", "fresh", "retries", "ignore", "unordered",
         ]
         guard let fields = self.readFields(node, of: "a step", known: keys),
             var step = self.readTarget(fields, line: node.line)
@@ -152,6 +152,8 @@ extension YAMLConfigReader {
             self.readInteger(fields["retries"], of: "retries", in: 0...JourneySettings.retriesMax)
             ?? 0
         self.readStaleness(fields, into: &step)
+        step.ignored = self.readPatterns(fields["ignore"], of: "ignore")
+        step.unordered = self.readPatterns(fields["unordered"], of: "unordered")
         let saves = fields["save"].flatMap {
             self.readEntries($0, of: "save", under: " under save")
         }
@@ -168,6 +170,20 @@ extension YAMLConfigReader {
             .map { (entry.key, $0) }
         }
         return step
+    }
+
+    /// Reads one path or a list of them, in which `[*]` stands for every element of a list.
+    private mutating func readPatterns(_ node: YAMLNode?, of key: String) -> [String] {
+        guard let node else { return [] }
+        var nodes = [node]
+        if case .sequence(let elements) = node.content { nodes = elements }
+        return nodes.compactMap {
+            self.parseScalar($0, of: key, allowed: "a path such as $.total or \"$.items[*].at\"") {
+                let parts = $0.split(separator: "[*]", omittingEmptySubsequences: false)
+                let hasIndex = parts.contains { $0.contains("[") }
+                return hasIndex || JSONPath(parts.joined(separator: "[0]")) == nil ? nil : $0
+            }
+        }
     }
 
     /// Reads `recheck`, which is a Boolean or a duration, and `fresh`.

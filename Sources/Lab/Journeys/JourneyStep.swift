@@ -62,6 +62,8 @@ struct JourneyStep: Sendable {
     /// The age from which stale data is a wrong answer: zero for `fresh`, or that of `recheck`.
     var stalenessMax: Nanoseconds?
     var retries = 0
+    /// The paths of the response that trials do not compare, and the lists whose order they do not.
+    var ignored: [String] = [], unordered: [String] = []
 
     private static let savedBytesMax = 8_192
     private static let shownLengthMax = 200
@@ -120,12 +122,22 @@ struct JourneyStep: Sendable {
         tag: JourneyTag? = nil,
         on loop: EventLoop
     ) async -> RunReport.Journeys.Call {
+        await self.exchange(port: port, session: &session, tag: tag, on: loop).call
+    }
+
+    /// Makes the call, and also returns the whole response; nil if nothing was sent.
+    @MainLoop func exchange(
+        port: UInt16,
+        session: inout JourneySession,
+        tag: JourneyTag? = nil,
+        on loop: EventLoop
+    ) async -> (call: RunReport.Journeys.Call, result: Result<ServiceResponse, HTTPFailure>?) {
         let target = self.target(in: session)
         var call = RunReport.Journeys.Call()
         call.request = "\(self.method) \(target.prefix(Self.shownLengthMax))"
         guard let request = self.makeRequest(target, port: port, session: session, tag: tag) else {
             call.problem = "a saved value has a character that a header cannot carry"
-            return call
+            return (call, nil)
         }
         let result = await withCheckedContinuation { continuation in
             loop.callService(request, port: port, timeout: self.timeout) {
@@ -145,7 +157,7 @@ struct JourneyStep: Sendable {
             call.problem = "no response within \(UnitValueParser.format(nanoseconds: self.timeout))"
         case .failure(let failure): call.problem = failure.description
         }
-        return call
+        return (call, result)
     }
 
     private func makeRequest(

@@ -39,6 +39,11 @@ public struct RouterSettings: Equatable, Sendable {
     ]
 }
 
+extension RouterSettings {
+    /// Describes a router with the default settings.
+    public init(for service: String) { self.init(service: service) }
+}
+
 extension RoutingSettings {
     /// The most nanoseconds from a change in a region's health until clients follow it.
     public var switchTime: UInt64 {

@@ -15,7 +15,7 @@ public struct ServiceSettings: Equatable, Sendable {
     var readyPath: String?
     public var environment: [String: String] = [:]
     /// Whether a copy that exits by itself starts again, instead of failing the run.
-    var restartsOnExit = false
+    public var restartsOnExit = false
     var startTimeout: Nanoseconds = .seconds(30)
     /// The working directory, relative to the experiment's.
     public var directory: String?

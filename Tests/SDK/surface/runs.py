@@ -32,6 +32,7 @@ UNSTABLE = re.compile(
 # The runs with a journey record only these parts. The others repeat those of the application.
 JOURNEY = re.compile(r"\t\.(journeys|router\.customers|router\.operatorActions)\b")
 ANSWERS = re.compile(r"\t\.(journeys|outside|cause)\b")
+TRIALS = re.compile(r"\t\.(verdict|trials|findings)\b")
 FILES = ("report.json", "report.html", "junit.xml", "baseline.json", "lost-writes.jsonl", "logs")
 
 # Each line has the exit status, the name of the entries, and the command.
@@ -170,6 +171,12 @@ def answers(project):
     yield from filter(ANSWERS.search, step(project, 1, "answers", "run answers.yaml"))
 
 
+def trials(project):
+    project.atoll("example", "signup", check=True)
+    line = "run signup/signup.yaml --all-orders --trial rivals-1"
+    yield from filter(TRIALS.search, step(project, 1, "trials", line))
+
+
 def demos_and_drafts(project):
     yield from stable_steps(project, CHECKS)
     yield from stable_steps(project, DEMOS)
@@ -222,7 +229,17 @@ def search(project):
     yield from (entry("run file", "search", path.name) for path in project.folder.glob("*-seed-*"))
 
 
-PARTS = (search, application, scenarios, journey, answers, settings, simulations, demos_and_drafts)
+PARTS = (
+    search,
+    application,
+    scenarios,
+    journey,
+    answers,
+    trials,
+    settings,
+    simulations,
+    demos_and_drafts,
+)
 
 
 def observe_part(part):

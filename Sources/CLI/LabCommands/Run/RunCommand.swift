@@ -142,8 +142,7 @@ struct RunCommand {
 
     // MARK: Options
 
-    private static func makeLoader(_ command: ParsedCommand) throws(UsageError) -> ExperimentLoader
-    {
+    static func makeLoader(_ command: ParsedCommand) throws(UsageError) -> ExperimentLoader {
         var loader = ExperimentLoader()
         loader.program = command.program
         loader.region = command.optionValue("--region")

@@ -21,6 +21,8 @@ public struct ExperimentLoader {
     public var waitsForProgram = false
     public var isImmediate = false
     public var isIsolated = false
+    /// Whether `--all-orders` was given.
+    public var isForTrials = false
     /// The values of `--set`.
     public var parameters: [String: String] = [:]
     /// The name or file of the scenario that replaces the steps.
@@ -94,6 +96,7 @@ public struct ExperimentLoader {
                     parameters: self.parameters,
                     hasClients: self.hasProgram || self.clusterRegions != nil,
                     scenario: scenario,
+                    isForTrials: self.isForTrials,
                     sources: sources
                 )
             }

@@ -85,7 +85,11 @@ extension ExperimentReader {
         plan.outside = self.readOutside(fields["outside"], of: plan)
         let routed = plan.services.first { $0.name == fields["router"]?["service"]?.text }
         plan.router = self.readRouter(fields["router"], regions: routed?.regions ?? regions)
-        for key in ["customers", "operator"] where fields[key] != nil && fields["router"] == nil {
+        let candidates = plan.services.filter(\.provides.isEmpty)
+        let hasImpliedRouter = self.isForTrials && fields["router"] == nil && candidates.count == 1
+        if hasImpliedRouter { plan.router = RouterSettings(for: candidates[0].name) }
+        for key in ["customers", "operator"]
+        where fields[key] != nil && fields["router"] == nil && !hasImpliedRouter {
             self.reportError(line: fields[key]?.line, "\(key) needs a router; add router: SERVICE")
         }
         if let router = plan.router {
@@ -94,7 +98,7 @@ extension ExperimentReader {
             plan.router?.customers = customers
             plan.journey = self.readJourney(
                 of: fields["customers"],
-                locations: customers.regions.count
+                locations: self.isForTrials ? 2 : customers.regions.count
             )
         }
         plan.failoverOperator = fields["operator"].flatMap { self.readOperator($0) }

@@ -28,6 +28,8 @@ public struct ExperimentReader: YAMLConfigReader {
     var templateParameters: [String: String] = [:]
     /// The scenario that will replace the steps.
     var scenario: FailureScenario?
+    /// Whether the journey's calls go straight to the copies, so that no router is needed.
+    var isForTrials = false
 
     /// Parses an experiment; `time` overrides the file's time scale.
     ///
@@ -41,12 +43,13 @@ public struct ExperimentReader: YAMLConfigReader {
         parameters overrides: [String: String] = [:],
         hasClients: Bool = false,
         scenario: FailureScenario? = nil,
+        isForTrials: Bool = false,
         sources: any PlanSources
     )
         throws(TopologyError) -> ExperimentPlan
     {
         var reader = ExperimentReader(path: path, sources: sources)
-        reader.scenario = scenario
+        (reader.scenario, reader.isForTrials) = (scenario, isForTrials)
         var overrides = overrides
         let root = Self.applyingTTL(from: &overrides, to: try Self.parseYAML(bytes, path: path))
         guard hasClients || !root.isNull && root.content != .mapping([]) else {

@@ -8,7 +8,7 @@ import Services
 /// The parts of a report that describe the services, the router, the probe and the audit.
 extension RunRecord {
     func addApplication(to report: inout RunReport, timeline: ExperimentTimeline) {
-        report.services = self.events.services.map(self.makeCopy)
+        report.services = self.events.services.map { .init($0, reportTime: self.reportTime) }
         report.router = self.measures.observation.routedCalls.map {
             self.makeRouter($0, timeline: timeline)
         }
@@ -31,32 +31,6 @@ extension RunRecord {
         } else if !self.measures.attempts.isEmpty {
             report.failedCalls = self.measures.attempts.count { !$0.isGood }
         }
-    }
-
-    private func makeCopy(_ outcome: ServiceCopyOutcome) -> RunReport.ServiceCopy {
-        var copy = RunReport.ServiceCopy()
-        copy.name = outcome.name
-        copy.service = outcome.service
-        copy.region = outcome.region
-        copy.states = outcome.changes.map { change in
-            .init {
-                $0.at = self.reportTime(change.at)
-                $0.state = change.state
-            }
-        }
-        copy.exits = outcome.exits.map { exit in
-            .init {
-                $0.at = self.reportTime(exit.at)
-                $0.text = exit.text
-                $0.lastOutput = exit.lastOutput
-            }
-        }
-        copy.exitCount = outcome.exitCount
-        copy.mayExit = outcome.mayExit
-        copy.restarts = outcome.restarts
-        copy.log = outcome.logPath
-        copy.lastOutput = outcome.lastOutput
-        return copy
     }
 
     private func makeProbe(_ settings: ProbeSettings) -> RunReport.Probe {
@@ -120,5 +94,32 @@ extension RunRecord {
             }
             return counts
         }
+    }
+}
+
+extension RunReport.ServiceCopy {
+    init(_ outcome: ServiceCopyOutcome, reportTime: (Nanoseconds) -> Seconds) {
+        self.init()
+        self.name = outcome.name
+        self.service = outcome.service
+        self.region = outcome.region
+        self.states = outcome.changes.map { change in
+            .init {
+                $0.at = reportTime(change.at)
+                $0.state = change.state
+            }
+        }
+        self.exits = outcome.exits.map { exit in
+            .init {
+                $0.at = reportTime(exit.at)
+                $0.text = exit.text
+                $0.lastOutput = exit.lastOutput
+            }
+        }
+        self.exitCount = outcome.exitCount
+        self.mayExit = outcome.mayExit
+        self.restarts = outcome.restarts
+        self.log = outcome.logPath
+        self.lastOutput = outcome.lastOutput
     }
 }

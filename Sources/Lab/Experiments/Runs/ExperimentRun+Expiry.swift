@@ -48,6 +48,12 @@ extension ExperimentRun {
         )
     }
 
+    /// Deletes the expired items of every region, and leaves their replication to the caller.
+    func sweepTablesWithTTL() async throws(ClusterError) {
+        let tables = try await self.cluster.callControlAPI(SupervisorAPI.tables).tables
+        if tables.contains(where: { $0.ttlAttribute != nil }) { try await self.sweepSurvivors() }
+    }
+
     private var survivingRegions: [String] {
         self.cluster.state.regions.map(\.name).filter { !self.steps.lostRegions.contains($0) }
     }

@@ -95,9 +95,7 @@ import UserText
     private var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
 
     func run() async throws(ClusterError) -> ExperimentRunEvents {
-        let signals = InheritedProcessState.stopSignals.compactMap { number in
-            try? self.loop.onSignal(number) { self.handleInterrupt() }
-        }
+        let signals = self.handleSignals()
         self.verdict.onRejection = { [progress] in
             progress.log(
                 "another run is using this cluster: each run also measures the other's requests"
@@ -178,6 +176,13 @@ import UserText
             self.regionsFailingCustomers ?? self.live.failingRegions(at: self.loop.now)
         snapshot.waiting = self.live.stalledRequestCount(at: self.loop.now)
         return snapshot
+    }
+
+    /// Turns Ctrl-C into an orderly end, until the caller cancels the result.
+    func handleSignals() -> [SignalSubscription] {
+        InheritedProcessState.stopSignals.compactMap { number in
+            try? self.loop.onSignal(number) { self.handleInterrupt() }
+        }
     }
 
     private func handleInterrupt() {
@@ -573,7 +578,8 @@ import UserText
             self.events.programEndedAt = self.loop.now
         }
         self.live.poll()
-        self.progress.logTraffic(at: self.loop.now - min(self.loop.now, self.origin)) {
+        let now = self.loop.now
+        self.progress.logTraffic(at: now - min(now, self.origin)) {
             self.live.readAndResetCounts(at: self.loop.now)
         }
     }

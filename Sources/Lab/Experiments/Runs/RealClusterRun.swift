@@ -41,12 +41,7 @@ struct RealClusterRun {
         in directory: RunDirectory,
         identity: RunMetadata
     ) throws(ClusterError) -> Outcome {
-        defer {
-            try? Files.remove(directory.record)
-            if !directory.hasKeptCluster { try? Files.remove(directory.cluster) }
-            try? Files.remove(directory.tablesInUse)
-            rmdir(directory.files)
-        }
+        defer { directory.removeWorkingFiles() }
         return try MainLoop.run { loop in
             await self.runExperiment(in: directory, identity: identity, on: loop)
         }.get()
@@ -112,7 +107,7 @@ struct RealClusterRun {
         }
     }
 
-    @MainLoop private func startCluster(in directory: RunDirectory, on loop: EventLoop)
+    @MainLoop func startCluster(in directory: RunDirectory, on loop: EventLoop)
         async throws(ClusterError) -> TestClusterHandle
     {
         let count = DisplayFormat.pluralize(self.plan.topology.regions.count, "region")
@@ -241,5 +236,15 @@ struct RealClusterRun {
             observation: observation,
             since: max(since, events.firstRequest ?? 0)
         )
+    }
+}
+
+extension RunDirectory {
+    /// Deletes a run's history and data.
+    func removeWorkingFiles() {
+        try? Files.remove(self.record)
+        if !self.hasKeptCluster { try? Files.remove(self.cluster) }
+        try? Files.remove(self.tablesInUse)
+        rmdir(self.files)
     }
 }

@@ -1,0 +1,61 @@
+import CommandKit
+import EventLoop
+import OneCopy
+import OperatingSystem
+import Synchronization
+
+/// Runs a check on another thread, which waits while this one plays each of its scripts.
+///
+/// The check is pure and synchronous, and its comparisons must not hold up the services' endpoints.
+final class CheckThread: Sendable {
+    private struct State {
+        var script: Script?
+        var response: Result<Play, CheckStopped>?
+        var trialCount = 0
+        var results: OneCopyCheck.Results?
+    }
+
+    private let state = Mutex(State())
+
+    private static let pollMicroseconds: UInt32 = 1_000
+
+    /// Plays one trial or all of them; `player` also gets the number of trials that have ended.
+    @MainLoop func run(
+        _ profile: JourneyProfile,
+        only trial: Trial?,
+        on loop: EventLoop,
+        player: (Script, _ trialCount: Int) async throws(CheckStopped) -> Play
+    ) async -> OneCopyCheck.Results {
+        let now = Double(LocalTimeFormat.now) / 1e9
+        Task.detached {
+            let check = OneCopyCheck(profile, now: now, player: self.awaitPlay)
+            let results = check.run(only: trial) { self.state.withLock { $0.trialCount += 1 } }
+            self.state.withLock { $0.results = results }
+        }
+        while true {
+            let (script, count, results) = self.state.withLock {
+                ($0.script.take(), $0.trialCount, $0.results)
+            }
+            if let results { return results }
+            guard let script else {
+                await loop.sleep(milliseconds: 1)
+                continue
+            }
+            let response: Result<Play, CheckStopped>
+            do { response = .success(try await player(script, count)) } catch {
+                response = .failure(error)
+            }
+            self.state.withLock { $0.response = response }
+        }
+    }
+
+    private func awaitPlay(of script: Script) throws(CheckStopped) -> Play {
+        self.state.withLock { $0.script = script }
+        while true {
+            if let response = self.state.withLock({ $0.response.take() }) {
+                return try response.get()
+            }
+            usleep(Self.pollMicroseconds)
+        }
+    }
+}

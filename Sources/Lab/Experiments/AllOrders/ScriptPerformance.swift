@@ -1,0 +1,201 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import ExperimentMetrics
+import JSON
+import Journeys
+import OneCopy
+import OperatingSystem
+import Primitives
+import RunReports
+import Services
+import TemporaryClusters
+
+/// Plays one script against the running application, with new values for all placeholders.
+@MainLoop final class ScriptPerformance {
+    let stage: TrialStage
+    let script: Script
+    var record = Play()
+    var customers: [JourneyCustomer]
+    /// The customers who gave up, because a call that changes something failed.
+    var stoppedCustomers: Set<Int> = []
+    /// What the services did after each step, for a rehearsal.
+    private(set) var observations: [Int: BackgroundWork.Observation] = [:]
+    /// Replaces the measured time without writes after a step, for a rehearsal.
+    var quietTime: ((Play.Call) -> Nanoseconds)?
+    /// The wall time at which each call of ``record`` began.
+    var startTimes: [UInt64] = []
+    let copiesBefore: [ServiceCopyOutcome]
+    private let start: Nanoseconds
+    private var isHeld = false
+    var loop: EventLoop { self.stage.run.loop }
+
+    /// How long the final reads wait for caches to expire, unless a `recheck` says more.
+    private static let expiryTime: Nanoseconds = .seconds(2)
+    private static let longQuietMin: Nanoseconds = .milliseconds(100)
+
+    init(_ script: Script, on stage: TrialStage) {
+        (self.stage, self.script) = (stage, script)
+        (self.copiesBefore, self.start) = (stage.copies, stage.run.loop.now)
+        let shared = stage.makeNumber()
+        self.customers = (0...1).map { _ in
+            JourneyCustomer(stage.journey, number: stage.makeNumber(), shared: shared)
+        }
+        for (index, customer) in self.customers.enumerated() {
+            for name in ["uuid", "n"] + (index == 0 ? ["shared"] : []) {
+                let owner = name == "shared" ? "" : " of " + RunReport.Trial.customerName(index)
+                self.record.tokens.append((customer.builtInValues[name, default: ""], name + owner))
+            }
+        }
+    }
+
+    /// The region that works alone, if this is a play on one copy and the application allows that.
+    private var isolatedRegion: Int? { self.stage.spansRegions ? nil : self.script.onlyRegion }
+
+    func play() async throws(CheckStopped) -> Play {
+        try await self.playCalls()
+        if self.isolatedRegion == nil { try await self.converge() }
+        if self.isolatedRegion != nil { try await self.settle(quiet: self.longestQuietTime) }
+        if self.record.incident == nil { try await self.readFinals() }
+        self.countOutsideEffects()
+        // The other regions' functions and workers must finish before the next play.
+        let deliveries = self.record.deliveries
+        if self.isolatedRegion != nil { try await self.converge(isMeasured: false) }
+        self.record.deliveries = deliveries
+        self.record.incident =
+            self.stage.findCrash(since: self.copiesBefore) ?? self.record.incident
+        if let incident = self.record.incident { try await self.stage.recover(from: incident) }
+        try self.stage.checkContinuation()
+        return self.record
+    }
+
+    /// Plays the actions, and leaves the changes that they hold undelivered.
+    func playCalls() async throws(CheckStopped) {
+        for action in self.script.actions where self.record.incident == nil {
+            try self.stage.checkContinuation()
+            switch action {
+            case .holdReplication:
+                self.isHeld = self.script.onlyRegion == nil || self.isolatedRegion != nil
+            case .holdIndexes: try await self.stage.cluster.holdIndexes()
+            case .call(let plan):
+                let count = self.record.calls.count
+                try await self.perform(plan)
+                guard self.record.calls.count > count, let call = self.record.calls.last else {
+                    continue
+                }
+                let quiet = self.quietTime?(call) ?? self.stage.quietTimes[plan.step]
+                self.observations[plan.step] = try await self.settle(quiet: quiet)
+            }
+        }
+    }
+
+    // MARK: Waiting
+
+    private var longestQuietTime: Nanoseconds { self.stage.quietTimes.max() ?? 0 }
+
+    @discardableResult private func settle(quiet: Nanoseconds, isMeasured: Bool = true)
+        async throws(CheckStopped) -> BackgroundWork.Observation
+    {
+        let isLong = isMeasured && [.long, .untilExpiry].contains(self.script.wait)
+        let region = isMeasured ? self.isolatedRegion.map { self.stage.regions[$0] } : nil
+        let observation = try await self.stage.background.settle(
+            .init(replicates: !self.isHeld, streamRegion: region),
+            quiet: isLong ? max(3 * quiet, Self.longQuietMin) : quiet
+        )
+        for change in observation.deliveries {
+            guard let source = self.stage.regions.firstIndex(of: change.source),
+                let destination = self.stage.regions.firstIndex(of: change.destination),
+                let call = self.findWriter(of: change)
+            else { continue }
+            self.record.deliveries.append(
+                Play.Delivery(
+                    position: self.record.calls.count,
+                    call: call,
+                    source: source,
+                    destination: destination,
+                    item: change.itemName,
+                    timestamp: change.writtenAtNs,
+                    isDelete: change.item == .null
+                )
+            )
+        }
+        return observation
+    }
+
+    /// Returns the last call that began before a change, if possible one that wrote in its region.
+    private func findWriter(of change: PendingChange) -> Int? {
+        let earlier = self.startTimes.indices.filter { self.startTimes[$0] <= change.writtenAtNs }
+            .sorted { self.startTimes[$0] < self.startTimes[$1] }
+        let writer = earlier.last { index in
+            self.record.calls[index].requests.contains { $0.isWrite && $0.region == change.source }
+        }
+        return writer ?? earlier.last
+    }
+
+    private func converge(isMeasured: Bool = true) async throws(CheckStopped) {
+        let hasHeld = self.isHeld || self.script.onlyRegion != nil
+        self.isHeld = false
+        try await self.settle(quiet: hasHeld ? self.longestQuietTime : 0, isMeasured: isMeasured)
+        guard self.script.actions.contains(.holdIndexes) else { return }
+        try await self.stage.cluster.releaseIndexes()
+        try await self.settle(quiet: self.longestQuietTime)
+    }
+
+    // MARK: The outcome
+
+    private func readFinals() async throws(CheckStopped) {
+        if self.script.wait == .drift { self.record.earlyFinals = try await self.readAllRegions() }
+        if [.drift, .untilExpiry].contains(self.script.wait) {
+            let allowed = self.stage.steps.compactMap(\.stalenessMax).max() ?? 0
+            let time = Self.expiryTime + (self.script.wait == .drift ? 0 : allowed)
+            try await self.settle(quiet: time, isMeasured: self.script.wait == .drift)
+        }
+        if self.script.wait == .drift {
+            do { try await self.stage.run.sweepTablesWithTTL() } catch {
+                throw CheckStopped("the TTL sweep did not finish: \(error.message)")
+            }
+            try await self.settle(quiet: self.longestQuietTime)
+        }
+        self.record.finals = try await self.readAllRegions()
+    }
+
+    /// Makes each region's final reads.
+    ///
+    /// One copy makes them as often, since a read may write.
+    private func readAllRegions() async throws(CheckStopped) -> [[Play.Call]] {
+        var finals: [[Play.Call]] = []
+        for region in self.stage.regions.indices {
+            var reads: [Play.Call] = []
+            for customer in 0..<self.script.customerCount {
+                for step in self.stage.finalSteps where self.record.incident == nil {
+                    let target = self.script.onlyRegion ?? region
+                    var reader = self.customers[customer]
+                    let plan = PlannedCall(customer: customer, step: step, region: target)
+                    guard var read = await self.send(plan, as: &reader) else { continue }
+                    try await self.addRequests(to: &read)
+                    reads.append(read)
+                    guard
+                        read.requests.contains(where: \.isWrite) || self.stage.quietTimes[step] > 0
+                    else { continue }
+                    let deliveries = self.record.deliveries
+                    try await self.settle(quiet: self.stage.quietTimes[step])
+                    self.record.deliveries = deliveries
+                }
+            }
+            finals.append(reads)
+        }
+        return finals
+    }
+
+    private func countOutsideEffects() {
+        self.record.outside = self.stage.run.outside.map { server in
+            let effects = server.log.effects().filter { $0.time >= self.start }
+            let keys = effects.compactMap(\.key)
+            return Play.OutsideEffects(
+                service: server.settings.name,
+                count: effects.count,
+                repeated: keys.count - Set(keys).count
+            )
+        }
+    }
+}

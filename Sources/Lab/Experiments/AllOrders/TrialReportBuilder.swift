@@ -1,0 +1,171 @@
+import CommandKit
+import EventLoop
+import ExperimentMetrics
+import Journeys
+import OneCopy
+import Primitives
+import RunReports
+import Services
+import Topology
+
+/// Makes the report of `--all-orders`, and decides its verdict.
+struct TrialReportBuilder {
+    private var report = RunReport()
+    private let plan: ExperimentPlan
+    private let command: String
+    private let origin: Nanoseconds
+    /// The first reason why the trials cannot support a pass.
+    private var problem: String?
+
+    init(plan: ExperimentPlan, options: AllOrdersRun.Options, at origin: Nanoseconds) {
+        (self.plan, self.origin) = (plan, origin)
+        self.command = options.command
+        (self.report.name, self.report.title) = (plan.name + "-orders", plan.title)
+        self.report.atoll = options.version
+        self.report.startedAt = RunMetadata.isoTime(LocalTimeFormat.now)
+        self.report.isOptimized = BuildConfiguration.isOptimized
+        (self.report.regions, self.report.parameters) = (plan.trialRegions, plan.parameters)
+        (self.report.trials, self.report.findings) = ([], [])
+    }
+
+    mutating func stop(because reason: String) { self.problem = self.problem ?? reason }
+
+    @MainLoop mutating func add(
+        _ check: OneCopyCheck.Results,
+        of profile: JourneyProfile,
+        on stage: TrialStage
+    ) {
+        self.report.trials = check.trials
+        self.report.findings = check.findings.map { finding in
+            var finding = finding
+            finding.command = "\(self.command) --trial \(finding.trial)"
+            return finding
+        }
+        if let problem = check.problem { self.stop(because: problem) }
+        if let trial = check.trials.first(where: { $0.result == .inconclusive }) {
+            self.stop(because: "the trial \(trial.name) has no result: \(trial.reason ?? "")")
+        }
+        for server in stage.run.outside where server.settings.once != nil {
+            let (name, effects) = (server.settings.name, server.log.effects())
+            guard effects.isEmpty || effects.contains(where: { $0.key == nil }) else { continue }
+            self.stop(
+                because: "the rule once of \(name) was not checked, because "
+                    + (effects.isEmpty ? "nothing called it" : "calls had no value at that path")
+            )
+        }
+        if stage.finalSteps.isEmpty {
+            self.stop(
+                because: "no step reads what the journey changed, so lost data cannot be seen; "
+                    + "add one, such as {call: \"GET /orders/{id}\", recheck: true}"
+            )
+        }
+        self.report.warnings += self.describeGaps(of: check, on: stage).map {
+            ReportNotice(.measurement, $0)
+        }
+        self.report.assumptions += self.describeSetup(profile, on: stage).map {
+            ReportNotice(.setup, $0)
+        }
+    }
+
+    @MainLoop private func describeGaps(of check: OneCopyCheck.Results, on stage: TrialStage)
+        -> [String]
+    {
+        var gaps: [String] = []
+        if check.omittedCount > 0 {
+            gaps.append(
+                "Atoll played the shortest trials, and left out at least \(check.omittedCount) "
+                    + "others. Split the journey into shorter ones to cover them."
+            )
+        }
+        if !check.uncomparedFields.isEmpty {
+            gaps.append(
+                "These numbers vary on one copy, so Atoll did not compare them: "
+                    + NameListFormatter.format(check.uncomparedFields, max: 4) + "."
+            )
+        }
+        if stage.truncatedBodyCount > 0 {
+            gaps.append(
+                "Atoll compared only the first \(TrialStage.bodyBytesMax >> 10) KiB of "
+                    + "\(DisplayFormat.pluralize(stage.truncatedBodyCount, "response"))."
+            )
+        }
+        for server in stage.run.outside {
+            let settings = server.settings
+            if server.log.calls.isEmpty {
+                gaps.append(
+                    "Nothing called \(settings.name). Copies reach it at $\(settings.variable)."
+                )
+            } else if stage.spansRegions, settings.once == nil {
+                gaps.append(
+                    "A copy uses other regions, so a call to \(settings.name) that every region "
+                        + "repeats looks intended. Give that service the key once."
+                )
+            }
+        }
+        return gaps
+    }
+
+    @MainLoop private func describeSetup(_ profile: JourneyProfile, on stage: TrialStage)
+        -> [String]
+    {
+        var notes = [
+            "The trials cover neither downtime nor bugs that one copy also has. "
+                + "A run without --all-orders checks those."
+        ]
+        if !profile.hasRivals {
+            notes.append(
+                "No two customers used the same item. To let them compete, put {shared} in a call."
+            )
+        }
+        if !profile.steps.contains(where: \.hasRetries) {
+            notes.append("No call was retried. If your clients retry, give those steps retries: 1.")
+        }
+        if !stage.journey.hasRecheck, let step = stage.finalSteps.first {
+            notes.append("No step has recheck, so the final read was \(profile.steps[step].name).")
+        }
+        if !stage.usesPauses, stage.steps.contains(where: { $0.pause > 0 }) {
+            notes.append("The journey succeeds without its pauses, so the trials skipped them.")
+        }
+        return notes
+    }
+
+    func build(events: ExperimentRunEvents, trial: String?) -> RunReport {
+        var report = self.report
+        let trials = report.trials ?? []
+        report.isInterrupted = events.isInterrupted
+        report.repeat = [self.command + (trial.map { " --trial " + $0 } ?? "")]
+        report.services = events.services.map { outcome in
+            var copy = RunReport.ServiceCopy(outcome) {
+                Double(($0 - min($0, self.origin)) / 1_000) / 1e6
+            }
+            copy.mayExit = self.plan.services.contains {
+                $0.name == copy.service && $0.restartsOnExit
+            }
+            return copy
+        }
+        report.warnings += events.warnings.map { ReportNotice(.application, $0) }
+        report.assumptions += events.notes.map { ReportNotice(.setup, $0) }
+        let played = trials.count { $0.result != .notApplicable }
+        let failed = trials.count { $0.result == .failed }
+        if let finding = report.findings?.first(where: { $0.class == .lasting }) {
+            report.verdict = .failed
+            report.reason =
+                "\(failed) of \(DisplayFormat.pluralize(played, "trial")) "
+                + "\(failed == 1 ? "gives" : "give") a result that one copy never gives"
+            report.cause = FailureCause(finding)
+            if let problem = self.problem {
+                report.warnings.append(ReportNotice(.measurement, "More may be wrong: \(problem)."))
+            }
+        } else if let problem = self.problem ?? (played == 0 ? trials.first?.reason : nil) {
+            (report.verdict, report.reason) = (.inconclusive, problem)
+            report.cause = FailureCause.explain(report)
+        } else {
+            precondition(played > 0, "a pass needs a trial")
+            report.verdict = .passed
+            report.reason =
+                "no lasting difference from one copy in \(DisplayFormat.pluralize(played, "trial"))"
+        }
+        report.notes = (report.warnings + report.assumptions).map(\.text)
+        return report
+    }
+}
