@@ -36,7 +36,50 @@ extension ExperimentReader {
                 "--set: unknown parameter \(Self.quoted(name))\(hint)"
             )
         }
-        return values
+        return self.resolveReferences(among: values, declaredIn: node)
+    }
+
+    /// Replaces the references of parameters to each other.
+    private mutating func resolveReferences(
+        among values: [String: String],
+        declaredIn node: YAMLNode?
+    )
+        -> [String: String]
+    {
+        var pending = values.mapValues { text in
+            var names: Set<String> = []
+            _ = VariableText.expand(text) { name in
+                if values[name] != nil { names.insert(name) }
+                return nil
+            }
+            return names
+        }
+        var (resolved, size) = (values, 0)
+        while let name = pending.first(where: { $0.value.allSatisfy { pending[$0] == nil } })?.key {
+            pending[name] = nil
+            resolved[name] = VariableText.expand(values[name] ?? "") { other in
+                size += resolved[other]?.utf8.count ?? 0
+                return size > Self.expandedBytesMax ? nil : resolved[other]
+            }
+        }
+        if size > Self.expandedBytesMax {
+            self.reportError(line: node?.line, "parameters expand to over 1 MiB")
+            return values
+        }
+        // Each remaining parameter refers to another that remains, so this path reaches a cycle.
+        var (path, next) = ([String](), pending.keys.min())
+        while let name = next, !path.contains(name) {
+            path.append(name)
+            next = pending[name]?.filter { pending[$0] != nil }.min()
+        }
+        if let name = next {
+            let cycle = (path.drop { $0 != name } + [name]).joined(separator: " -> ")
+            self.reportError(
+                line: node?[name]?.line,
+                "the parameter \(name) refers to itself (\(cycle)); give one of these a plain value"
+            )
+        }
+        return resolved
     }
 
     /// Moves `--set ttl` into the file's router, unless the file declares such a parameter.
