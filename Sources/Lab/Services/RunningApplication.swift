@@ -67,6 +67,9 @@ public import Topology
         var variables: [String: String] = [:]
         for copy in self.copies where copy.outcome.region == region {
             for name in copy.settings.provides {
+                for other in AWSServiceNames.variables(for: name) where variables[other] == nil {
+                    variables[other] = copy.url
+                }
                 variables[VariableText.endpointName(of: name)] = copy.url
             }
         }

@@ -116,7 +116,8 @@ extension YAMLConfigReader {
     private mutating func readProvidedServices(_ node: YAMLNode) -> [String] {
         let allowed = "an AWS service other than DynamoDB, such as sqs or secrets-manager"
         return self.readNames(node, of: "provides", allowed: allowed) {
-            VariableText.isName($0.filter { $0 != "-" }) && $0 == $0.lowercased()
+            VariableText.isName($0.filter { $0 != "-" })
+                && ($0 == $0.lowercased() || !AWSServiceNames.variables(for: $0).isEmpty)
                 && !$0.hasPrefix("dynamodb")
         }
     }

@@ -5,6 +5,16 @@ import YAML
 
 /// A file to read, and what is known about its CloudFormation stack.
 struct CloudFormationStack {
+    /// The decisions of ``DeployedTables`` about a stack in one region, by logical ID.
+    struct Tables {
+        var region: String
+        var names: [String: String] = [:]
+        /// The tables that the same template creates in an earlier region.
+        var existing: Set<String> = []
+        /// The tables without replicas that only this region creates.
+        var regional: Set<String> = []
+    }
+
     var path: String
     var name: String
     /// The text of a definition that is in no file.
@@ -23,8 +33,20 @@ struct CloudFormationStack {
     var unknownParameters: [String: String] = [:]
     /// The names that the parent looked up to evaluate the parameters.
     var parentNames: Set<String> = []
+    /// Nil unless a service runs the stack's functions.
+    var deployedTables: Tables?
 
     var resolvedPath: String { Files.resolvingSymlinks(Files.absolutePath(self.path)) }
+
+    /// The resolved path of the copy that `sam build` makes, if this is SAM's default template.
+    var builtPath: String? {
+        let name = self.path.split(separator: "/").last
+        guard ["template.yaml", "template.yml", "template.json"].contains(name ?? "") else {
+            return nil
+        }
+        let folder = Files.parentDirectory(of: Files.absolutePath(self.path))
+        return Files.resolvingSymlinks(folder + "/.aws-sam/build/template.yaml")
+    }
 
     private static let foldersMax = 100
 
@@ -49,9 +71,19 @@ struct CloudFormationStack {
         return stacks
     }
 
+    /// Returns the one stack of a file, or the stacks of a folder that can be in the region.
+    static func findStacks(at path: String, in region: String) throws(InputError)
+        -> [CloudFormationStack]
+    {
+        try self.findStacks(at: path).filter { $0.path == path || $0.region ?? region == region }
+    }
+
     /// Looks a file up in the CDK's manifest beside it, or assumes a name for its stack.
     private static func resolve(file path: String) -> CloudFormationStack {
-        let parts = Files.absolutePath(path).split(separator: "/").map(String.init)
+        var parts: [String] = []
+        for part in Files.absolutePath(path).split(separator: "/") where part != "." {
+            if part == ".." { _ = parts.popLast() } else { parts.append(String(part)) }
+        }
         if let file = parts.last, file.hasSuffix(".template.json"),
             let manifest = try? self.readManifest(
                 in: Files.parentDirectory(of: Files.absolutePath(path))

@@ -17,16 +17,18 @@ public struct StackTemplate {
     private var evaluator: TemplateEvaluator
 
     /// Opens a template, or the stacks of a `cdk.out` folder that can be in the region.
-    public static func open(_ path: String, region: String, parameters: [String: String])
+    public static func open(_ deployment: StackDeployment, tables: DeployedTables)
         throws(InputError) -> [StackTemplate]
     {
+        let region = deployment.region
         var settings = TableDefinitionFile.Settings(regions: [region])
-        settings.parameters = parameters.filter { $0.key != "AWS::Region" }
-        let stacks = try CloudFormationStack.findStacks(at: path)
+        settings.parameters = deployment.parameters.filter { $0.key != "AWS::Region" }
         var templates: [StackTemplate] = []
-        for var stack in stacks where stack.path == path || stack.region ?? region == region {
+        for var stack in try CloudFormationStack.findStacks(at: deployment.path, in: region) {
             stack.region = region
-            templates.append(try StackTemplate(stack, settings: settings))
+            var template = try StackTemplate(stack, settings: settings)
+            template.evaluator.localValues = tables.names(in: stack, of: deployment)
+            templates.append(template)
         }
         return templates
     }

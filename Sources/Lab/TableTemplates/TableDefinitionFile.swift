@@ -11,6 +11,8 @@ public struct TableDefinitionFile: Sendable {
     public var tables: [TableCreationPlan] = []
     /// The assumptions that were made, and the parts that were skipped.
     public var notes: [String] = []
+    /// A sentence for each table that may not be the one that its user expects.
+    public var warnings: [String] = []
     /// The regions in the files that ``Settings/fallbackRegion`` has replaced.
     public var replacedRegions: Set<String> = []
     /// The names for which `--parameter` can give a value.
@@ -41,6 +43,7 @@ public struct TableDefinitionFile: Sendable {
         public var isForExperiment = false
         /// The tables that are defined beside those of the files.
         public var sketches: [TableSketch] = []
+        public var deployedTables = DeployedTables()
         /// The resolved paths of all files that are read together.
         var paths: Set<String> = []
 
@@ -72,7 +75,9 @@ public struct TableDefinitionFile: Sendable {
         }
         var (result, empty) = (TableDefinitionFile(), [InputError]())
         var owners: [String: String] = [:]
-        for stack in stacks + settings.sketches.map(\.stack) {
+        result.warnings = settings.deployedTables.warnings
+        for stack in stacks.flatMap(settings.deployedTables.expand) + settings.sketches.map(\.stack)
+        {
             var reader = TableFileReader(stack: stack, settings: settings)
             try self.readStack(stack, into: &reader)
             reader.noteUnknownParameters(of: stack)
@@ -88,6 +93,12 @@ public struct TableDefinitionFile: Sendable {
                     )
                     continue
                 }
+                if other != stack.path {
+                    result.warnIfSeparateOnAWS(
+                        table,
+                        isNamed: !reader.nameless.contains(table.name)
+                    )
+                }
                 result.tables.append(table)
                 if settings.isForExperiment { continue }
                 throw ClusterError(
@@ -97,7 +108,7 @@ public struct TableDefinitionFile: Sendable {
                         + TextEscaper.quoteForShell(stack.path)
                 )
             }
-            if reader.tables.isEmpty {
+            if reader.tables.isEmpty, !empty.contains(where: { $0.name == stack.path }) {
                 empty.append(InputError(stack.path, reader.emptyReason, hint: ""))
             }
             result.replacedRegions.formUnion(reader.replacedRegions)
@@ -110,6 +121,7 @@ public struct TableDefinitionFile: Sendable {
             let none = paths.map { InputError($0, "there is no stack in this folder", hint: "") }
             throw self.makeError(empty.isEmpty ? none : empty, result.notes, hint: self.supported)
         }
+        empty.removeAll { owners.values.contains($0.name) }
         if !empty.isEmpty {
             result.notes.append(
                 "no tables in " + TableNotes.abbreviatedList(empty.map(\.name))
@@ -122,6 +134,19 @@ public struct TableDefinitionFile: Sendable {
             )
         }
         return result
+    }
+
+    /// Warns if a second file's definition of a table would be another table on AWS.
+    private mutating func warnIfSeparateOnAWS(_ table: TableCreationPlan, isNamed: Bool) {
+        let first = self.tables.first { $0.name == table.name }?.declaredRegions ?? []
+        guard !isNamed || Set(first).isDisjoint(with: table.declaredRegions ?? first) else {
+            return
+        }
+        let text =
+            "Two files define the table \(TextEscaper.escapeForTerminal(table.name)) "
+            + (isNamed ? "in different regions. " : "without a TableName. ")
+            + "It is one table here, but on AWS they would be two that share no items."
+        if !self.warnings.contains(text) { self.warnings.append(text) }
     }
 
     /// Returns the stacks of files and folders, and records their paths in `settings`.

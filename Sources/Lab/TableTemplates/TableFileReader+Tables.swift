@@ -13,11 +13,24 @@ extension TableFileReader {
     }
 
     /// Names a table from `--parameter ID=NAME`, or by its ID if it has no name.
-    mutating func assignName(_ table: inout JSONValue, id: String) {
-        if let name = self.functions.lookUpOverride(id) { table["TableName"] = .string(name) }
-        guard table["TableName"] == nil else { return }
-        table["TableName"] = .string(id)
-        self.nameless.append(id)
+    ///
+    /// `deployed` is the name that the stack's functions get.
+    mutating func assignName(_ table: inout JSONValue, id: String, deployed: String? = nil) {
+        let own = self.functions.lookUpOverride(id).map(JSONValue.string) ?? table["TableName"]
+        table["TableName"] = deployed.map(JSONValue.string) ?? own ?? .string(id)
+        if own == nil, deployed ?? id == id { self.nameless.append(id) }
+    }
+
+    /// Adds a table that only one region's stack creates.
+    mutating func addTable(_ table: JSONValue, ofRegion region: String, at node: YAMLNode) {
+        var table = table
+        let count = self.tables.count
+        if self.settings.replicaPolicy != .always { self.addHomeRegion(region, in: &table) }
+        self.addTable(table, at: node)
+        guard self.tables.count > count, self.settings.replicaPolicy == .auto else { return }
+        self.tables[count].staysRegional = true
+        let name = self.tables[count].name
+        self.addNote("\(name) is only in \(region); to replicate it: --add-replicas always")
     }
 
     /// Adds the table's own region to its replicas; the table's settings apply there.

@@ -4,12 +4,19 @@ import YAML
 
 /// Reads the tables of a CloudFormation template, including those of SAM and the CDK.
 extension TableFileReader {
-    private static let globalTable = "AWS::DynamoDB::GlobalTable"
+    static let globalTable = "AWS::DynamoDB::GlobalTable"
     private static let simpleTable = "AWS::Serverless::SimpleTable"
     static let tableTypes = ["AWS::DynamoDB::Table", globalTable, simpleTable]
 
     static func isTable(_ resource: YAMLNode) -> Bool {
         self.tableTypes.contains(resource["Type"]?.text ?? "")
+    }
+
+    /// Returns the resources that the CDK's `replicationRegions` adds, by their table's logical ID.
+    static func groupReplicasByTable(_ resources: [YAMLEntry]) -> [String: [YAMLEntry]] {
+        Dictionary(
+            grouping: resources.filter { $0.value["Type"]?.text == "Custom::DynamoDBReplica" }
+        ) { $0.value["Properties"]?["TableName"]?["Ref"]?.text ?? "" }
     }
 
     /// Declares the definitions of a stack's template, and returns its resources.
@@ -43,16 +50,15 @@ extension TableFileReader {
     mutating func readTemplate(_ template: YAMLNode, _ stack: CloudFormationStack) {
         let template = self.expandIncludes(in: template, of: self.path)
         let resources = self.registerTemplate(template, stack)
-        self.stackRegion = stack.region
+        (self.stackRegion, self.deployedRegion) = (stack.region, stack.deployedTables?.region)
         self.reportTransforms(of: template)
         for entry in template.entries where Self.isTable(entry.value) {
             self.reportUnreadable(at: entry.keyNode, entry.key, reason: "move it under Resources")
         }
-        let replicas = Dictionary(
-            grouping: resources.filter { $0.value["Type"]?.text == "Custom::DynamoDBReplica" }
-        ) { $0.value["Properties"]?["TableName"]?["Ref"]?.text ?? "" }
+        let replicas = Self.groupReplicasByTable(resources)
         let globals = template["Globals"]?["SimpleTable"]?.entries ?? []
-        for resource in resources where !self.isFull {
+        let existing = stack.deployedTables?.existing ?? []
+        for resource in resources where !self.isFull && !existing.contains(resource.key) {
             if !Self.isTable(resource.value) {
                 self.reportSkippedResource(resource)
             } else if self.isConditionMet(resource) {
@@ -64,9 +70,11 @@ extension TableFileReader {
                 )
             }
         }
+        let isRegionAssumed =
+            stack.region == nil && self.settings.chosen == nil && stack.deployedTables == nil
         let assumptions = [
             ("AWS::StackName", "stack name", "NAME", stack.isNameAssumed),
-            ("AWS::Region", "region", "REGION", stack.region == nil && self.settings.chosen == nil),
+            ("AWS::Region", "region", "REGION", isRegionAssumed),
         ]
         for (key, noun, placeholder, isAssumed) in assumptions where isAssumed {
             guard self.functions.used.contains(key), self.functions.overrides[key] == nil,
@@ -90,7 +98,8 @@ extension TableFileReader {
             let name = try self.functions.evaluateString(condition)
             if try self.functions.evaluateCondition(name, at: condition) { return true }
             if Self.isTable(resource.value) {
-                self.addNote("skipped \(resource.key): condition \(name) is false")
+                let place = self.deployedRegion.map { " in \($0)" } ?? ""
+                self.addNote("skipped \(resource.key)\(place): condition \(name) is false")
             }
         } catch {
             self.reportError(at: error.position, error.message)
@@ -123,7 +132,7 @@ extension TableFileReader {
             type == Self.simpleTable
             ? self.convertSimpleTable(resource, globals)
             : self.convertProperties(resource.value["Properties"], of: id)
-        self.assignName(&table, id: id)
+        self.assignName(&table, id: id, deployed: stack.deployedTables?.names[id])
         let source = "ImportSourceSpecification"
         if let node = resource.value["Properties"]?[source],
             (try? self.functions.evaluateNode(node)) != nil
@@ -151,7 +160,12 @@ extension TableFileReader {
                 self.addHomeRegion(home, in: &table)
             }
         }
-        self.addTable(table, isGlobal: type == Self.globalTable, at: resource.value)
+        guard let deployed = stack.deployedTables, deployed.regional.contains(id),
+            self.settings.regions.contains(deployed.region)
+        else {
+            return self.addTable(table, isGlobal: type == Self.globalTable, at: resource.value)
+        }
+        self.addTable(table, ofRegion: deployed.region, at: resource.value)
     }
 
     /// Converts SAM's table, whose only key defaults to a string named `id`.

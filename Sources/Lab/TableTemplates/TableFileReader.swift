@@ -25,6 +25,8 @@ struct TableFileReader {
     var missingRegions: [String] = []
     /// The stack's region, if the file or its manifest names one.
     var stackRegion: String?
+    /// The region in which a service runs the stack's functions, if one does.
+    var deployedRegion: String?
     /// The region that was assumed for a table which lists only its other replicas.
     var assumedRegion: String?
     /// The regions that the file gives each table, whether or not the cluster has them.

@@ -218,16 +218,20 @@ struct TemplateEvaluator {
             )
         }
         try self.consumeExpansionBudget(resource.entries.count, at: node)
-        var physicalName = self.lookUpOverride(id)
-        if physicalName == nil, let properties = resource["Properties"],
-            let name = try self.evaluateNode(properties)?[type.nameKey]
-        {
-            physicalName = try self.evaluateNode(name)?.text
-        }
+        let physicalName = try self.physicalName(of: id, key: type.nameKey)
         guard id != name else { return physicalName ?? id }
         let region = try self.evaluateRef("AWS::Region", at: node)?.text ?? ""
         return "arn:aws:\(type.service):\(region):\(EmulatedAccount.id):" + type.prefix
             + (physicalName ?? id)
+    }
+
+    /// Returns a resource's name from its property `key`; nil if CloudFormation would choose it.
+    mutating func physicalName(of id: String, key: String) throws(EvaluationError) -> String? {
+        if let name = self.lookUpOverride(id) ?? self.localValues[id] { return name }
+        guard let properties = self.resources[id]?["Properties"],
+            let name = try self.evaluateNode(properties)?[key]
+        else { return nil }
+        return try self.evaluateNode(name)?.text
     }
 
     /// Returns the fix for a name without a value.

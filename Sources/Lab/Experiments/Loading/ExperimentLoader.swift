@@ -126,6 +126,7 @@ public struct ExperimentLoader {
             )
             if let functions { plan.functionServices.append(functions) }
         }
+        defer { plan.nameDeployedTables() }
         guard plan.tables.count == self.tables.count, plan.tableSketches.isEmpty else { return }
         for file in plan.functionServices.compactMap(\.tableFile) where !plan.tables.contains(file)
         {

@@ -17,6 +17,14 @@ extension ExperimentPlan {
         public var notes: [String]
     }
 
+    /// Returns the warnings about tables and services that are known before a run.
+    func describeDoubtfulSettings(of tables: [TableCreationPlan], in file: TableDefinitionFile?)
+        -> [String]
+    {
+        (file?.warnings ?? []) + self.describeCopiesAtWitnesses(of: tables)
+            + AWSServiceNames.describeUnknownNames(in: self.services)
+    }
+
     /// Reads the files that a run reads only after its cluster has started.
     public func check() throws(ClusterError) -> Outline {
         let regions = self.topology.regions.map(\.name)
@@ -33,7 +41,7 @@ extension ExperimentPlan {
             steps: self.steps.map(\.text),
             expectations: self.expectationsOfAllModes.map(\.text),
             notes: TableNotes.formatNotes(file?.notes ?? [], tables: tables)
-                + self.describeCopiesAtWitnesses(of: tables)
+                + self.describeDoubtfulSettings(of: tables, in: file)
         )
     }
 }

@@ -1,10 +1,26 @@
 import CommandKit
+import Functions
 import TableTemplates
 import Topology
 import YAML
 
 extension ExperimentPlan {
     var definesTables: Bool { !self.tables.isEmpty || !self.tableSketches.isEmpty }
+
+    private var tablePaths: [String] {
+        self.tables.map { $0.hasPrefix("/") ? $0 : self.directory + "/" + $0 }
+    }
+
+    /// Names the tables of the services' templates, for both the tables and the functions.
+    mutating func nameDeployedTables() {
+        let tables = DeployedTables(
+            self.functionServices.flatMap(\.deployments),
+            tableFiles: self.tablePaths,
+            regions: self.topology.regions.map(\.name),
+            parameters: self.templateParameters
+        )
+        for index in self.functionServices.indices { self.functionServices[index].tables = tables }
+    }
 
     /// Reads the experiment's tables for a cluster with these regions; nil if it defines none.
     func readTableDefinitions(regions: [String]) throws(ClusterError) -> TableDefinitionFile? {
@@ -15,8 +31,8 @@ extension ExperimentPlan {
         )
         (settings.parameters, settings.isForExperiment) = (self.templateParameters, true)
         settings.sketches = self.tableSketches
-        let paths = self.tables.map { $0.hasPrefix("/") ? $0 : self.directory + "/" + $0 }
-        var file = try TableDefinitionFile.read(paths, settings)
+        settings.deployedTables = self.functionServices.first?.tables ?? DeployedTables()
+        var file = try TableDefinitionFile.read(self.tablePaths, settings)
         // A short definition declares no regions, so its replicas need no note.
         for (index, table) in file.tables.enumerated()
         where self.tableSketches.contains(where: { $0.name == table.name }) {

@@ -42,7 +42,8 @@ extension ExperimentRun {
                 try await self.runSetupCommand(WorkloadStreamTriggers.addTriggerCommand(in: region))
             }
         }
-        if let file = try self.plan.readTableDefinitions(regions: regions) {
+        let file = try self.plan.readTableDefinitions(regions: regions)
+        if let file {
             let lines = try await maker.createTables(
                 in: file,
                 transform: self.plan.applyingConsistency
@@ -51,7 +52,7 @@ extension ExperimentRun {
         }
         if let note = maker.addedReplicasNote { self.events.notes.append(note) }
         // A copy that cannot become ready ends the run without a report, so this is also logged.
-        for warning in self.plan.describeCopiesAtWitnesses(of: maker.tables) {
+        for warning in self.plan.describeDoubtfulSettings(of: maker.tables, in: file) {
             self.progress.log(warning)
             self.events.warnings.append(warning)
         }

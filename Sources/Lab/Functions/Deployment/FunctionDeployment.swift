@@ -16,6 +16,8 @@ import UserText
         var stack: FunctionStack
         var folder: String
         var invocationPort: UInt16
+        /// The URLs and ARNs of the stack's resources in emulators.
+        var addresses: [String: String]
     }
 
     private let services: [FunctionService]
@@ -23,6 +25,7 @@ import UserText
     private let cluster: TestClusterHandle
     private let subscriptions: StreamSubscriptions
     private var copies: [Copy] = []
+    private var consumerWarnings: [String] = []
 
     public init(
         _ services: [FunctionService],
@@ -42,11 +45,7 @@ import UserText
         guard let service = self.services.first(where: { $0.name == copy.service }) else {
             return nil
         }
-        let creator = ResourceCreator(
-            region: copy.region,
-            providers: self.application.providerVariables(in: copy.region),
-            client: HTTPClient(self.cluster.loop)
-        )
+        let creator = self.makeCreator(in: copy.region)
         let addresses = try await creator.create(service.stacks[copy.region]?.resources ?? [])
         var stack: FunctionStack
         do {
@@ -91,11 +90,20 @@ import UserText
                 region: copy.region,
                 stack: stack,
                 folder: folder,
-                invocationPort: environment.invocationPort
+                invocationPort: environment.invocationPort,
+                addresses: addresses
             )
         )
         let words = [AtollBinary.ownPath, FunctionHost.command, folder]
         return "exec " + words.map(TextEscaper.quoteForShellScript).joined(separator: " ")
+    }
+
+    private func makeCreator(in region: String) -> ResourceCreator {
+        ResourceCreator(
+            region: region,
+            providers: self.application.providerVariables(in: region),
+            client: HTTPClient(self.cluster.loop)
+        )
     }
 
     /// Creates the triggers of all copies' stream events.
@@ -129,6 +137,37 @@ import UserText
     /// Ends the stream events; pass true if the cluster outlives the run.
     public func stop(deletesTriggers: Bool) async {
         await self.subscriptions.stop(deletesTriggers: deletesTriggers)
+        self.consumerWarnings = await self.describeIdleConsumers()
+    }
+
+    /// Returns a sentence for each consumer that did not run, unless its queue stayed empty.
+    private func describeIdleConsumers() async -> [String] {
+        let hasIdleProducers = self.copies.contains(where: \.stack.hasIdleProducers)
+        // Whether the source is known to have had messages, by the sentence's first part.
+        var findings: [String: Bool] = [:]
+        for copy in self.copies where !copy.stack.idleConsumers.isEmpty {
+            let urls = copy.stack.idleConsumers.map { consumer in
+                consumer.queue.flatMap {
+                    copy.addresses[ProvidedResource(service: .sqs, name: $0).key]
+                }
+            }
+            let messages = await self.makeCreator(in: copy.region)
+                .findMessages(inQueues: urls.compactMap { $0 })
+            for (consumer, url) in zip(copy.stack.idleConsumers, urls) {
+                let hasMessages = url.flatMap { messages[$0] }
+                guard hasMessages != false || hasIdleProducers else { continue }
+                let subject =
+                    "The function \(consumer.function) of \(copy.service.name) never ran for its "
+                    + consumer.source
+                findings[subject] = findings[subject] == true || hasMessages == true
+            }
+        }
+        return findings.sorted { $0.key < $1.key }.map { subject, hasMessages in
+            TextEscaper.escapeForTerminal(subject, max: 400)
+                + (hasMessages
+                    ? ", which received messages. " : ", which may have had work for it. ")
+                + "Atoll does not deliver such events, so the verdict does not cover that work."
+        }
     }
 
     /// Sentences about the parts of the templates that did not run as on AWS.
@@ -143,13 +182,14 @@ import UserText
 
     /// Sentences about the incidents of the functions.
     public var warnings: [String] {
-        self.services.flatMap { service in
-            let copies = self.copies.filter { $0.service.name == service.name }
-            return FunctionNotices.describeIncidents(
-                Set(copies.flatMap { IncidentLog(in: $0.folder).incidents }),
-                of: service,
-                functions: copies.flatMap(\.stack.functions)
-            )
-        }
+        self.consumerWarnings
+            + self.services.flatMap { service in
+                let copies = self.copies.filter { $0.service.name == service.name }
+                return FunctionNotices.describeIncidents(
+                    Set(copies.flatMap { IncidentLog(in: $0.folder).incidents }),
+                    of: service,
+                    functions: copies.flatMap(\.stack.functions)
+                )
+            }
     }
 }

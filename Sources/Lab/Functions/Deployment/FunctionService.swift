@@ -1,6 +1,7 @@
 public import CommandKit
 import Primitives
 public import Services
+public import TableTemplates
 import TemporaryClusters
 import Topology
 import UserText
@@ -15,6 +16,8 @@ public struct FunctionService: Sendable {
     private let parameters: [String: String]
     /// The service's functions and event sources, by region.
     private(set) var stacks: [String: FunctionStack] = [:]
+    /// The names that the functions get for the tables of their templates.
+    public var tables = DeployedTables()
 
     /// Reads and checks a service's template or handler; returns nil for a service with a command.
     ///
@@ -52,6 +55,27 @@ public struct FunctionService: Sendable {
         return Self.resolve(path, in: self.folder)
     }
 
+    /// The template in each region; empty for a service with a handler.
+    public var deployments: [StackDeployment] {
+        guard case .template(let path) = self.settings.source else { return [] }
+        return self.service.regions.map { self.makeDeployment(of: path, in: $0, environment: nil) }
+    }
+
+    private func makeDeployment(of path: String, in region: String, environment: ClientEnvironment?)
+        -> StackDeployment
+    {
+        let parameters = self.parameters.merging(self.settings.parameters[region] ?? [:]) { $1 }
+            .mapValues { text in
+                VariableText.expand(text) { $0.hasPrefix("ATOLL_") ? environment?[$0] : nil }
+            }
+        return StackDeployment(
+            service: self.name,
+            path: Self.resolve(path, in: self.folder),
+            region: region,
+            parameters: parameters
+        )
+    }
+
     /// Whether any function serves HTTP requests.
     public var hasRoutes: Bool { self.stacks.values.contains { !$0.routes.isEmpty } }
 
@@ -68,14 +92,10 @@ public struct FunctionService: Sendable {
         switch self.settings.source {
         case .handler(let handler): return try self.makeStack(handler: handler)
         case .template(let path):
-            let parameters = self.parameters.merging(self.settings.parameters[region] ?? [:]) { $1 }
-                .mapValues { text in
-                    VariableText.expand(text) { $0.hasPrefix("ATOLL_") ? environment?[$0] : nil }
-                }
             return try FunctionTemplateReader(self.service, self.settings, region: region)
                 .read(
-                    Self.resolve(path, in: self.folder),
-                    parameters: parameters,
+                    self.makeDeployment(of: path, in: region, environment: environment),
+                    tables: self.tables,
                     addresses: addresses
                 )
         }

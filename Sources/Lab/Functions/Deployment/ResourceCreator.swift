@@ -8,17 +8,17 @@ import Services
 import Topology
 import UserText
 
-/// Creates a template's queues, topics and buckets in the emulators that provide them.
+/// Creates a template's queues, topics, buckets and buses in the emulators that provide them.
 @MainLoop struct ResourceCreator {
     let region: String
     /// The variables that name the emulators' endpoints.
     let providers: [String: String]
     let client: HTTPClient
 
-    func isProvided(_ resource: ProvidedResource) -> Bool { self.port(of: resource) != nil }
+    func isProvided(_ resource: ProvidedResource) -> Bool { self.port(of: resource.service) != nil }
 
-    private func port(of resource: ProvidedResource) -> UInt16? {
-        self.providers[VariableText.endpointName(of: resource.service.rawValue)]
+    private func port(of service: ProvidedResource.Service) -> UInt16? {
+        self.providers[VariableText.endpointName(of: service.rawValue)]
             .flatMap { LocalhostURL($0)?.port }
     }
 
@@ -26,7 +26,7 @@ import UserText
     func create(_ resources: [ProvidedResource]) async throws(ClusterError) -> [String: String] {
         var addresses: [String: String] = [:]
         for resource in resources {
-            guard let port = self.port(of: resource) else { continue }
+            guard let port = self.port(of: resource.service) else { continue }
             let request = self.makeRequest(for: resource, port: port)
             let result = await self.client.sendSerialized(
                 [(request, port)],
@@ -35,8 +35,11 @@ import UserText
             )[0]
             let response = try? result.get()
             let text = String(decoding: response?.body ?? [], as: UTF8.self)
-            // S3 returns 409 for a bucket that another service's template has created.
-            guard let response, response.status == 200 || response.status == 409 else {
+            // Another service's template may have created a bucket or a bus.
+            let exists =
+                response?.status == 409
+                || response?.json?.errorName == "ResourceAlreadyExistsException"
+            guard let response, response.status == 200 || exists else {
                 throw ClusterError(
                     "the service that provides \(resource.service.rawValue) in \(self.region) "
                         + "did not create \(TextEscaper.escapeForTerminal(resource.name))",
@@ -54,14 +57,44 @@ import UserText
         return addresses
     }
 
-    private func makeRequest(for resource: ProvidedResource, port: UInt16) -> [UInt8] {
+    /// Returns whether each of the queues holds messages, by its URL; omits those without a reply.
+    func findMessages(inQueues urls: [String]) async -> [String: Bool] {
+        guard let port = self.port(of: .sqs) else { return [:] }
+        let counts = ["", "NotVisible", "Delayed"].map { "ApproximateNumberOfMessages" + $0 }
+        let requests = urls.map { url in
+            var request = self.makeRequest(to: .sqs, port: port)
+            request.setHeader("X-Amz-Target", "AmazonSQS.GetQueueAttributes")
+            request.setHeader("Content-Type", "application/x-amz-json-1.0")
+            let body: JSONValue = ["QueueUrl": .string(url), "AttributeNames": ["All"]]
+            return (request.serialize(body: body.serialized()), port)
+        }
+        let results =
+            await self.client.sendSerialized(requests, timeoutMilliseconds: 5_000, until: nil)
+        var found: [String: Bool] = [:]
+        for (url, result) in zip(urls, results) {
+            let attributes = (try? result.get())?.json?["Attributes"]
+            let numbers = counts.compactMap { attributes?[$0]?.string.flatMap { Int($0) } }
+            if !numbers.isEmpty { found[url] = numbers.contains { $0 > 0 } }
+        }
+        return found
+    }
+
+    private func makeRequest(to service: ProvidedResource.Service, port: UInt16)
+        -> HTTPRequestBuilder
+    {
         var request = HTTPRequestBuilder(method: "POST", target: "/", host: "127.0.0.1:\(port)")
         // Emulators take the service and the region from a signature, which they do not check.
+        let signingName = service == .eventbridge ? "events" : service.rawValue
         request.setHeader(
             "Authorization",
-            "AWS4-HMAC-SHA256 Credential=local/20200101/\(self.region)/\(resource.service.rawValue)"
+            "AWS4-HMAC-SHA256 Credential=local/20200101/\(self.region)/\(signingName)"
                 + "/aws4_request, SignedHeaders=host, Signature=0"
         )
+        return request
+    }
+
+    private func makeRequest(for resource: ProvidedResource, port: UInt16) -> [UInt8] {
+        var request = self.makeRequest(to: resource.service, port: port)
         let isFIFO = resource.name.hasSuffix(".fifo")
         let name = PercentCoding.encoded(resource.name)
         var body = ""
@@ -73,6 +106,11 @@ import UserText
             if isFIFO {
                 json["Attributes"] = ["FifoQueue": "true", "ContentBasedDeduplication": "true"]
             }
+            return request.serialize(body: json.serialized())
+        case .eventbridge:
+            request.setHeader("X-Amz-Target", "AWSEvents.CreateEventBus")
+            request.setHeader("Content-Type", "application/x-amz-json-1.1")
+            let json: JSONValue = ["Name": .string(resource.name)]
             return request.serialize(body: json.serialized())
         case .sns:
             request.setHeader("Content-Type", "application/x-www-form-urlencoded")

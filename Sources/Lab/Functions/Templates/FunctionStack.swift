@@ -9,6 +9,9 @@ struct FunctionStack: Sendable {
     var routes: [HTTPRoute] = []
     var streams: [StreamEventSource] = []
     var resources: [ProvidedResource] = []
+    var idleConsumers: [IdleConsumer] = []
+    /// Whether a part that Atoll does not run, such as a rule, can send to a queue.
+    var hasIdleProducers = false
     var tableCount = 0
     /// The logical IDs of all functions, including those that do not run.
     var declaredFunctions: [String] = []
@@ -62,6 +65,7 @@ struct HTTPRoute: Codable, Sendable {
     var function: String?
     var payload = FunctionSettings.Payload.version1
     var stage = "$default"
+    var stageVariables: [String: String] = [:]
     var binaryMediaTypes: [String] = []
     /// The integration's timeout, if it differs from the API's default.
     var timeout: Nanoseconds?
@@ -77,9 +81,18 @@ struct StreamEventSource: Sendable {
     var settings: JSONValue
 }
 
-/// A queue, a topic or a bucket that an emulator can serve.
+/// A function whose messages or events Atoll does not deliver.
+struct IdleConsumer: Sendable {
+    var function: String
+    /// The source of the events, as a noun phrase without an article.
+    var source: String
+    /// The name of the source, if it is a queue in the function's region.
+    var queue: String?
+}
+
+/// A queue, a topic, a bucket or an event bus that an emulator can serve.
 struct ProvidedResource: Sendable {
-    enum Service: String { case sqs, sns, s3 }
+    enum Service: String { case sqs, sns, s3, eventbridge }
 
     var service: Service
     var name: String

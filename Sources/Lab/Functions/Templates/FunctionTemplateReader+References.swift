@@ -74,6 +74,12 @@ extension FunctionTemplateReader {
             _ = self.addResource(.s3, named: bucket, resource)
             self.define(id, as: bucket)
             self.define(id + ".Arn", as: "arn:aws:s3:::\(bucket)")
+        case "AWS::Events::EventBus":
+            let bus = name("Name")
+            _ = self.addResource(.eventbridge, named: bus, resource)
+            self.define(id, as: bus)
+            self.define(id + ".Name", as: bus)
+            self.define(id + ".Arn", as: self.makeARN("events", "event-bus/\(bus)"))
         default: break
         }
     }

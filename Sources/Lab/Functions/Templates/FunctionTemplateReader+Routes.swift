@@ -87,7 +87,8 @@ extension FunctionTemplateReader {
         if !route.path.hasPrefix("/"), route.path != HTTPRoute.defaultPath {
             route.path = "/" + route.path
         }
-        if let other = self.stack.routes.firstIndex(where: { $0.overlaps(route) }) {
+        let shape = [route.method] + PathPattern(route.path).shape
+        if let other = self.routeIndices[shape] {
             guard let first = self.stack.routes[other].function else {
                 return self.stack.routes[other] = route
             }
@@ -101,6 +102,7 @@ extension FunctionTemplateReader {
         guard self.stack.routes.count < Self.routesMax else {
             throw self.makeError(at: node, "there are more than \(Self.routesMax) routes")
         }
+        self.routeIndices[shape] = self.stack.routes.count
         self.stack.routes.append(route)
     }
 
@@ -314,10 +316,5 @@ extension HTTPRoute {
         let words = key.split(separator: " ", maxSplits: 1).map(String.init)
         self.method = words.count == 2 ? words[0] : Self.anyMethod
         self.path = words.last ?? Self.defaultPath
-    }
-
-    /// Whether two routes match the same requests.
-    fileprivate func overlaps(_ other: HTTPRoute) -> Bool {
-        self.method == other.method && PathPattern(self.path).shape == PathPattern(other.path).shape
     }
 }

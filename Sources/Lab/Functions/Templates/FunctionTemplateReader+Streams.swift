@@ -18,6 +18,7 @@ extension FunctionTemplateReader {
                 guard type != "Api", type != "HttpApi" else { continue }
                 guard type == "DynamoDB", let properties = event.value["Properties"] else {
                     self.omit("the \(type) event of \(function.id)")
+                    self.addConsumer(function.id, ofEvent: event.value, type: type)
                     continue
                 }
                 let arn = try self.text(of: properties["Stream"]) ?? ""
@@ -32,14 +33,18 @@ extension FunctionTemplateReader {
         }
         try self.forEachResource(ofTypes: ["AWS::Lambda::EventSourceMapping"]) {
             (mapping) throws(ValueError) in
-            if let function = try self.findFunction(mapping["FunctionName"]),
-                let arn = try self.localText(of: mapping["EventSourceArn"]),
+            let function = try self.findFunction(mapping["FunctionName"])
+            if let function, let arn = try self.localText(of: mapping["EventSourceArn"]),
                 let properties = mapping.entry.value["Properties"],
                 try self.addStream(arn, function: function, properties)
             {
                 return
             }
-            self.omit("the event source mapping \(mapping.id)")
+            let source = "event source mapping \(mapping.id)"
+            self.omit("the " + source)
+            if let function {
+                self.addConsumer(function, of: source, arn: mapping["EventSourceArn"])
+            }
         }
     }
 

@@ -36,6 +36,9 @@ final class FunctionTemplateReader {
     private(set) var resources: [Resource] = []
     /// The functions, by their names on AWS.
     var functions: [String: Resource] = [:]
+    /// The index of each route in `stack`, by its method and the shape of its path.
+    var routeIndices: [[String]: Int] = [:]
+    private var omitted: Set<String> = []
     /// The layers of the templates, by ARN.
     var layers: [String: Resource] = [:]
     /// The types of the resources that `stack` describes, or that only connect other resources.
@@ -50,10 +53,10 @@ final class FunctionTemplateReader {
     /// Reads a template or a `cdk.out` folder.
     ///
     /// `addresses` has the URLs and ARNs that emulators gave to the stack's queues and topics.
-    func read(_ path: String, parameters: [String: String], addresses: [String: String])
+    func read(_ deployment: StackDeployment, tables: DeployedTables, addresses: [String: String])
         throws(InputError) -> FunctionStack
     {
-        self.templates = try StackTemplate.open(path, region: self.region, parameters: parameters)
+        self.templates = try StackTemplate.open(deployment, tables: tables)
         self.resources = self.templates.enumerated().flatMap { index, template in
             template.resources.map { Resource(index: index, entry: $0) }
         }
@@ -72,8 +75,9 @@ final class FunctionTemplateReader {
         }
         guard self.stack.functions.count <= Self.functionsMax else {
             let message = "has more than \(Self.functionsMax) functions to run"
-            throw InputError(path, message, hint: "Leave some out with skip.")
+            throw InputError(deployment.path, message, hint: "Leave some out with skip.")
         }
+        self.readSubscribers()
         self.listOtherResources()
         return self.stack
     }
@@ -179,7 +183,7 @@ final class FunctionTemplateReader {
     }
 
     func omit(_ part: String) {
-        if !self.stack.omissions.contains(part) { self.stack.omissions.append(part) }
+        if self.omitted.insert(part).inserted { self.stack.omissions.append(part) }
     }
 
     /// Returns the logical ID of the function that a name, an ARN or an integration's URI names.

@@ -34,8 +34,15 @@ public enum TemplateOutline {
     {
         let service = ServiceSettings(name: "api", template: path, region: region)
         guard let settings = service.functions else { return [] }
+        let deployment =
+            StackDeployment(
+                service: service.name,
+                path: path,
+                region: region,
+                parameters: parameters
+            )
         let stack = try FunctionTemplateReader(service, settings, region: region)
-            .read(path, parameters: parameters, addresses: [:])
+            .read(deployment, tables: DeployedTables(), addresses: [:])
         return stack.routes.filter { $0.function != nil }.map {
             Route(
                 method: $0.method == HTTPRoute.anyMethod ? nil : $0.method,
