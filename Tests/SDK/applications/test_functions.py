@@ -57,7 +57,7 @@ def test_a_timeout_in_front_of_the_sdk_fails_the_run(tmp_path):
     plan = counter(tmp_path, "none", f"endpoint {US} --shape silent --for 6s")
     plan["services"]["api"]["health"] = "/health"
     plan["probe"]["rate"] = 2
-    status, report = rehearse(tmp_path, plan | {"expect": ["rto < 4s"]})
+    status, report = rehearse(tmp_path, plan | {"expect": ["rto < 3s"]})
     assert status == 1 and "Order exceeded its timeout of 3" in " ".join(report["notes"])
 
 
@@ -217,3 +217,53 @@ def test_a_function_that_cannot_start_stops_the_run(tmp_path, file, code, messag
     error = refusal(tmp_path, f"Runtime: {runtime}\nHandler: app.main")
     assert "the function Shop did not start" in error and message in error
     assert "own output" in next(tmp_path.rglob("api@us-east-1.log")).read_text()
+
+
+def test_settings_from_globals_definitions_and_stages(tmp_path):
+    """The expected merges are those of aws-sam-translator."""
+    shown = "__import__('json').dumps([event.get('stageVariables'), event['isBase64Encoded']])"
+    code = {"Runtime": "python3.12", "Handler": "index.handler", "InlineCode": ECHO % shown}
+
+    def event(kind, path, **api):
+        return {"Type": kind, "Properties": {"Path": path, "Method": "post", **api}}
+
+    events = {
+        "Rest": event("Api", "/rest", RestApiId={"Ref": "Rest"}),
+        "Http": event("HttpApi", "/http", ApiId={"Ref": "Http"}),
+    }
+    proxy = {"type": "aws_proxy", "uri": invocation(arn("Show"))}
+    body = {
+        "paths": {"/plain": {"post": {"x-amazon-apigateway-integration": proxy}}},
+        "x-amazon-apigateway-binary-media-types": ["image/jpeg"],
+    }
+    stage = {"StageName": "live", "Variables": {"c": "4"}}
+    resources = {
+        "Show": resource("Serverless::Function", Events=events, **code),
+        "Rest": resource("Serverless::Api", BinaryMediaTypes=["image~1gif"], Variables={"b": "2"}),
+        "Http": resource("Serverless::HttpApi", StageVariables={"h": "3"}),
+        "Plain": resource("ApiGateway::RestApi", Body=body),
+        "Stage": resource("ApiGateway::Stage", RestApiId={"Ref": "Plain"}, **stage),
+    }
+    shared = {"Api": {"BinaryMediaTypes": ["image~1png"], "Variables": {"a": "1", "b": "1"}}}
+    (tmp_path / "api.json").write_text(json.dumps({"Globals": shared, "Resources": resources}))
+    variables = {"A": "https://{{resolve:ssm:a}}/v1", "B": "https://{{resolve:ssm:b}}/v1"}
+    code |= {"InlineCode": "import os\n" + ECHO % "os.environ['A'] + ' ' + os.environ['B']"}
+    url = {
+        "Globals": {"Function": {"FunctionUrlConfig": {"AuthType": "NONE"}}},
+        "Resources": {
+            "Show": resource("Serverless::Function", Environment={"Variables": variables}, **code)
+        },
+    }
+    (tmp_path / "url.json").write_text(json.dumps(url))
+    services = {name: {"template": f"{name}.json", "regions": [US]} for name in ("api", "url")}
+    with deployed(tmp_path, **services) as api:
+
+        def post(path, kind):
+            return api.value(path, "POST", b"x", [("Content-Type", kind)])
+
+        for kind, is_binary in [("image/png", True), ("image/gif", True), ("image/jpeg", False)]:
+            assert post("/rest", kind) == [{"a": "1", "b": "2"}, is_binary]
+        assert post("/plain", "image/jpeg") == [{"c": "4"}, True]
+        assert post("/http", "text/plain") == [{"h": "3"}, False]
+        assert api.call("/any", service="url")[:2] == (200, b"unknown-A unknown-B")
+        assert "The variable A of url has a placeholder" in " ".join(api.finish()["notes"])

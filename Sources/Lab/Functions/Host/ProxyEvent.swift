@@ -34,7 +34,7 @@ struct ProxyEvent {
         var event: JSONValue = [
             "resource": .string(self.route.path), "path": .string(self.request.path),
             "httpMethod": .string(self.request.method), "requestContext": context,
-            "stageVariables": .null, "isBase64Encoded": .bool(self.isBinary),
+            "stageVariables": self.stageVariables ?? .null, "isBase64Encoded": .bool(self.isBinary),
         ]
         event["headers"] = Self.group(headers, last)
         event["multiValueHeaders"] = Self.group(headers, all)
@@ -72,7 +72,14 @@ struct ProxyEvent {
         event["queryStringParameters"] = Self.group(self.query, joined)
         event["pathParameters"] = Self.group(self.pathParameters, joined)
         event["body"] = self.body
+        event["stageVariables"] = self.stageVariables
         return event
+    }
+
+    private var stageVariables: JSONValue? {
+        Self.group(self.route.stageVariables.sorted(by: <).map { ($0.key, $0.value) }) {
+            .string($0[0])
+        }
     }
 
     private var context: JSONValue {

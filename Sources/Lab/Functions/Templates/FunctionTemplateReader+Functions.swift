@@ -112,6 +112,21 @@ extension FunctionTemplateReader {
         return [try self.readFolder(layer["ContentUri"] ?? layer["Content"], of: layer, hint: hint)]
     }
 
+    /// Evaluates a text, and each `{{resolve:...}}` inside it.
+    private func resolvingDynamicReferences(in node: YAMLNode) throws(ValueError) -> String? {
+        guard let text = try self.text(of: node) else { return nil }
+        var (result, rest) = ("", text[...])
+        while let start = rest.firstRange(of: "{{resolve:")?.lowerBound,
+            let end = rest[start...].firstRange(of: "}}")?.upperBound
+        {
+            var reference = node
+            reference.content = .scalar(String(rest[start..<end]))
+            result += try rest[..<start] + (self.text(of: reference) ?? "")
+            rest = rest[end...]
+        }
+        return result + rest
+    }
+
     /// Merges the `Environment` properties; the service's `env` replaces their variables.
     private func readVariables(in environments: [YAMLNode?]) throws(ValueError) -> [String: String]
     {
@@ -125,7 +140,7 @@ extension FunctionTemplateReader {
         var variables: [String: String] = [:]
         for (name, node) in entries.sorted(by: { $0.key < $1.key })
         where self.service.environment[name] == nil {
-            do { variables[name] = try self.text(of: node) } catch {
+            do { variables[name] = try self.resolvingDynamicReferences(in: node) } catch {
                 guard error.isKnownOnlyOnAWS else { throw error }
                 variables[name] = "unknown-" + name
                 self.stack.placeholders[name] = error.error.message

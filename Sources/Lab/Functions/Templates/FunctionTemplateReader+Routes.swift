@@ -27,6 +27,11 @@ extension FunctionTemplateReader {
                 let name = try self.localText(of: stage["StageName"])
             else { return }
             apis[id]?.stage = name
+            let variables = self.readStageVariables(in: [
+                stage["StageDescription"]?["Variables"], stage["Variables"],
+                stage["StageVariables"],
+            ])
+            apis[id]?.stageVariables.merge(variables) { $1 }
         }
         try self.forEachResource(ofTypes: Self.functionTypes) { (function) throws(ValueError) in
             try self.readRouteEvents(of: function, apis: apis)
@@ -40,7 +45,21 @@ extension FunctionTemplateReader {
             let function = try self.findFunction(url["TargetFunctionArn"])
             try self.addFunctionURL(function, settings: url.entry.value["Properties"])
         }
+        try self.readGlobalFunctionURLs()
         self.handledTypes.insert("AWS::Lambda::Permission")
+    }
+
+    /// Reads the URL that `Globals` gives every function; other routes keep the service's address.
+    private func readGlobalFunctionURLs() throws(ValueError) {
+        let (key, hasRoutes) = ("FunctionUrlConfig", !self.stack.routes.isEmpty)
+        try self.forEachResource(ofTypes: [Self.functionTypes[0]]) {
+            (function) throws(ValueError) in
+            guard function[key] == nil, !self.settings.skipped.contains(function.id),
+                let settings = try self.evaluate(self.global(key, of: "Function"))
+            else { return }
+            guard !hasRoutes else { return self.omit("the function URLs of Globals") }
+            try self.addFunctionURL(function.id, settings: settings)
+        }
     }
 
     /// Returns nil for a WebSocket API; `api` is nil for the API that SAM adds by itself.
@@ -64,11 +83,40 @@ extension FunctionTemplateReader {
         route.payload = isREST ? .version1 : .version2
         route.stage =
             try self.localText(of: property("StageName")) ?? (isREST ? "Prod" : "$default")
-        for node in try self.evaluate(property("BinaryMediaTypes"))?.elements ?? [] {
-            let type = try self.text(of: node) ?? ""
-            route.binaryMediaTypes.append(type.split(separator: "~1").joined(separator: "/"))
-        }
+        let key = isREST ? "Variables" : "StageVariables"
+        let shared = isSAM ? self.global(key, of: isREST ? "Api" : "HttpApi") : nil
+        route.stageVariables = self.readStageVariables(in: [shared, api?[key]])
+        if isREST { route.binaryMediaTypes = try self.readBinaryMediaTypes(of: api, isSAM: isSAM) }
         return route
+    }
+
+    /// Merges mappings of variables, and omits each one whose value is not known.
+    private func readStageVariables(in mappings: [YAMLNode?]) -> [String: String] {
+        var variables: [String: String] = [:]
+        for entry in mappings.flatMap({ (try? self.evaluate($0))?.entries ?? [] }) {
+            do { variables[entry.key] = try self.text(of: entry.value) } catch {
+                variables[entry.key] = nil
+                self.omit("the stage variable \(entry.key)")
+            }
+        }
+        return variables
+    }
+
+    private func readBinaryMediaTypes(of api: Resource?, isSAM: Bool) throws(ValueError) -> [String]
+    {
+        let key = "BinaryMediaTypes"
+        var nodes: [YAMLNode] = []
+        for list in [isSAM ? self.global(key, of: "Api") : nil, api?[key]] {
+            nodes += try self.evaluate(list)?.elements ?? []
+        }
+        // SAM replaces the list in a DefinitionBody with its own.
+        if let api, nodes.isEmpty || api["DefinitionBody"] == nil {
+            let list = try self.loadDefinition(of: api)?["x-amazon-apigateway-binary-media-types"]
+            nodes += try self.evaluate(list)?.elements ?? []
+        }
+        return try nodes.map { (node) throws(ValueError) in
+            try (self.text(of: node) ?? "").split(separator: "~1").joined(separator: "/")
+        }
     }
 
     private func omitAuthorization(_ node: YAMLNode?) throws(ValueError) {
