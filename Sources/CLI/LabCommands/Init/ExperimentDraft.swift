@@ -19,6 +19,11 @@ struct ExperimentDraft {
             "regions: \(Self.formatList(survey.regions))",
             "replication: aws  # replication lag as measured on AWS",
         ]
+        if survey.needsSynthesis {
+            self.ask(
+                "Run cdk synth, then atoll init with a new file name, to use the CDK's stacks."
+            )
+        }
         self.addParameters()
         self.addTables()
         if let setup = survey.setup { self.lines.append("setup: \(Self.quote(setup))") }
@@ -31,8 +36,9 @@ struct ExperimentDraft {
             "  journey:  # each customer has its own {n} and {uuid}; recheck runs again at the end",
         ]
         self.addJourney()
+        let first = survey.services.first?.regions?.first ?? survey.regions[0]
         self.lines += [
-            "steps:", "  - {at: 5s, fault: region-down \(survey.regions[0]) --for 15s}",
+            "steps:", "  - {at: 5s, fault: region-down \(first) --for 15s}",
             "expect: [rto < 10s, lost = 0]  # the longest downtime, and no acknowledged write lost",
         ]
         for reason in survey.skipped.prefix(Self.skippedMax) {
@@ -102,6 +108,10 @@ struct ExperimentDraft {
             case .template(let path): self.lines.append("    template: \(Self.quote(path))")
             }
             if let folder = service.directory { self.lines.append("    directory: \(folder)") }
+            if let regions = service.regions {
+                self.ask("The template has routes only in these regions.", indent: 4)
+                self.lines.append("    regions: \(Self.formatList(regions))")
+            }
             if index == 0 { self.addHealthCheck() }
         }
     }

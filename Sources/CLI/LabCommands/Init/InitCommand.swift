@@ -36,9 +36,11 @@ public enum InitCommand {
                 hint: "Name a new file: atoll init draft.yaml"
             )
         }
+        var seen: Set<String> = []
+        let tables = survey.tables.map(\.name).filter { seen.insert($0).inserted }
         var table = ReportTable(indent: 2)
         for (title, names) in [
-            ("regions", survey.regions), ("tables", survey.tables.map(\.name)),
+            ("regions", survey.regions), ("tables", tables),
             ("services", survey.services.map { "\($0.name) (from \($0.origin))" }),
         ] {
             table.addRow([

@@ -21,6 +21,8 @@ struct ProjectSurvey {
         var isStated = true
         /// The folder in which the command runs; nil for the project's own.
         var directory: String?
+        /// The regions in which a template has routes; nil for all.
+        var regions: [String]?
     }
 
     private(set) var regions = Self.defaultRegions
@@ -37,6 +39,9 @@ struct ProjectSurvey {
 
     /// A Python file that creates a table, whose definition only running it would show.
     private(set) var tableScript: String?
+
+    /// Whether the project is a CDK program that has written no `cdk.out` yet.
+    private(set) var needsSynthesis = false
 
     private var templatesWithoutRoutes: [String] = []
 
@@ -70,6 +75,8 @@ struct ProjectSurvey {
         for path in ordered { self.addFunctions(from: path) }
         let python = PythonSources(candidates.filter { $0.hasSuffix(".py") }, read: Self.readText)
         self.tableScript = python.tableScript
+        self.needsSynthesis =
+            Files.exists("cdk.json") && !candidates.contains { Files.isDirectory($0) }
         if self.services.isEmpty { self.guessCommand(python: python.server) }
         for path in self.templatesWithoutRoutes where self.services.isEmpty {
             self.skip(path, because: "no HTTP route invokes one of its functions")
@@ -115,16 +122,34 @@ struct ProjectSurvey {
     }
 
     private func parameters(adding path: String) -> [String: String] {
-        TemplateOutline.guessRequiredParameters(at: path).merging(self.parameters) { $1 }
+        TemplateOutline
+            .guessRequiredParameters(at: path, regions: Self.defaultRegions + ["us-west-2"])
+            .merging(self.parameters) { $1 }
+    }
+
+    /// Returns the settings with the stack in the region where it creates the most tables.
+    private func chooseSettings(for path: String) -> TableDefinitionFile.Settings {
+        let parameters = self.parameters(adding: path)
+        let others =
+            self.tableFiles.isEmpty
+            ? StackRegions.findCompared(in: path, parameters: parameters) : []
+        let candidates = ([self.regions[0]] + others.prefix(8)).map { home in
+            var settings =
+                TableDefinitionFile.Settings(regions: [home] + self.regions.filter { $0 != home })
+            (settings.fallbackRegion, settings.parameters) = (home, parameters)
+            settings.isForExperiment = true
+            return settings
+        }
+        guard candidates.count > 1 else { return candidates[0] }
+        let counts = candidates.map { (try? TableDefinitionFile.read(path, $0).tables.count) ?? 0 }
+        return candidates[counts.firstIndex { $0 == counts.max() } ?? 0]
     }
 
     private mutating func addTables(from path: String) {
-        var settings = TableDefinitionFile.Settings(regions: self.regions)
-        settings.fallbackRegion = self.regions[0]
-        settings.parameters = self.parameters(adding: path)
+        var settings = self.chooseSettings(for: path)
         do {
             let others = try TableDefinitionFile.read(path, settings).replacedRegions.sorted()
-            (settings.regions, settings.fallbackRegion) = (self.regions + others, nil)
+            (settings.regions, settings.fallbackRegion) = (settings.regions + others, nil)
             let found = try TableDefinitionFile.read(path, settings).tables
             if let twin = found.first(where: { table in
                 self.tables.contains { $0.name == table.name }
@@ -138,8 +163,13 @@ struct ProjectSurvey {
             return self.skip(path, because: "\(error.message) \(error.hint)")
         }
         // A default region is kept only if a table is in it, or to have a second region.
-        let declared = self.tables.flatMap { $0.declaredRegions ?? [] }
-        self.regions = settings.regions.filter(declared.contains)
+        let declared =
+            self.tables.flatMap { $0.declaredRegions ?? [] }
+            + self.tableFiles.flatMap(StackRegions.findPinned)
+        var seen: Set<String> = []
+        self.regions = (settings.regions + declared).filter {
+            declared.contains($0) && seen.insert($0).inserted
+        }
         self.regions += Self.defaultRegions.filter { !declared.contains($0) }.prefix(
             max(0, 2 - self.regions.count)
         )
@@ -148,17 +178,26 @@ struct ProjectSurvey {
     private mutating func addFunctions(from path: String) {
         let parameters = self.parameters(adding: path)
         do {
-            let routes = try TemplateOutline.readRoutes(
-                from: Files.absolutePath(path),
-                region: self.regions[0],
-                parameters: parameters
-            )
+            let pinned = StackRegions.findPinned(in: path).filter { !self.regions.contains($0) }
+            var (routes, regions) = ([TemplateOutline.Route](), [String]())
+            for region in self.regions + pinned {
+                let found = try TemplateOutline.readRoutes(
+                    from: Files.absolutePath(path),
+                    region: region,
+                    parameters: parameters
+                )
+                if routes.isEmpty { routes = found }
+                if !found.isEmpty { regions.append(region) }
+            }
             guard !routes.isEmpty else { return self.templatesWithoutRoutes.append(path) }
             guard self.services.isEmpty else {
                 return self.skip(path, because: "add it as a service if its routes are needed")
             }
             (self.routes, self.parameters) = (routes, parameters)
-            self.services = [Service(name: "api", source: .template(path), origin: path)]
+            self.regions += pinned.filter(regions.contains)
+            var service = Service(name: "api", source: .template(path), origin: path)
+            service.regions = regions == self.regions ? nil : regions
+            self.services = [service]
         } catch {
             guard self.services.isEmpty, self.tableFiles.contains(path) else {
                 return self.skip(path, because: "\(error.message) \(error.hint)")
@@ -197,7 +236,15 @@ struct ProjectSurvey {
         ]
         let hasScript = package?["scripts"]?["start"] != nil
         if !hasScript, let python { return self.services = [python] }
-        let guess = hasScript ? ("package.json", "npm start") : usual.first { Files.exists($0.0) }
+        // The program that cdk.json names writes templates, and serves nothing.
+        let stackProgram = (try? TextFile.readJSON("cdk.json", limit: Self.limit))?["app"]?.string
+        let stackFiles = (stackProgram ?? "").split(separator: " ").map {
+            String($0.dropFirst($0.hasPrefix("./") ? 2 : 0))
+        }
+        let guess =
+            hasScript
+            ? ("package.json", "npm start")
+            : usual.first { Files.exists($0.0) && !stackFiles.contains($0.0) }
         guard let (file, command) = guess else { return }
         self.services = [
             Service(name: "api", source: .command(command), origin: file, isStated: false)

@@ -13,10 +13,27 @@ public enum TemplateOutline {
     }
 
     /// Returns a valid value, where one is known, for each parameter without a default.
-    public static func guessRequiredParameters(at path: String) -> [String: String] {
+    ///
+    /// A parameter that the template uses as a region gets one of `regions`.
+    public static func guessRequiredParameters(at path: String, regions: [String]) -> [String:
+        String]
+    {
+        guard let root = try? StackTemplate.parseDocument(at: path) else { return [:] }
         var values: [String: String] = [:]
-        for entry in (try? StackTemplate.parseDocument(at: path))?["Parameters"]?.entries ?? []
-        where entry.value["Default"] == nil && VariableText.isName(entry.key) {
+        let regional = StackRegions.findRegionParameters(in: root).compactMap { name in
+            root["Parameters"]?[name].map { (name: name, node: $0) }
+        }
+        let free = regions.filter { region in
+            !regional.contains { $0.node["Default"]?.text == region }
+        }
+        let open = regional.filter { $0.node["Default"] == nil && $0.node["AllowedValues"] == nil }
+        for (parameter, region) in zip(open, free) where VariableText.isName(parameter.name) {
+            values[parameter.name] = region
+        }
+        for entry in root["Parameters"]?.entries ?? []
+        where entry.value["Default"] == nil && VariableText.isName(entry.key)
+            && values[entry.key] == nil
+        {
             // Parameters with the same choices, such as two regions, usually must differ.
             let allowed = entry.value["AllowedValues"]?.elements.compactMap(\.text) ?? []
             let other =

@@ -1,0 +1,65 @@
+"""`atoll init` on generated serverless projects."""
+
+import json
+import random
+
+import pytest
+from applications.test_deployed_tables import REGION, stack, table, write, write_assembly
+
+from command_line.test_init import atoll
+
+REGIONS = ["us-east-1", "eu-west-1", "us-west-2", "eu-north-1", "ap-southeast-2"]
+NAMES = [None, "cart", "${AWS::StackName}-cart", "cart-${AWS::Region}"]
+
+
+def generate_template(place, choose):
+    home, other = choose.sample(REGIONS, 2)
+    parameters = {
+        name: {"Type": "String"}
+        | choose.choice([{}, {"Default": region}, {"AllowedValues": [home, other]}])
+        for name, region in (("Main", home), ("Spare", other))
+    }
+    conditions = {"IsMain": {"Fn::Equals": choose.sample([REGION, {"Ref": "Main"}], 2)}}
+    cart = choose.choice(
+        [
+            table(choose.choice(NAMES)),
+            table(choose.choice(NAMES), [home, other]),
+            table("cart", [{"Ref": "Main"}, {"Ref": "Spare"}]) | {"Condition": "IsMain"},
+        ]
+    )
+    path = choose.choice(["template.yaml", "infra/template.yaml", "shop.json"])
+    write(place / path, stack(cart, Parameters=parameters, Conditions=conditions))
+
+
+def generate_assembly(place, choose):
+    regions = choose.sample([*REGIONS, "unknown-region"], choose.randint(1, 3))
+    if "unknown-region" in regions:
+        regions = ["unknown-region"]
+    cart = table(choose.choice(NAMES))
+    stacks = {f"Shop{index}": (region, stack(cart)) for index, region in enumerate(regions)}
+    if choose.random() < 0.4:
+        stacks["Data"] = (choose.choice(REGIONS), {"Resources": {"Log": table("log")}})
+    write_assembly(place, **stacks)
+    write(place / "cdk.json", {"app": "python3 app.py"})
+    (place / "app.py").write_text("import aws_cdk\n")
+
+
+@pytest.mark.parametrize("generate", [generate_template, generate_assembly])
+@pytest.mark.parametrize("seed", range(30))
+def test_the_check_accepts_the_draft_of_a_complete_project(tmp_path, generate, seed):
+    generate(tmp_path, random.Random(seed))
+    printed = atoll(tmp_path, "init").stdout
+    assert "none found" not in printed and "app.py" not in printed
+    draft = (tmp_path / "atoll.yaml").read_text()
+    done = atoll(tmp_path, "run", "atoll.yaml", "--check", "--json")
+    assert done.returncode == 0 and "Not used" not in draft, draft
+    found = json.loads(done.stdout)
+    assert "cart" in " ".join(found["tables"]).lower()
+    assert set(found["regions"]) <= set(REGIONS)
+
+
+def test_a_cdk_program_is_no_server(tmp_path):
+    write(tmp_path / "cdk.json", {"app": "uv run ./main.py"})
+    (tmp_path / "main.py").write_text("import aws_cdk\n")
+    printed = atoll(tmp_path, "init").stdout
+    assert "cdk synth" in printed and "No server was found" in printed
