@@ -93,12 +93,7 @@ public struct TableDefinitionFile: Sendable {
                     )
                     continue
                 }
-                if other != stack.path {
-                    result.warnIfSeparateOnAWS(
-                        table,
-                        isNamed: !reader.nameless.contains(table.name)
-                    )
-                }
+                if other != stack.path { result.warnIfSeparateOnAWS(table, of: reader) }
                 result.tables.append(table)
                 if settings.isForExperiment { continue }
                 throw ClusterError(
@@ -137,7 +132,11 @@ public struct TableDefinitionFile: Sendable {
     }
 
     /// Warns if a second file's definition of a table would be another table on AWS.
-    private mutating func warnIfSeparateOnAWS(_ table: TableCreationPlan, isNamed: Bool) {
+    private mutating func warnIfSeparateOnAWS(
+        _ table: TableCreationPlan,
+        of reader: TableFileReader
+    ) {
+        let isNamed = !reader.nameless.contains(table.name)
         let first = self.tables.first { $0.name == table.name }?.declaredRegions ?? []
         guard !isNamed || Set(first).isDisjoint(with: table.declaredRegions ?? first) else {
             return
