@@ -16,6 +16,8 @@ public struct ProcessTreeGuard {
     private var output: Int32
     private var log: RotatingLog
     private var status: Int32?
+    /// The processes that were stopped before the latest signal, and that a thaw leaves stopped.
+    private var stoppedBefore: Set<Int32> = []
     private var buffer = [UInt8](repeating: 0, count: 65_536)
 
     public static func run(_ arguments: [String]) -> Int32 {
@@ -32,7 +34,7 @@ public struct ProcessTreeGuard {
         var parent = Self(root: root, output: ends[0], log: RotatingLog(path: arguments[0]))
         parent.serve()
         while parent.reapChildren() {
-            Self.signalDescendants(SIGKILL)
+            parent.signalDescendants(SIGKILL)
             usleep(1_000)
         }
         while parent.copyOutput() {}
@@ -53,7 +55,7 @@ public struct ProcessTreeGuard {
             var number: Int32 = 0
             guard recv(Self.socket, &number, 4, 0) == 4 else { return }
             isTerminating = isTerminating || number == SIGTERM
-            Self.signalDescendants(number)
+            self.signalDescendants(number)
             self.acknowledge()
         }
     }
@@ -79,19 +81,28 @@ public struct ProcessTreeGuard {
     }
 
     /// Stops the tree first, so that no process forks or sees another one die.
-    private static func signalDescendants(_ number: Int32) {
-        var stopped: Set<Int32> = []
+    ///
+    /// A parent gets the signal after its children, so it may stop them again on SIGCONT.
+    private mutating func signalDescendants(_ number: Int32) {
+        let spared = number == SIGCONT ? self.stoppedBefore : []
+        self.stoppedBefore = []
+        var (stopped, seen) = ([Int32](), Set<Int32>())
         var count = -1
         while stopped.count > count {
             count = stopped.count
             var pending = SystemProcess.current.children
             while let pid = pending.popLast() {
-                if stopped.insert(pid).inserted { kill(pid, SIGSTOP) }
+                if seen.insert(pid).inserted {
+                    if number == SIGSTOP, SystemProcess(pid).status?.state == .stopped {
+                        self.stoppedBefore.insert(pid)
+                    }
+                    kill(pid, SIGSTOP)
+                    stopped.append(pid)
+                }
                 pending += SystemProcess(pid).children
             }
         }
-        for pid in stopped { kill(pid, number) }
+        for pid in stopped.reversed() where !spared.contains(pid) { kill(pid, number) }
         if number == SIGTERM { for pid in stopped { kill(pid, SIGCONT) } }
     }
-
 }

@@ -65,6 +65,11 @@ public struct SystemProcess: Sendable {
         self.read("schedstat") + (self.status.map { Array(String($0.cpuTicks).utf8) } ?? [])
     }
 
+    /// The nanoseconds for which the main thread has been ready to run without a processor.
+    public var processorWait: UInt64? {
+        KernelText.words(in: self.read("schedstat")).dropFirst().first.flatMap { UInt64($0) }
+    }
+
     /// Whether any thread is running or waiting for a disk.
     public var hasActiveThread: Bool {
         self.threads.contains {

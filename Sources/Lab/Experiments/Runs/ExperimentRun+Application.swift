@@ -177,8 +177,9 @@ extension ExperimentRun {
         self.events.warnings += self.deployment?.warnings ?? []
         self.application = nil
         self.events.services = application.outcomes
-        self.events.applicationProblem = application.problem ?? self.events.applicationProblem
-        if application.problem != nil { self.events.hasStalled = true }
+        let problem = application.problem ?? self.deployment?.problem
+        self.events.applicationProblem = problem ?? self.events.applicationProblem
+        if problem != nil { self.events.hasStalled = true }
         self.events.applicationProblem = self.events.applicationProblem ?? application.directCall
         for copy in self.events.services where copy.mayExit && copy.exitCount > 0 {
             self.events.warnings.append(

@@ -180,6 +180,13 @@ import UserText
         }
     }
 
+    /// The reason that Atoll itself may have changed the run's outcome, if any.
+    public var problem: String? {
+        FunctionNotices.describeProblem(
+            self.copies.flatMap { IncidentLog(in: $0.folder).incidents }
+        )
+    }
+
     /// Sentences about the incidents of the functions.
     public var warnings: [String] {
         self.consumerWarnings

@@ -51,6 +51,14 @@ enum FunctionNotices {
         }
     }
 
+    /// Returns why a run with these incidents cannot pass, if there is a reason.
+    static func describeProblem(_ incidents: [FunctionIncident]) -> String? {
+        incidents.filter { $0.kind == .lateHealthCheck }.map(\.function).min().map {
+            "a health check of \(TextEscaper.escapeForTerminal($0)) failed while it waited for "
+                + "a process or a processor, so the router may have acted as it would not on AWS"
+        }
+    }
+
     private static func describe(
         _ incident: FunctionIncident,
         of service: FunctionService,
@@ -59,6 +67,14 @@ enum FunctionNotices {
         let name = "The function " + TextEscaper.escapeForTerminal(incident.function)
         let subject = TextEscaper.escapeForTerminal(incident.subject, max: 200)
         switch incident.kind {
+        case .lateHealthCheck:
+            return "\(name) missed a health check because of Atoll's limit or a busy machine. "
+                + "Raise the key concurrency of \(service.name) if it used all its processes, or "
+                + "else give the router a longer timeout."
+        case .starved:
+            return "\(name) waited \(DisplayFormat.duration(FunctionPool.notableWait)) or more "
+                + "for a processor, so calls took longer than on Lambda. Send fewer calls, or use "
+                + "a machine with more free processors."
         case .unprovided:
             return "\(name) called \(subject), which nothing provides, so the call failed. "
                 + "To emulate an AWS service, add a service with the key provides."

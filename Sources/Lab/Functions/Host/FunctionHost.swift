@@ -31,6 +31,8 @@ public final class FunctionHost {
     static let invocationPrefix = "/2015-03-31/functions/"
     /// The number of functions that initialize at the same time.
     private static let warmUpWidth = 2
+    /// The `User-Agent` of the router's health checks.
+    private static let healthCheckAgent = "atoll-health-check"
 
     private let manifest: HostManifest
     private let routes: RouteTable
@@ -54,6 +56,12 @@ public final class FunctionHost {
         }
         raiseFileDescriptorLimit()
         let host = FunctionHost(manifest, folder: arguments[0], on: loop)
+        do throws(LoopError) {
+            // A fault that freezes the whole copy may overtake a function's own freeze or thaw.
+            try loop.onSignal(SIGCONT) { for pool in host.pools.values { pool.applyFreezes() } }
+        } catch {
+            host.exit(because: error.description)
+        }
         host.warmUpOrListen()
         withExtendedLifetime(host) { loop.run() }
         return ExitCode.failed
@@ -131,9 +139,17 @@ public final class FunctionHost {
             pending.respond(route.api.integrationTimeout)
         }
         let accept = request.header("accept")
-        var invocation = Invocation(caller: pending) { result in
+        let isHealthCheck = request.header("user-agent") == Self.healthCheckAgent
+        let delay = Invocation.Delay()
+        var invocation = Invocation(isHealthCheck: isHealthCheck, delay: delay, caller: pending) {
             timer.cancel()
-            pending.respond(self.makeResponse(result, of: route, accept: accept))
+            let response = self.makeResponse($0, of: route, accept: accept)
+            if isHealthCheck, response.status < 400, let closedAt = pending.closedAt,
+                self.loop.now < closedAt + delay.total
+            {
+                pool.recordLateHealthCheck()
+            }
+            pending.respond(response)
         }
         let time = WallTime(nanoseconds: LocalTimeFormat.now)
         invocation.event =

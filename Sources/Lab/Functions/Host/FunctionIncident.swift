@@ -7,6 +7,8 @@ import Primitives
 struct FunctionIncident: Codable, Hashable, Sendable {
     /// The kinds, in the order of their importance.
     enum Kind: String, Codable, CaseIterable {
+        /// A health check failed only because Atoll's limit or the machine delayed it.
+        case lateHealthCheck
         /// The function called the AWS service or the host in `subject`, which nothing provides.
         case unprovided
         /// A customer called the route in `subject`, which Atoll does not run.
@@ -18,6 +20,8 @@ struct FunctionIncident: Codable, Hashable, Sendable {
         case throttled
         /// An invocation waited, because the function had as many processes as Atoll allows.
         case poolExhausted
+        /// An invocation or its cold start waited long for a processor.
+        case starved
     }
 
     var kind: Kind

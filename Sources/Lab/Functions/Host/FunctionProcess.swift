@@ -1,30 +1,10 @@
 import CommandKit
 import EventLoop
 import JSON
+import OperatingSystem
 import Primitives
 import Services
 import Topology
-
-/// One invocation of a function.
-struct Invocation {
-    enum Result {
-        case returned([UInt8])
-        /// The function raised an error, crashed or timed out; the bytes are Lambda's error object.
-        case failed([UInt8])
-        case throttled
-    }
-
-    var id = ResourceID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max)).text
-    var event: [UInt8] = []
-    /// The request that caused the invocation.
-    let caller: PendingResponse
-    let complete: (Result) -> Void
-
-    func fail(type: String, message: String) {
-        let error: JSONValue = ["errorType": .string(type), "errorMessage": .string(message)]
-        self.complete(.failed(error.serialized()))
-    }
-}
 
 /// One execution environment: a process, and the port on which it calls Lambda's Runtime API.
 ///
@@ -33,41 +13,53 @@ struct Invocation {
 final class FunctionProcess {
     enum State {
         case initializing
-        /// The process awaits its next invocation.
+        /// The process awaits its next invocation, and is frozen.
         case idle(PendingResponse)
         case busy(Invocation)
         /// The process has reported a result, and has not yet requested the next invocation.
-        case finishing
+        case finishing(since: Nanoseconds)
         case ended
     }
 
     /// Lambda's limit on the event and on the result of an invocation.
     static let payloadBytesMax = 6_291_556
+    /// The largest request that is read, so that an oversized result is reported as such.
+    private static let requestBytesMax = 128 << 20
     private static let prefix = "/2018-06-01/runtime/"
 
     private(set) var state = State.initializing
     private unowned let pool: FunctionPool
     private var server: RequestServer?
     private var child: ChildProcess?
+    private var freezer: ProcessFreezer?
     private var timer: LoopTimer?
+    private let startedAt: Nanoseconds
+    /// The part of the process's wait for a processor that is already accounted for.
+    private var countedWait: Nanoseconds = 0
     private var function: FunctionDefinition { self.pool.function }
 
     /// Starts the process; `initializationTimeout` is nil if the caller has its own.
     init(in pool: FunctionPool, initializationTimeout: Nanoseconds?) {
         self.pool = pool
+        self.startedAt = pool.loop.now
         do throws(LoopError) {
-            let server = try RequestServer(on: pool.loop) { [weak self] in self?.handle($0, $1) }
+            let server = try RequestServer(on: pool.loop, bodyBytesMax: Self.requestBytesMax) {
+                [weak self] in self?.handle($0, $1)
+            }
             self.server = server
-            let command = ChildProcess.Command(
+            var command = ChildProcess.Command(
                 self.function.command[0],
                 Array(self.function.command.dropFirst()),
                 environment: self.makeEnvironment(port: server.port).lines,
                 directory: self.function.folder
             )
-            self.child = try pool.loop.spawn(command) { [weak self] status, signal in
+            // A frozen process cannot notice that its host has gone.
+            command.terminateWithParent(signal: "KILL")
+            let child = try pool.loop.spawn(command) { [weak self] status, signal in
                 let exit = ChildProcess.exitDescription(status: status, signal: signal)
                 self?.end(.crash, type: "Runtime.ExitError", message: "its process ended (\(exit))")
             }
+            (self.child, self.freezer) = (child, ProcessFreezer(leader: child.pid))
         } catch {
             // The pool has not stored this process yet.
             self.timer = pool.loop.startTimer(afterNanoseconds: 0) {
@@ -100,6 +92,7 @@ final class FunctionProcess {
             preconditionFailure("a process is not idle")
         }
         self.state = .busy(invocation)
+        self.freezer?.thaw()
         self.startTimer(self.function.timeout)
         let now = LocalTimeFormat.now
         let arn =
@@ -125,21 +118,40 @@ final class FunctionProcess {
         }
     }
 
+    /// Freezes or thaws the process as its state requires.
+    func applyFreeze() {
+        if case .idle = self.state { self.freezer?.freeze() } else { self.freezer?.thaw() }
+    }
+
+    /// Returns the process's wait for a processor since the previous call.
+    private func takeProcessorWait() -> Nanoseconds {
+        guard let child = self.child, child.isOpen,
+            let total = SystemProcess(child.pid).processorWait, total > self.countedWait
+        else { return 0 }
+        defer { self.countedWait = total }
+        return total - self.countedWait
+    }
+
     /// Kills the process without reporting anything.
     func kill() {
         self.state = .ended
         self.timer?.cancel()
         self.child?.killWithDescendants()
+        self.freezer?.destroy()
+        self.freezer = nil
         self.server?.close()
     }
 
     private func end(_ kind: FunctionIncident.Kind, type: String, message: String) {
         let former = self.state
         if case .ended = former { return }
+        let wait = self.takeProcessorWait()
         self.kill()
         switch former {
-        case .initializing: self.pool.handleInitializationFailure("\(type): \(message)")
+        case .initializing:
+            self.pool.handleInitializationFailure("\(type): \(message)", processorWait: wait)
         case .busy(let invocation):
+            self.pool.charge(wait, to: invocation)
             self.pool.incidents.record(kind, of: self.function.id, message: message)
             invocation.fail(type: type, message: message)
         case .idle, .finishing, .ended: FunctionHost.log("\(self.function.id): \(message)")
@@ -164,17 +176,23 @@ final class FunctionProcess {
         let accepted = OutgoingResponse(202, json: ["status": "OK"])
         let path = request.path.dropFirst(Self.prefix.count)
         switch self.state {
-        case .initializing where path == "invocation/next",
-            .finishing where path == "invocation/next":
+        case .initializing where path == "invocation/next":
+            self.pool.handleColdStart(
+                since: self.startedAt,
+                processorWait: self.takeProcessorWait()
+            )
+            fallthrough
+        case .finishing where path == "invocation/next":
             self.timer?.cancel()
             self.state = .idle(pending)
             self.pool.dispatch()
+            if case .idle = self.state { self.freezer?.freeze() }
         case .initializing where path == "init/error":
             pending.respond(accepted)
             let error = Self.readError(request)
             self.end(.initializationFailure, type: error.type, message: error.message)
         case .busy(let invocation) where path == "invocation/\(invocation.id)/response":
-            self.state = .finishing
+            self.finish(invocation)
             guard request.body.count <= Self.payloadBytesMax else {
                 let (type, message) = ("Function.ResponseSizeTooLarge", "its result exceeds 6 MB")
                 self.pool.incidents.record(
@@ -189,7 +207,7 @@ final class FunctionProcess {
             pending.respond(accepted)
             invocation.complete(.returned(request.body))
         case .busy(let invocation) where path == "invocation/\(invocation.id)/error":
-            self.state = .finishing
+            self.finish(invocation)
             pending.respond(accepted)
             let error = Self.readError(request)
             let message = "\(error.type): \(error.message)"
@@ -203,6 +221,11 @@ final class FunctionProcess {
         default:
             pending.respond(OutgoingResponse(403, json: ["errorType": "InvalidStateTransition"]))
         }
+    }
+
+    private func finish(_ invocation: Invocation) {
+        self.state = .finishing(since: self.pool.loop.now)
+        self.pool.charge(self.takeProcessorWait(), to: invocation)
     }
 
     private static func readError(_ request: IncomingRequest) -> (type: String, message: String) {

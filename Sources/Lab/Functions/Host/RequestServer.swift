@@ -51,6 +51,9 @@ public final class PendingResponse {
     private let connection: TCPConnection
     private var send: ((OutgoingResponse) -> Void)?
 
+    /// The time at which the connection closed.
+    fileprivate(set) var closedAt: UInt64?
+
     fileprivate init(on connection: TCPConnection, send: @escaping (OutgoingResponse) -> Void) {
         self.connection = connection
         self.send = send
@@ -75,6 +78,7 @@ public final class RequestServer {
     public var onInvalidRequest: (() -> Void)?
     private let bodyBytesMax: Int
     private let handler: Handler
+    private let loop: EventLoop
     private var listener: TCPListener?
     private var writer: ResponseWriter
     private var connections: [ObjectIdentifier: TCPConnection] = [:]
@@ -90,6 +94,7 @@ public final class RequestServer {
     ) throws(LoopError) {
         self.bodyBytesMax = bodyBytesMax
         self.handler = handler
+        self.loop = loop
         self.writer = ResponseWriter(seed: loop.now)
         self.listener = try loop.listen(port: port) { self.accept($0) }
     }
@@ -106,6 +111,7 @@ public final class RequestServer {
         limits.bodyBytesMax = self.bodyBytesMax
         var parser = RequestParser(limits: limits)
         var (isBusy, isParsing) = (false, false)
+        weak var latest: PendingResponse?
         func processRequests() {
             guard !isParsing else { return }
             isParsing = true
@@ -124,6 +130,7 @@ public final class RequestServer {
                         isBusy = false
                         processRequests()
                     }
+                    latest = pending
                     self.handler(IncomingRequest(request, bytes: parser.bytes), pending)
                 }
                 if parser.pendingBytes > limits.headBytesMax { tcp.pauseReading() }
@@ -138,7 +145,10 @@ public final class RequestServer {
             processRequests()
         }
         tcp.onEnd = { if isBusy { tcp.keepHalfOpen() } else { tcp.close() } }
-        tcp.onClose = { _ in self.connections[ObjectIdentifier(tcp)] = nil }
+        tcp.onClose = { _ in
+            latest?.closedAt = self.loop.now
+            self.connections[ObjectIdentifier(tcp)] = nil
+        }
     }
 
     private func write(_ response: OutgoingResponse, to request: HTTPRequest, on tcp: TCPConnection)
