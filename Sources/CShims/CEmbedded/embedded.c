@@ -845,8 +845,14 @@ END
 BEGIN("adapters/ruby/text.rb")
 #embed "../../Lab/Explore/Adapters/ruby/text.rb"
 END
+BEGIN("runtimes/atoll_guard.py")
+#embed "../../Lab/Functions/Runtimes/atoll_guard.py"
+END
 BEGIN("runtimes/atoll_runtime.py")
 #embed "../../Lab/Functions/Runtimes/atoll_runtime.py"
+END
+BEGIN("runtimes/layer_imports.mjs")
+#embed "../../Lab/Functions/Runtimes/layer_imports.mjs"
 END
 BEGIN("runtimes/preload.cjs")
 #embed "../../Lab/Functions/Runtimes/preload.cjs"

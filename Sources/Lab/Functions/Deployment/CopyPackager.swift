@@ -112,6 +112,13 @@ struct CopyPackager {
         for name in ["no_proxy", "NO_PROXY"] where self.service.service.environment[name] == nil {
             variables[name] = "127.0.0.1,localhost,::1"
         }
+        if variables["TZ"] == nil, self.service.service.environment["TZ"] == nil {
+            variables["TZ"] = ":UTC"
+        }
+        // Lambda does not set this for a custom runtime.
+        if let name = function.runtimeName, !name.hasPrefix("provided") {
+            variables["AWS_EXECUTION_ENV"] = "AWS_Lambda_" + name
+        }
         func extend(_ name: String, with paths: [String]) {
             let all = paths + [variables[name] ?? self.environment[name] ?? ""]
             variables[name] = all.filter { !$0.isEmpty }.joined(separator: ":")

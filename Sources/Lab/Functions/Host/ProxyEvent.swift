@@ -28,7 +28,7 @@ struct ProxyEvent {
         context["requestTimeEpoch"] = .integer(self.time.nanoseconds / 1_000_000)
         context["path"] = .string(self.request.path)
         context["protocol"] = "HTTP/1.1"
-        context["identity"] = ["sourceIp": "127.0.0.1", "userAgent": self.userAgent]
+        context["identity"] = self.identity
         let last = { (values: [String]) in JSONValue.string(values[values.count - 1]) }
         let all = { (values: [String]) in JSONValue.array(values.map(JSONValue.string)) }
         var event: JSONValue = [
@@ -55,7 +55,8 @@ struct ProxyEvent {
         context["timeEpoch"] = .integer(self.time.nanoseconds / 1_000_000)
         context["http"] = [
             "method": .string(self.request.method), "path": .string(Self.decode(self.request.path)),
-            "protocol": "HTTP/1.1", "sourceIp": "127.0.0.1", "userAgent": self.userAgent,
+            "protocol": "HTTP/1.1", "sourceIp": "127.0.0.1",
+            "userAgent": .string(self.request.header("user-agent") ?? ""),
         ]
         let joined = { (values: [String]) in JSONValue.string(values.joined(separator: ",")) }
         let cookies = headers.filter { $0.name == "cookie" }.flatMap {
@@ -91,8 +92,15 @@ struct ProxyEvent {
         ]
     }
 
-    private var userAgent: JSONValue {
-        self.request.header("user-agent").map { .string($0) } ?? .null
+    /// The caller in version 1.0, who has not signed the request.
+    private var identity: JSONValue {
+        [
+            "accessKey": .null, "accountId": .null, "caller": .null,
+            "cognitoAuthenticationProvider": .null, "cognitoAuthenticationType": .null,
+            "cognitoIdentityId": .null, "cognitoIdentityPoolId": .null, "principalOrgId": .null,
+            "sourceIp": "127.0.0.1", "user": .null, "userArn": .null,
+            "userAgent": self.request.header("user-agent").map { .string($0) } ?? .null,
+        ]
     }
 
     /// The time in the Common Log Format: `12/Mar/2020:19:03:58 +0000`.

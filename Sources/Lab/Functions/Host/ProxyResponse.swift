@@ -65,6 +65,10 @@ enum ProxyResponse {
         } else {
             let single = pairs
             for member in json["multiValueHeaders"]?.members ?? [] {
+                guard route.api != .rest || member.value.array != nil || member.value == .null
+                else {
+                    throw FormatError(reason: "its multiValueHeaders \(member.name) is no list")
+                }
                 pairs += (member.value.array ?? [member.value]).map { (member.name, $0) }.filter {
                     pair in !single.contains { $0 == pair }
                 }

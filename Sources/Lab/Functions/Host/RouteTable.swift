@@ -23,6 +23,8 @@ struct PathPattern {
     /// The pattern with the lexicographically lower rank is the more specific one.
     var rank: [Int] { self.segments.map(\.kind.rawValue) }
 
+    var isGreedy: Bool { self.segments.contains { $0.kind == .greedy || $0.kind == .defaultRoute } }
+
     /// Returns the values of the parameters, or nil if the path does not match.
     func match(_ parts: [Substring]) -> [(name: String, value: String)]? {
         var values: [(name: String, value: String)] = []
@@ -30,7 +32,9 @@ struct PathPattern {
             if segment.kind == .defaultRoute { return [] }
             guard index < parts.count else { return nil }
             switch segment.kind {
-            case .greedy: return values + [(segment.text, parts[index...].joined(separator: "/"))]
+            case .greedy:
+                let rest = parts[index].startIndex..<parts[parts.count - 1].endIndex
+                return values + [(segment.text, String(parts[index].base[rest]))]
             case .parameter: values.append((segment.text, String(parts[index])))
             case .literal, .defaultRoute: guard parts[index] == segment.text else { return nil }
             }
@@ -62,12 +66,19 @@ struct RouteTable {
     /// Whether any route belongs to a REST API, which rejects an unknown path with 403.
     var hasRESTRoute: Bool { self.entries.contains { $0.route.api == .rest } }
 
+    /// An HTTP API prefers any full match to a greedy one.
     func match(method: String, path: String) -> Match? {
         let parts = path.split(separator: "/")
+        var greedy: Match?
         for (pattern, route) in self.entries
         where route.method == method || route.method == HTTPRoute.anyMethod {
-            if let values = pattern.match(parts) { return Match(route: route, parameters: values) }
+            guard greedy == nil || !pattern.isGreedy, let values = pattern.match(parts) else {
+                continue
+            }
+            let match = Match(route: route, parameters: values)
+            guard route.api == .http, pattern.isGreedy else { return match }
+            greedy = match
         }
-        return nil
+        return greedy
     }
 }

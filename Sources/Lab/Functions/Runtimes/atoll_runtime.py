@@ -9,20 +9,30 @@ import importlib.util
 import json
 import logging
 import os
+import re
 import runpy
 import sys
 import time
 import traceback
+import types
 from collections.abc import Callable
 from typing import Any
 
+import atoll_guard
+
 PREFIX = "/2018-06-01/runtime/"
+# Lambda's runtimes before Python 3.12 escape all other characters in a result.
+IS_ASCII = not re.fullmatch(
+    r"AWS_Lambda_python3\.(1[2-9]|[2-9]\d)", os.getenv("AWS_EXECUTION_ENV", "")
+)
+# The json module cannot write raw text, so a decimal passes through it as a string with this mark.
+MARK = os.urandom(16).hex()
 
 
 class Context:
     """The second argument of a handler."""
 
-    identity = None
+    identity = types.SimpleNamespace(cognito_identity_id=None, cognito_identity_pool_id=None)
     client_context = None
     tenant_id = None
 
@@ -43,11 +53,18 @@ class Context:
         sys.stdout.write(str(message))
 
 
-def encode_decimal(value: object) -> float:
-    """Lambda's runtime accepts the decimals that boto3 returns."""
+def mark_decimal(value: object) -> str:
     if isinstance(value, decimal.Decimal):
-        return int(value) if value == value.to_integral_value() else float(value)
+        return f"{MARK}{'NaN' if value.is_nan() else value}{MARK}"
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+
+
+def encode(result: object) -> bytes:
+    """Lambda's runtime passes bytes on, and keeps every digit of boto3's decimals."""
+    if isinstance(result, bytes):
+        return result
+    text = json.dumps(result, default=mark_decimal, ensure_ascii=IS_ASCII)
+    return text.replace(f'"{MARK}', "").replace(f'{MARK}"', "").encode()
 
 
 def describe(error: BaseException, kind: str | None = None) -> bytes:
@@ -89,7 +106,7 @@ def serve() -> None:
         os.environ["_X_AMZN_TRACE_ID"] = response.headers["Lambda-Runtime-Trace-Id"]
         path = f"invocation/{context.aws_request_id}/"
         try:
-            result = json.dumps(handler(event, context), default=encode_decimal).encode()
+            result = encode(handler(event, context))
         except Exception as error:
             post(connection, path + "error", describe(error))
         else:
@@ -97,6 +114,7 @@ def serve() -> None:
 
 
 def main() -> None:
+    atoll_guard.install()
     sys.path[0] = os.environ["LAMBDA_TASK_ROOT"]
     if importlib.util.find_spec("awslambdaric") is None:
         serve()

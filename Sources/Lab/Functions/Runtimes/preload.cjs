@@ -8,6 +8,7 @@ const http = require("http");
 const https = require("https");
 const Module = require("module");
 const net = require("net");
+const { pathToFileURL } = require("url");
 
 const environment = process.env;
 const runtime = new URL(`http://${environment.AWS_LAMBDA_RUNTIME_API}`);
@@ -30,12 +31,21 @@ https.request = function request(options, ...rest) {
 // Fails a connection to any other host, and reports it as a proxied request would.
 const { connect } = net.Socket.prototype;
 const isProxied = environment.HTTPS_PROXY === runtime.origin;
+const exempt = [environment.no_proxy, environment.NO_PROXY].join(",").split(",")
+  .map((name) => name.trim().replace(/^\./, "").replace(/^([^:]*):\d+$/, "$1").toLowerCase())
+  .filter(Boolean);
+
+function isAllowed(host) {
+  if (/^(localhost|127\.0\.0\.1|::1?|0\.0\.0\.0)$/.test(host)) return true;
+  if (/\.amazonaws\.com\.?$/.test(host)) return false;
+  return !isProxied || exempt.some((name) => name === "*" || `.${host}`.endsWith(`.${name}`));
+}
+
 net.Socket.prototype.connect = function guardedConnect(...given) {
   const [first, second] = Array.isArray(given[0]) ? given[0] : given;
   const named = typeof first === "object" ? first && first.host : second;
   const host = (typeof named === "string" && named) || "localhost";
-  const isLocal = /^(localhost|127(\.\d+){3}|::1|0\.0\.0\.0)$/.test(host);
-  if (isLocal || (!isProxied && !/\.amazonaws\.com$/.test(host))) return connect.apply(this, given);
+  if (isAllowed(host.toLowerCase())) return connect.apply(this, given);
   const fail = () => this.destroy(new Error(`Atoll does not let a function connect to ${host}`));
   this.connecting = true;
   const path = encodeURI(host);
@@ -60,5 +70,10 @@ Module._resolveFilename = function resolveInLayers(name, ...rest) {
   const found = candidates.find(exists);
   return resolveFilename.call(this, found || name, ...rest);
 };
+
+// An import ignores NODE_PATH and the function above, but not on Lambda.
+if (layers.length > 0 && Module.register && require("worker_threads").isMainThread) {
+  Module.register(pathToFileURL(`${__dirname}/layer_imports.mjs`));
+}
 
 Module.syncBuiltinESMExports();

@@ -3,8 +3,10 @@
 
 const fs = require("fs");
 const http = require("http");
+const Module = require("module");
 const path = require("path");
 const { pathToFileURL } = require("url");
+const vm = require("vm");
 
 const environment = process.env;
 const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
@@ -12,6 +14,15 @@ const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
 const request = http.request;
 // The path that reports an error of the current phase.
 let errorPath = "init/error";
+// The action for the moment at which the event loop is empty.
+let onEmptyLoop = () => {};
+process.on("beforeExit", () => onEmptyLoop());
+
+const STREAMING = Symbol.for("aws.lambda.runtime.handler.streaming");
+globalThis.awslambda = {
+  streamifyResponse: (handler) => Object.assign(handler, { [STREAMING]: "response" }),
+  HttpResponseStream: { from: (stream) => stream },
+};
 
 function call(method, target, body) {
   const url = `http://${environment.AWS_LAMBDA_RUNTIME_API}/2018-06-01/runtime/${target}`;
@@ -37,19 +48,58 @@ function namedError(name, message) {
   return Object.assign(new Error(message), { name });
 }
 
-async function loadHandler() {
-  const [file, ...names] = path.basename(environment._HANDLER).split(".");
-  const base = path.resolve(environment.LAMBDA_TASK_ROOT, path.dirname(environment._HANDLER), file);
+function findPackage(folder) {
+  const file = path.join(folder, "package.json");
+  if (fs.existsSync(file)) return file;
+  return folder === path.dirname(folder) ? undefined : findPackage(path.dirname(folder));
+}
+
+// Only the code's folder is deployed, so a package.json above it cannot make CommonJS a module.
+// Returns a test for the files that this concerns.
+function ignoreOuterPackage(root) {
+  const outer = findPackage(root);
+  const isModule = () => /"type"\s*:\s*"module"/.test(fs.readFileSync(outer, "utf8"));
+  if (!outer || path.dirname(outer) === root || !isModule()) return () => false;
+  const isCommonJS = (file) => {
+    if (!file.endsWith(".js") || findPackage(path.dirname(file)) !== outer) return false;
+    try {
+      return Boolean(vm.compileFunction(fs.readFileSync(file, "utf8").replace(/^#!/, "//")));
+    } catch {
+      return false;
+    }
+  };
+  const load = Module._extensions[".js"];
+  Module._extensions[".js"] = (module, file) =>
+    (isCommonJS(file) ? module._compile(fs.readFileSync(file, "utf8"), file) : load(module, file));
+  return isCommonJS;
+}
+
+function findModule(root, name) {
+  const base = path.resolve(root, path.dirname(environment._HANDLER), name);
   const found = [".js", ".mjs", ".cjs", "/index.js"].map((end) => base + end).find(fs.existsSync);
-  if (!found) {
+  if (found) return found;
+  try {
+    // A handler may be in a dependency or a layer.
+    return require.resolve(path.join(path.dirname(environment._HANDLER), name), { paths: [root] });
+  } catch {
     const hint = fs.existsSync(`${base}.ts`) ? "; compile its TypeScript first" : "";
     throw namedError("Runtime.ImportModuleError", `there is no ${base}.js${hint}`);
   }
-  const loaded = await import(pathToFileURL(found));
+}
+
+async function loadHandler() {
+  const [file, ...names] = path.basename(environment._HANDLER).split(".");
+  const root = fs.realpathSync(environment.LAMBDA_TASK_ROOT);
+  const found = findModule(root, file);
+  const isCommonJS = ignoreOuterPackage(root);
+  const loaded = isCommonJS(found) ? require(found) : await import(pathToFileURL(found));
   // The default export of a CommonJS module has all its exports.
   const handler = [loaded, loaded.default]
-    .map((root) => names.reduce((object, name) => object && object[name], root))
+    .map((top) => names.reduce((object, name) => object && object[name], top))
     .find((value) => typeof value === "function");
+  if (handler && handler[STREAMING]) {
+    throw namedError("Runtime.Unsupported", "Atoll does not run a streaming handler");
+  }
   if (handler) return handler;
   const message = `${environment._HANDLER} is not an exported function`;
   throw namedError("Runtime.HandlerNotFound", message);
@@ -57,8 +107,17 @@ async function loadHandler() {
 
 function invoke(handler, event, headers) {
   return new Promise((resolve, reject) => {
-    const done = (error, result) =>
-      (error === null || error === undefined ? resolve(result) : reject(error));
+    // Only the first of these calls counts.
+    let hasResult = false;
+    const finish = (error, result, waits) => {
+      if (hasResult) return;
+      hasResult = true;
+      if (error !== null && error !== undefined) reject(error);
+      else if (waits) onEmptyLoop = () => resolve(result);
+      else resolve(result);
+    };
+    const succeed = (result) => finish(null, result);
+    const fail = (error) => finish(error ?? "handled");
     const context = {
       awsRequestId: headers["lambda-runtime-aws-request-id"],
       invokedFunctionArn: headers["lambda-runtime-invoked-function-arn"],
@@ -69,15 +128,21 @@ function invoke(handler, event, headers) {
       logStreamName: environment.AWS_LAMBDA_LOG_STREAM_NAME,
       callbackWaitsForEmptyEventLoop: true,
       getRemainingTimeInMillis: () => Number(headers["lambda-runtime-deadline-ms"]) - Date.now(),
-      done,
-      succeed: resolve,
-      fail: reject,
+      done: (error, result) => finish(error, result),
+      succeed,
+      fail,
     };
-    // A handler that returns no promise and never calls back ends with its event loop.
-    process.removeAllListeners("beforeExit");
-    process.once("beforeExit", () => resolve(null));
-    const result = handler(event, context, done);
-    if (result && typeof result.then === "function") result.then(resolve, reject);
+    const callback = (error, result) =>
+      finish(error, result, context.callbackWaitsForEmptyEventLoop);
+    onEmptyLoop = () => (handler.constructor.name === "AsyncFunction"
+      ? fail(namedError("Runtime.NodeJsExit", "the handler's promise never settled"))
+      : succeed(null));
+    try {
+      const result = handler(event, context, callback);
+      if (result && typeof result.then === "function") result.then(succeed, fail);
+    } catch (error) {
+      fail(error);
+    }
   });
 }
 

@@ -34,6 +34,8 @@ struct FunctionDefinition: Codable, Sendable {
     /// The name that the function would have on AWS.
     var name: String
     var runtime: Runtime
+    /// The runtime's identifier, such as `python3.12`, if a template names it.
+    var runtimeName: String?
     var handler: String
     /// The folder of the code; a copy replaces it with its own if the code is inline.
     var folder: String

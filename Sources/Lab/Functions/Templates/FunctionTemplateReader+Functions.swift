@@ -23,6 +23,7 @@ extension FunctionTemplateReader {
             name: name,
             runtime: runtimeName.hasPrefix("python")
                 ? .python : runtimeName.hasPrefix("nodejs") ? .node : .executable,
+            runtimeName: runtimeName,
             handler: try self.text(of: property("Handler")) ?? "",
             folder: ""
         )
