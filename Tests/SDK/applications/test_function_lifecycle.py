@@ -1,6 +1,7 @@
 """Execution environments: their freeze, their cold starts, and the delays that Atoll adds."""
 
 import contextlib
+import json
 import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
@@ -24,6 +25,17 @@ def main(event, context):
     if event["path"] == "/start": threading.Thread(target=save).start()
     while event["path"] == "/await" and not os.path.exists("saved"): time.sleep(0.01)
     return {"statusCode": 200, "body": str([os.getpid(), child.pid])}
+"""
+# Confirms an order, and stores it 50 ms later.
+HASTY = """
+import os, pathlib, threading
+def main(event, context):
+    order = pathlib.Path("order" + event["path"].replace("/", "-"))
+    if event["httpMethod"] == "GET": return {"statusCode": 200 if order.exists() else 404}
+    writer = threading.Timer(0.05, order.touch)
+    writer.start()
+    if os.environ["AWAITS"] == "yes": writer.join()
+    return {"statusCode": 200}
 """
 # While the folder `starts` exists, a process starts only together with two others.
 TOGETHER = """
@@ -94,6 +106,37 @@ def test_work_that_is_not_awaited_waits_for_the_next_invocation(tmp_path):
         assert api.value("/await") == pids
         api.finish()
     await_state(pids, "Z")
+
+
+@pytest.mark.parametrize(("awaits", "expected"), [("no", 2), ("yes", 0)])
+def test_a_write_that_is_not_awaited_does_not_pass(tmp_path, awaits, expected):
+    # The reads have their own function, so that they do not thaw the writer.
+    functions = {
+        method: {
+            "Type": "AWS::Serverless::Function",
+            "Properties": {
+                "Handler": "app.main",
+                "Runtime": "python3.12",
+                "CodeUri": ".",
+                "Events": {"E": {"Type": "Api", "Properties": {"Path": "/{n}", "Method": method}}},
+            },
+        }
+        for method in ("POST", "GET")
+    }
+    (tmp_path / "app.py").write_text(HASTY)
+    (tmp_path / "template.json").write_text(json.dumps({"Resources": functions}))
+    api = {"template": "template.json", "env": ENV | {"AWAITS": awaits}}
+    journey = [{"call": "POST /{n}"}, {"call": "GET /{n}", "status": 200, "recheck": True}]
+    plan = {
+        "services": {"api": api},
+        "router": {"service": "api", "checks": "none"},
+        "customers": {"rate": "2/s", "journey": journey},
+        "steps": [{"at": "2250ms", "fault": f"kill api@{US} --for 1s"}],
+        "expect": ["missing = 0"],
+    }
+    status, report = rehearse(tmp_path, plan)
+    assert status == expected, report["reason"]
+    assert expected == 0 or "HTTP 404" in report["reason"]
 
 
 @pytest.mark.parametrize("victim", ["run", "guard", "host", "function"])
