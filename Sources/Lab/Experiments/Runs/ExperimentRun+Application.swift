@@ -45,6 +45,7 @@ extension ExperimentRun {
             self.progress.log("after-start: \(line)")
             try await self.runSetupCommand(line, key: "after-start")
         }
+        if !self.isInterrupted { try await deployment.createEventBuses() }
         try await application.startRouter(in: self.environment.topology) { self.isInterrupted }
     }
 
