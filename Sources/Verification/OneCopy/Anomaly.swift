@@ -27,7 +27,9 @@ enum Anomaly: String {
             if case .crash = incident { self = .crash } else { self = .hang }
         } else if deviation.class == .drift || deviation.class == .rejection {
             self = deviation.class == .drift ? .drift : .refusal
-        } else if trial.kind == .fail {
+        } else if trial.kind == .fail,
+            !(outsideExcess && play.calls.contains(where: \.plan.isHidden))
+        {
             self =
                 play.calls.contains { $0.isHit && $0.isAccepted } && !outsideExcess
                 ? .hiddenError : .halfTransaction
@@ -76,7 +78,9 @@ enum Anomaly: String {
         case .twoWinners:
             "Claim the value with a conditional write to its own item, "
                 + "in one region or on an MRSC table."
-        case .writeSkew: "Check the rule and write in one transaction, and run those in one region."
+        case .writeSkew:
+            "Keep the rule's data in one item, and write it with a condition, "
+                + "in one region or on an MRSC table."
         case .lostUpdate where trial.kind == .race:
             "Update the item in one request, "
                 + "or make the write conditional on the version that you read."
@@ -89,8 +93,11 @@ enum Anomaly: String {
             "Read the table by its key, instead of an index."
         case .readYourWrites:
             "Keep each customer in one region, or use strong reads of an MRSC table."
-        case .repeatedCall where trial.kind == .plain, .repeatedEffect where trial.kind == .plain:
-            "Let each region's stream function handle only the writes of its own region."
+        case .repeatedCall where trial.kind == .plain:
+            "Let each region's function or worker handle only the writes of its own region."
+        case .repeatedEffect where trial.kind == .plain:
+            "Let each region's function or worker handle only the writes of its own region, "
+                + "and write to items of its own."
         case .repeatedCall:
             "Send the outside service an idempotency key that every retry and region derives alike."
         case .repeatedEffect:

@@ -63,7 +63,9 @@ struct FindingBuilder {
             self.value(of: self.deviation.play, at: slot), self.value(of: closest, at: slot)
         )
         guard let own, let other, own["status"] == other["status"] else {
-            row.oneCopy = other.map { $0["status"]?.numberText ?? "no response" } ?? "no such call"
+            row.oneCopy =
+                other.map { $0["status"]?.numberText ?? "no response" }
+                ?? "the journey ends earlier"
             return row
         }
         let part = own["body"] == other["body"] ? "location" : "body"
@@ -119,6 +121,11 @@ struct FindingBuilder {
                 usual.map { "\(calls); on one copy: \($0.count)." }
                     ?? "\(calls), of which \(effects.repeated) broke its rule once."
             )
+        }
+        if self.trial.kind == .index || self.trial.kind == .race,
+            let index = play.calls.filter(\.hasEffect).flatMap(\.requests).compactMap(\.index).first
+        {
+            sentences.append("A call read the index \(index), which can miss a recent write.")
         }
         if self.deviation.hasDifferentRegions {
             sentences.append("The final reads were right in some regions, and wrong in others.")

@@ -27,6 +27,8 @@ public struct JourneyProfile: Sendable {
     /// Whether two customers use the same items.
     public var hasRivals = false
     public var readsIndex = false
+    /// Whether a function or a worker acts after the calls.
+    public var hasBackgroundWork = false
     /// Whether a table replicates asynchronously, so that a trial can hold its changes.
     public var canHoldReplication = true
     /// The texts that name a region or the address of a copy, which responses may repeat.

@@ -64,9 +64,13 @@ public final class OneCopyCheck {
                 }
                 if let group { groups[group].append(member) } else { groups.append([member]) }
             }
-            for group in groups.sorted(by: {
-                $0[0].deviation.class == .lasting && $1[0].deviation.class != .lasting
-            }) {
+            // A missed write is the least specific name, so other anomalies come before it.
+            let rank = { (group: [(index: Int, deviation: Deviation)]) in
+                let (index, first) = group[0]
+                let isMissedWrite = Anomaly(first, of: selected[index]) == .readYourWrites
+                return first.class != .lasting ? 2 : isMissedWrite ? 1 : 0
+            }
+            for group in groups.sorted(by: { rank($0) < rank($1) }) {
                 try self.confirm(group, among: selected)
             }
         } catch {

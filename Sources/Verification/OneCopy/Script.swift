@@ -51,6 +51,8 @@ public struct Script: Hashable, Sendable {
     /// The region of a reference, which also makes the final reads before anything replicates.
     public var onlyRegion: Int?
     public var wait = Wait.usual
+    /// Whether each region's functions and workers finish before the others' changes arrive.
+    public var hasSimultaneousWork = false
 
     init(_ actions: [Action], customerCount: Int = 1) {
         self.actions = actions

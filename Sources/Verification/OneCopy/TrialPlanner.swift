@@ -52,6 +52,12 @@ public struct TrialPlanner {
                 self.calls(0..., in: region)
             )
         }
+        for region in 0...1 where profile.hasBackgroundWork && profile.canHoldReplication {
+            let title =
+                "all calls in \(profile.regions[region]), and all regions do their background "
+                + "work at once"
+            self.add(.plain, title, self.calls(0..., in: region), hasSimultaneousWork: true)
+        }
         self.planMoves()
         if profile.hasRivals { self.planRivals() }
         if profile.readsIndex { self.planIndexes() }
@@ -72,8 +78,14 @@ public struct TrialPlanner {
         )
     }
 
-    private mutating func add(_ kind: Trial.Kind, _ title: String, _ actions: [Script.Action]) {
+    private mutating func add(
+        _ kind: Trial.Kind,
+        _ title: String,
+        _ actions: [Script.Action],
+        hasSimultaneousWork: Bool = false
+    ) {
         var script = Script(actions)
+        script.hasSimultaneousWork = hasSimultaneousWork
         let hasRival = script.calls.contains { $0.customer == 1 || $0.rival?.customer == 1 }
         script.customerCount = hasRival ? 2 : 1
         let name = "\(kind.rawValue)-\(self.trials.count { $0.kind == kind } + 1)"

@@ -45,7 +45,7 @@ CASES = {
     "notes": (NOTES, {}, ("a delete against an update", "move")),
     "jobs": (
         ["POST /jobs/{n}", final("GET /items/{n}job")],
-        BANK | {"env": {"WORKER": "1"}},
+        BANK | {"env": {"WORKER": "work"}},
         ("repeated call", "plain"),
     ),
 }
@@ -122,6 +122,13 @@ def test_the_example_passes_on_the_table_that_it_suggests(tmp_path):
         subprocess.run([*line, mode], **options).returncode for mode in ("eventual", "strong")
     ]
     assert statuses == [1, 0]
+
+
+@pytest.mark.parametrize("sound", ["", "1"])
+def test_two_workers_claim_one_job_before_the_claims_replicate(tmp_path, sound):
+    keys = BANK | {"env": {"WORKER": "claim_jobs", "SOUND": sound}}
+    status, report = play(tmp_path, CASES["jobs"][0], "--trial", "plain-3", **keys)
+    assert (status, lasting(report)) == ((0, set()) if sound else (1, {("repeated call", "plain")}))
 
 
 def test_a_finding_explains_itself_and_repeats(tmp_path):

@@ -171,6 +171,14 @@ def work():
                 post(os.environ["ATOLL_BANK_URL"], key=str(uuid.uuid4()))
 
 
+def claim_jobs():
+    while not time.sleep(0.3):
+        for job in labelled("job"):
+            if not IS_SOUND or job["origin"]["S"] == REGION:
+                put(job["pk"]["S"], label="claimed")
+                post(os.environ["ATOLL_BANK_URL"], key=str(uuid.uuid4()))
+
+
 def post_sessions(key):
     expiry = {"expires": {"N": str(int(time.time()) + 1)}}
     db.put_item(TableName="shop", Item=item(key) | expiry)
@@ -221,5 +229,5 @@ if os.environ.get("TTL") and REGIONS[0] == REGION:
     expiry = {"AttributeName": "expires", "Enabled": True}
     db.update_time_to_live(TableName="shop", TimeToLiveSpecification=expiry)
 if os.environ.get("WORKER"):
-    threading.Thread(target=work, daemon=True).start()
+    threading.Thread(target=globals()[os.environ["WORKER"]], daemon=True).start()
 http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()

@@ -41,6 +41,7 @@ import Primitives
 
     /// How long a rehearsal watches for work; a worker with a longer period goes unnoticed.
     static let watchTime: Nanoseconds = .milliseconds(1_200)
+    private static let roundsMax = 10
     private static let busyTimeMax: Nanoseconds = .seconds(5)
 
     init(_ cluster: TrialCluster, run: ExperimentRun) { (self.cluster, self.run) = (cluster, run) }
@@ -65,7 +66,7 @@ import Primitives
             self.idleItems.formUnion(try await self.cluster.replicate().map(\.itemName))
         }
         self.idleRequests = Set(requests.map(\.signature))
-        let periods = Dictionary(grouping: requests, by: \.signature).values.map {
+        let periods = Dictionary(grouping: requests) { $0.signature + [$0.region] }.values.map {
             Self.watchTime / UInt64($0.count)
         }
         self.pollPeriod = periods.max() ?? 0
@@ -108,6 +109,21 @@ import Primitives
             } else {
                 await loop.sleep(milliseconds: 10)
             }
+        }
+        return observation
+    }
+
+    /// Settles in rounds, so that no region's work sees what another region does in the same round.
+    ///
+    /// Two workers can then both claim one job, as they can whenever replication lags.
+    func settleInRounds(quiet: Nanoseconds) async throws(CheckStopped) -> Observation {
+        var observation = Observation()
+        for round in 0..<Self.roundsMax {
+            let changes = try await self.cluster.replicate()
+                .filter { !self.idleItems.contains($0.itemName) }
+            guard round == 0 || !changes.isEmpty else { break }
+            observation.deliveries += changes
+            _ = try await self.settle(Permission(replicates: false), quiet: quiet)
         }
         return observation
     }

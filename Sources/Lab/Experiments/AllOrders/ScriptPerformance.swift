@@ -98,10 +98,18 @@ import TemporaryClusters
     {
         let isLong = isMeasured && [.long, .untilExpiry].contains(self.script.wait)
         let region = isMeasured ? self.isolatedRegion.map { self.stage.regions[$0] } : nil
-        let observation = try await self.stage.background.settle(
-            .init(replicates: !self.isHeld, streamRegion: region),
-            quiet: isLong ? max(3 * quiet, Self.longQuietMin) : quiet
+        let (background, time) = (
+            self.stage.background, isLong ? max(3 * quiet, Self.longQuietMin) : quiet
         )
+        let observation =
+            if self.script.hasSimultaneousWork {
+                try await background.settleInRounds(quiet: time)
+            } else {
+                try await background.settle(
+                    .init(replicates: !self.isHeld, streamRegion: region),
+                    quiet: time
+                )
+            }
         for change in observation.deliveries {
             guard let source = self.stage.regions.firstIndex(of: change.source),
                 let destination = self.stage.regions.firstIndex(of: change.destination),

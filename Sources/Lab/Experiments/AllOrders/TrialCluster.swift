@@ -9,13 +9,15 @@ import UserText
 /// The cluster of the trials, whose changes move only when they are delivered.
 ///
 /// MRSC tables replicate within each write. Their streams are paused instead, so that a play on one
-/// copy can keep its changes from the functions of the other regions.
+/// copy can keep its changes from the functions of the other regions. A stream with a trigger is
+/// paused too, so that its function cannot run before a delivery.
 @MainLoop final class TrialCluster {
     let handle: TestClusterHandle
     private(set) var tables: [SupervisorAPI.TableSummary] = []
     private(set) var hasTriggers = false
     private var cursor: UInt64?
     private var returnedRequests: [LoggedRequest] = []
+    private var pausedStreams: [String] = []
     private var indexPauses: [String] = []
 
     private static let drainTimeout: Nanoseconds = .seconds(30)
@@ -24,10 +26,6 @@ import UserText
 
     var eventualTables: [String] {
         self.tables.filter { $0.replicas.count > 1 && $0.consistency != "STRONG" }.map(\.name)
-    }
-
-    private var pausedStreams: [String] {
-        self.tables.filter { $0.consistency == "STRONG" && $0.stream != nil }.map(\.name)
     }
 
     private var regions: [String] { self.handle.state.regions.map(\.name) }
@@ -45,8 +43,12 @@ import UserText
     /// The services must have created their tables.
     func takeControl() async throws(CheckStopped) {
         self.tables = try await self.call(SupervisorAPI.tables, NoParameters()).tables
-        self.hasTriggers =
-            try await !self.call(SupervisorAPI.triggers, NoParameters()).triggers.isEmpty
+        let triggers = try await self.call(SupervisorAPI.triggers, NoParameters()).triggers
+        self.hasTriggers = !triggers.isEmpty
+        self.pausedStreams = self.tables.filter { table in
+            table.consistency == "STRONG" && table.stream != nil
+                || triggers.contains { $0.table == table.name }
+        }.map(\.name)
         for region in self.regions.dropLast() where !self.eventualTables.isEmpty {
             let pause = FaultSpec.PauseReplication {
                 ($0.a, $0.tables) = (region, self.eventualTables)

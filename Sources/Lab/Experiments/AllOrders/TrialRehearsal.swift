@@ -60,7 +60,8 @@ import TemporaryClusters
         let staleness = self.stage.steps.compactMap(\.stalenessMax).max() ?? 0
         let waits =
             [(false, 0)] + (hasPauses ? [(true, 0)] : [])
-            + [(hasPauses, max(BackgroundWork.watchTime, staleness))]
+            + [(hasPauses, BackgroundWork.watchTime)]
+            + (staleness > BackgroundWork.watchTime ? [(hasPauses, staleness)] : [])
         var reason = ""
         for (usesPauses, quiet) in waits {
             self.stage.usesPauses = usesPauses
@@ -124,6 +125,9 @@ import TemporaryClusters
         var profile = JourneyProfile(steps: steps, regions: self.stage.regions)
         profile.hasRivals =
             self.stage.journey.isContested || Self.haveCommonItems(slow.record, quick, steps: steps)
+        profile.hasBackgroundWork =
+            self.stage.cluster.hasTriggers || slow.observations.values.contains(where: \.hasWorked)
+            || self.stage.quietTimes.contains { $0 > 0 }
         profile.readsIndex = calls.contains { $0.requests.contains { $0.index != nil } }
         profile.canHoldReplication = !self.stage.cluster.eventualTables.isEmpty
         let ports = self.stage.run.application?.outcomes.map { ":\($0.port)" } ?? []
