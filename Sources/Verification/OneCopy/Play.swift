@@ -108,6 +108,7 @@ public struct Play: Sendable {
     public var incident: Incident?
     /// Why the race or the failure of the script did not happen, if it did not.
     public var omission: String?
+    var script: Script?
     /// The values of the counters before the play.
     var baseline: [Field: Double] = [:]
 

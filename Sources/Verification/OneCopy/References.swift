@@ -55,7 +55,7 @@ final class References {
             baseline = self.volatility.counterValues(in: try self.playOnce(calibration))
         }
         var play = try self.playOnce(script)
-        play.baseline = baseline
+        (play.baseline, play.script) = (baseline, script)
         return play
     }
 
@@ -173,6 +173,17 @@ final class References {
             }
         }
         return try self.search(scripts, for: play, scope: scope, isComplete: isComplete)
+    }
+
+    /// Whether a reference has another outcome with longer waits.
+    ///
+    /// If it has not, the application has no late work, and the other orders need no slow plays.
+    func dependsOnWaits(_ reference: Play, scope: OutcomeScope) throws(CheckStopped) -> Bool {
+        guard let script = reference.script, !script.calls.isEmpty, !self.profile.hasBackgroundWork
+        else { return true }
+        let slow = try self.reference(script.waiting(.long), repetition: 0)
+        let outcomes = [reference, slow].map { self.volatility.outcome(of: $0, scope: scope) }
+        return !outcomes[0].differences(from: outcomes[1]).isEmpty
     }
 
     private func search(_ scripts: [Script], for play: Play, scope: OutcomeScope, isComplete: Bool)

@@ -112,7 +112,9 @@ struct TrialJudge {
     {
         let count = script.customerCount
         let usual = try self.references.compare(play, scope: scope, customerCount: count)
-        guard case .mismatch = usual, script.wait != .usual else { return usual }
+        guard case .mismatch(let closest, _, let compared) = usual, script.wait != .usual,
+            try self.references.dependsOnWaits(closest, scope: compared)
+        else { return usual }
         return try self.references.compare(play, scope: scope, customerCount: count, wait: .long)
     }
 
