@@ -185,6 +185,17 @@ def test_a_consumer_is_a_warning_unless_its_queue_stayed_empty(tmp_path):
     assert warnings.count("never ran") == 3 and "nothing provides" not in warnings
 
 
+def test_after_start_may_create_a_bus_of_the_template(tmp_path):
+    resources = stack(table())["Resources"] | {"Bus": resource("Events::EventBus", Name="shop")}
+    write(tmp_path / "app.json", {"Resources": resources})
+    moto = {"command": f"{PYTHON} -m moto.server -p $PORT", "provides": ["events"], "regions": [US]}
+    create = f"{PYTHON} -c \"import boto3; boto3.client('events').create_event_bus(Name='shop')\""
+    services = {"api": {"template": "app.json", "env": ENV, "regions": [US]}, "aws": moto}
+    plan = {"tables": None, "services": services, "after-start": f"{create} && {ADDRESSES}"}
+    with holding(tmp_path, plan) as process:
+        assert Deployment(tmp_path, process).value("/a")
+
+
 def test_an_empty_queue_proves_nothing_if_a_topic_feeds_it(tmp_path):
     targets = [{"Endpoint": arn(name)} for name in ("Orders", "Mail")]
     resources = stack(table())["Resources"] | {
@@ -217,8 +228,7 @@ def test_a_parameter_can_refer_to_others(tmp_path):
     keys["parameters"] = {"table": "${prefix}-cart", "prefix": "${stage}.${stage}", "stage": "dev"}
     assert check(tmp_path, **keys)["tables"] == ["dev.dev-cart"]
     assert check(tmp_path, "--set", "stage=qa", **keys)["tables"] == ["qa.qa-cart"]
-    assert "(prefix -> stage -> table -> prefix)" in check(
-        tmp_path, "--set", "stage=${table}", **keys
-    )
+    cycle = {"parameters": {"a": "${b}", "b": "${a}"}, "steps": [{"at": "1s", "run": "true"}]}
+    assert check(tmp_path, **cycle)["valid"]
     doubling = {f"p{n}": f"${{p{n + 1}}}" * 2 for n in range(60)} | {"p60": "x"}
     assert "over 1 MiB" in check(tmp_path, parameters=doubling)

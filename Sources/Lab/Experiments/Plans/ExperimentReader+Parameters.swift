@@ -40,6 +40,8 @@ extension ExperimentReader {
     }
 
     /// Replaces the references of parameters to each other.
+    ///
+    /// A value that depends on itself stays as written, because released files pass on such text.
     private mutating func resolveReferences(
         among values: [String: String],
         declaredIn node: YAMLNode?
@@ -65,19 +67,6 @@ extension ExperimentReader {
         if size > Self.expandedBytesMax {
             self.reportError(line: node?.line, "parameters expand to over 1 MiB")
             return values
-        }
-        // Each remaining parameter refers to another that remains, so this path reaches a cycle.
-        var (path, next) = ([String](), pending.keys.min())
-        while let name = next, !path.contains(name) {
-            path.append(name)
-            next = pending[name]?.filter { pending[$0] != nil }.min()
-        }
-        if let name = next {
-            let cycle = (path.drop { $0 != name } + [name]).joined(separator: " -> ")
-            self.reportError(
-                line: node?[name]?.line,
-                "the parameter \(name) refers to itself (\(cycle)); give one of these a plain value"
-            )
         }
         return resolved
     }
