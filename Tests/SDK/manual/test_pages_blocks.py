@@ -82,7 +82,7 @@ def blocks_of(path):
             "quoted": listed(QUOTED, path.stem, text),
             "drawing": not language and re.search("─▶|─ ?┐|└", text),
             "demo": language == "yaml" and "- say:" in text,
-            "experiment": language == "yaml" and "steps:" in text,
+            "experiment": language == "yaml" and ("steps:" in text or "services:" in text),
             "topology": language == "yaml",
             "history": language == "jsonl",
             "script": language in ("sh", "python"),
@@ -262,7 +262,7 @@ def test_an_experiment_holds_in_virtual_time_or_is_read(clone, block):
         (clone.directory / "items.py").write_text(test_init.ITEMS)
     printed = clone.run("atoll run it.yaml --simulate && echo it held")
     # That is said only of a file that was understood.
-    assert re.search(r"it held\n\Z|can be simulated, but|(probe|services) cannot be simulated|is not simulated", printed), printed
+    assert re.search(r"it held\n\Z|can be simulated, but|(probe|services|outside) cannot be simulated|is not simulated", printed), printed
 
 
 def test_the_lines_of_histories_are_read(clone):
