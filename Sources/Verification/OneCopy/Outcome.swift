@@ -41,7 +41,6 @@ struct OutcomeScope: Hashable {
     var steps: Set<Int>
     /// The calls whose responses do not count, because they failed or were refused.
     var omitted: Set<Outcome.Slot> = []
-    var hasFinals = true
 }
 
 extension JSONValue {

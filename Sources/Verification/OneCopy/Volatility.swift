@@ -114,11 +114,7 @@ struct Volatility {
         var outcome = Outcome()
         for (slot, response) in self.responses(of: play) where !scope.omitted.contains(slot) {
             guard let step = slot.step else { continue }
-            if case .call = slot {
-                guard scope.steps.contains(step) else { continue }
-            } else if !scope.hasFinals {
-                continue
-            }
+            if case .call = slot, !scope.steps.contains(step) { continue }
             var value = response
             for (name, root) in [("location", "Location"), ("body", "$")] {
                 value[name] = self.rename(

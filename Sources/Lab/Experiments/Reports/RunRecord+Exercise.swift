@@ -23,7 +23,7 @@ extension RunRecord {
         }
     }
 
-    /// Says why a fault met nobody, and what would exercise it.
+    /// Explains why no customer met a fault, and which scenario would test it.
     private func suggestExercise(of fault: RecordedFault, in report: RunReport) -> String {
         let only = report.servingRegions.flatMap { $0.count == 1 ? $0.first : nil }
         let sharing = { (scenario: String) in
