@@ -1,6 +1,6 @@
 import OperatingSystem
 
-/// The only file in a zip archive, as the central directory describes it (APPNOTE.TXT, 4.3).
+/// A file in a zip archive, as the central directory describes it (APPNOTE.TXT, 4.3).
 ///
 /// Zip and gzip share the deflate format and the checksum. ``ByteStream`` therefore wraps the
 /// member as gzip, and zlib decompresses and verifies it.
@@ -31,7 +31,8 @@ struct ZipArchiveEntry {
             "is a zip archive that is damaged, encrypted, over 4 GB or not compressed with deflate",
             hint: unzip
         )
-        guard let entries = Self.readCentralDirectory(of: file) else { throw unsupported }
+        guard let entries = Self.readCentralDirectory(of: file, bytesMax: Self.directoryBytesMax)
+        else { throw unsupported }
         if entries.contains(where: { ["xl/workbook.xml", "content.xml"].contains($0.name) }) {
             throw InputError(name, "is a spreadsheet", hint: "Save the sheet as CSV.")
         }
@@ -39,6 +40,12 @@ struct ZipArchiveEntry {
         guard files.count == 1, let (member, header) = files.first else {
             throw InputError(name, "is a zip archive of \(files.count) files, not one", hint: unzip)
         }
+        guard let entry = Self(member, header: header, in: file) else { throw unsupported }
+        self = entry
+    }
+
+    /// Returns nil if the entry is damaged, encrypted, over 4 GB or not compressed with deflate.
+    init?(_ member: String, header: [UInt8], in file: Int32) {
         let (method, start) = (
             header.readLittleEndian(at: 10, length: 2), header.readLittleEndian(at: 42, length: 4)
         )
@@ -48,7 +55,7 @@ struct ZipArchiveEntry {
             header.readLittleEndian(at: $0, length: 4) == 0xFFFF_FFFF
         }
         guard local.count == 30, !isEncrypted, !isZip64, method == 0 || method == 8 else {
-            throw unsupported
+            return nil
         }
         let data =
             start + 30 + local.readLittleEndian(at: 26, length: 2)
@@ -62,13 +69,15 @@ struct ZipArchiveEntry {
     }
 
     /// Returns the name and the fixed part of each entry, or nil if the directory is damaged.
-    private static func readCentralDirectory(of file: Int32) -> [(name: String, header: [UInt8])]? {
+    static func readCentralDirectory(of file: Int32, bytesMax: Int)
+        -> [(name: String, header: [UInt8])]?
+    {
         let size = Int(lseek(file, 0, SEEK_END))
         let tail = self.read(file, at: max(0, size - 22 - 0xFFFF), count: 22 + 0xFFFF)
         let end = tail.indices.dropLast(21).last {
             tail.readLittleEndian(at: $0, length: 4) == 0x0605_4B50
         }
-        guard let end, tail.readLittleEndian(at: end + 12, length: 4) <= self.directoryBytesMax
+        guard let end, tail.readLittleEndian(at: end + 12, length: 4) <= bytesMax
         else { return nil }
         let bytes = self.read(
             file,
@@ -90,7 +99,7 @@ struct ZipArchiveEntry {
         return entries.count == tail.readLittleEndian(at: end + 10, length: 2) ? entries : nil
     }
 
-    private static func read(_ file: Int32, at offset: Int, count: Int) -> [UInt8] {
+    static func read(_ file: Int32, at offset: Int, count: Int) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: count)
         let read = pread(file, &bytes, count, off_t(offset))
         return Array(bytes.prefix(max(0, read)))
@@ -99,7 +108,7 @@ struct ZipArchiveEntry {
 
 extension [UInt8] {
     /// Reads a little-endian number of `length` bytes.
-    fileprivate func readLittleEndian(at offset: Int, length: Int) -> Int {
+    func readLittleEndian(at offset: Int, length: Int) -> Int {
         self[offset..<offset + length].reversed().reduce(0) { $0 << 8 | Int($1) }
     }
 }

@@ -172,6 +172,7 @@ extension ExperimentRun {
         guard let application = self.application else { return }
         await self.deployment?.stop(deletesTriggers: !self.cluster.isOwn || self.plan.keepsCluster)
         await application.stop()
+        self.deployment?.removeUnpackedCode()
         for server in self.outside { server.stop() }
         self.events.observation.outside = self.outside.map(\.log)
         self.events.notes += self.deployment?.assumptions ?? []

@@ -4,6 +4,7 @@ import Primitives
 import Services
 import TemporaryClusters
 import Topology
+import UserText
 
 /// Writes the folder from which a ``FunctionHost`` runs one copy.
 struct CopyPackager {
@@ -16,12 +17,26 @@ struct CopyPackager {
     private static let endpointPrefix = "AWS_ENDPOINT_URL"
     private static let proxyVariables = ["http_proxy", "https_proxy", "all_proxy", "no_proxy"]
 
-    /// Writes the runtime clients, the inline code and the manifest.
+    /// Writes the runtime clients, the inline and archived code, and the manifest.
     ///
     /// `endpoints` has the port of each function's own DynamoDB endpoint.
-    func write(_ stack: FunctionStack, port: UInt16, endpoints: [String: UInt16]) throws(FileError)
+    func write(_ stack: FunctionStack, port: UInt16, endpoints: [String: UInt16])
+        throws(ClusterError)
     {
-        try Files.remove(self.folder)
+        func makeError(_ error: FileError) -> ClusterError {
+            ClusterError(error.description, hint: "Check free disk space: df -h .")
+        }
+        do { try Files.remove(self.folder) } catch { throw makeError(error) }
+        var stack = stack
+        stack.functions = try self.unpackArchives(of: stack.functions)
+        do { try self.writeFiles(stack, port: port, endpoints: endpoints) } catch {
+            throw makeError(error)
+        }
+    }
+
+    private func writeFiles(_ stack: FunctionStack, port: UInt16, endpoints: [String: UInt16])
+        throws(FileError)
+    {
         try Files.createDirectory(self.folder)
         for name in EmbeddedFiles.names where name.hasPrefix("runtimes/") {
             try Files.write(
@@ -60,6 +75,30 @@ struct CopyPackager {
         // Without this file, Node.js would use the module type of the user's project.
         try Files.write(Array("{}".utf8), to: function.folder + "/package.json")
     }
+
+    /// Returns the functions with a folder in place of each archive, which is unpacked once.
+    private func unpackArchives(of functions: [FunctionDefinition]) throws(ClusterError)
+        -> [FunctionDefinition]
+    {
+        var folders: [String: String] = [:]
+        for path in functions.flatMap({ ($0.inlineCode == nil ? [$0.folder] : []) + $0.layers })
+        where folders[path] == nil && !Files.isDirectory(path) {
+            let archive: CodeArchive
+            do { archive = try CodeArchive(path) } catch { throw ClusterError(error) }
+            let folder = "\(Self.archivesFolder(in: self.folder))/\(folders.count)"
+            try archive.unpack(into: folder)
+            folders[path] = folder
+        }
+        return functions.map { function in
+            var function = function
+            function.folder = folders[function.folder] ?? function.folder
+            function.layers = function.layers.map { folders[$0] ?? $0 }
+            return function
+        }
+    }
+
+    /// Returns the folder with a copy's unpacked archives, which a finished run does not need.
+    static func archivesFolder(in folder: String) -> String { folder + "/archives" }
 
     private func makeCommand(of function: FunctionDefinition) -> [String] {
         guard let interpreter = self.service.interpreter(of: function) else {

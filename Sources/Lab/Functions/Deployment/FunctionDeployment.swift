@@ -74,17 +74,13 @@ import UserText
         }
         let folder =
             Files.parentDirectory(of: Files.absolutePath(copy.logPath)) + "/\(copy.name).functions"
-        do throws(FileError) {
-            try CopyPackager(
-                service: service,
-                region: copy.region,
-                environment: environment,
-                folder: folder
-            )
-            .write(stack, port: copy.port, endpoints: endpoints)
-        } catch {
-            throw ClusterError(error.description, hint: "Check free disk space: df -h .")
-        }
+        try CopyPackager(
+            service: service,
+            region: copy.region,
+            environment: environment,
+            folder: folder
+        )
+        .write(stack, port: copy.port, endpoints: endpoints)
         self.copies.append(
             Copy(
                 service: service,
@@ -115,6 +111,11 @@ import UserText
             let buses = copy.stack.resources.filter { $0.service == .eventbridge }
             _ = try await self.makeCreator(in: copy.region).create(buses)
         }
+    }
+
+    /// Deletes the code that was unpacked from archives; call it after the copies have stopped.
+    public func removeUnpackedCode() {
+        for copy in self.copies { try? Files.remove(CopyPackager.archivesFolder(in: copy.folder)) }
     }
 
     /// Creates the triggers of all copies' stream events.

@@ -24,10 +24,19 @@ extension FunctionDefinition {
         }
     }
 
+    /// Whether an archive that is not unpacked yet has the program of a custom runtime.
+    private var hasArchivedExecutable: Bool {
+        let places = ([self.folder] + self.layers).map { ($0, "bootstrap") }
+        return (places + [(self.folder, self.handler)]).contains { path, name in
+            (try? CodeArchive(path))?.hasProgram(name) == true
+        }
+    }
+
     /// Returns why the function cannot start, if that is known before its imports run.
     func findMissingCode() -> String? {
         guard self.runtime != .executable else {
-            return self.inlineCode == nil && self.executablePath != nil
+            return self.inlineCode == nil
+                && (self.executablePath != nil || self.hasArchivedExecutable)
                 ? nil : "needs an executable named bootstrap that implements Lambda's Runtime API"
         }
         guard !self.modulePath.isEmpty, self.modulePath != self.handler else {

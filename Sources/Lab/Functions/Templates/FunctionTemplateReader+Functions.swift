@@ -61,16 +61,19 @@ extension FunctionTemplateReader {
         return function
     }
 
-    /// Finds the folder of a function or a layer; the CDK names it in the resource's metadata.
+    /// Finds the folder or archive of a function or a layer; the CDK names it in the metadata.
     private func readFolder(_ node: YAMLNode?, of resource: Resource, hint: String)
         throws(ValueError) -> String
     {
         let location = try self.evaluate(node)
         var path = resource.entry.value["Metadata"]?["aws:asset:path"]?.text ?? location?.text
-        if path == nil, let key = try self.localText(of: location?["S3Key"]), key.hasSuffix(".zip"),
-            Files.isDirectory(self.localPath("asset." + key.dropLast(4)))
+        if path == nil, let key = try self.localText(of: location?["S3Key"]), key.hasSuffix(".zip")
         {
-            path = "asset." + key.dropLast(4)
+            // The CDK leaves a folder beside the template, and `serverless package` an archive.
+            let archive = String(key.reversed().prefix { $0 != "/" }.reversed())
+            path = ["asset." + key.dropLast(4), "asset." + key, archive].first {
+                Files.exists(self.localPath($0))
+            }
         }
         let position = node ?? resource.entry.value
         guard let path = location == nil ? path ?? "." : path, !path.hasPrefix("s3://") else {
@@ -86,8 +89,9 @@ extension FunctionTemplateReader {
         {
             return Files.parentDirectory(of: folder)
         }
-        guard Files.isDirectory(folder) else {
-            let problem = Files.exists(folder) ? "is no folder; unpack it" : "does not exist"
+        guard !Files.isDirectory(folder) else { return folder }
+        do { _ = try CodeArchive(folder) } catch {
+            let problem = Files.exists(folder) ? error.message : "does not exist"
             let message = "the code of \(resource.id), \(folder), \(problem)"
             throw self.makeError(at: position, message, hint: hint)
         }
