@@ -50,15 +50,17 @@ struct CloudFormationStack {
 
     private static let foldersMax = 100
 
-    /// Returns the stacks of a `cdk.out` folder, or the one stack of a file.
+    /// Returns the stacks of a `cdk.out` folder, or the one stack of a file or of `.serverless`.
     static func findStacks(at path: String) throws(InputError) -> [CloudFormationStack] {
         guard Files.isDirectory(path) else { return [self.resolve(file: path)] }
+        let packaged = path + (path.hasSuffix("/") ? "" : "/") + ServerlessPackage.templateName
+        if Files.exists(packaged) { return [self.resolve(file: packaged)] }
         var (stacks, folders, visited) = ([CloudFormationStack](), [path], 0)
         while visited < folders.count {
             let folder = folders[visited]
             visited += 1
             guard Files.exists(folder + "/manifest.json") else {
-                let hint = "Pass the files in it, or the CDK's cdk.out."
+                let hint = "Pass the files in it, the CDK's cdk.out, or .serverless."
                 throw InputError(folder, "is a folder without a manifest.json", hint: hint)
             }
             let manifest = try self.readManifest(in: folder)
@@ -91,6 +93,9 @@ struct CloudFormationStack {
             let stack = manifest.stacks.first(where: { $0.path.hasSuffix("/" + file) })
         {
             return CloudFormationStack(path: path, name: stack.name, region: stack.region)
+        }
+        if let package = ServerlessPackage(template: path) {
+            return CloudFormationStack(path: path, name: package.stackName)
         }
         let name = parts.last?.split(separator: ".").first.map(String.init) ?? "stack"
         let isGeneric = ["template", "packaged"].contains(name) && parts.count > 1

@@ -84,7 +84,8 @@ public struct DeployedTables: Sendable {
         home: String,
         parameters: [String: String]
     ) {
-        guard let root = try? StackTemplate.parseDocument(at: file.path), root["Resources"] != nil
+        guard let root = try? StackTemplate.parseDocument(at: file.path),
+            root["Resources"] != nil || TableFileReader.isServerless(root)
         else { return }
         func makeInstance(_ service: String?, in region: String, _ values: [String: String])
             -> Instance?
@@ -118,11 +119,16 @@ public struct DeployedTables: Sendable {
         -> (tables: [Table], isComplete: Bool)
     {
         var reader = TableFileReader(stack: stack, settings: .init(regions: [region]))
+        var (root, stack) = (root, stack)
+        if TableFileReader.isServerless(root) {
+            (root, stack) = reader.readServerlessResources(root, in: region)
+        }
         let resources = reader.registerTemplate(
             reader.expandIncludes(in: root, of: stack.path),
             stack
         )
         let replicas = TableFileReader.groupReplicasByTable(resources)
+        let hasPluginReplicas = reader.functions.service?.replicatesTables == true
         var (tables, isComplete) = ([Table](), true)
         for resource in resources
         where TableFileReader.isTable(resource.value) && reader.isConditionMet(resource) {
@@ -130,7 +136,7 @@ public struct DeployedTables: Sendable {
                 let name = try reader.functions.physicalName(of: resource.key, key: "TableName")
                 let hasReplicas =
                     resource.value["Type"]?.text == TableFileReader.globalTable
-                    || replicas[resource.key] != nil
+                    || replicas[resource.key] != nil || name != nil && hasPluginReplicas
                 tables.append(
                     Table(
                         id: resource.key,

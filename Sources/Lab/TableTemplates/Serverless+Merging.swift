@@ -32,7 +32,7 @@ extension TableFileReader {
                 return template
             }
             var entries = sections[index].value.entries
-            for (offset, entry) in entries.enumerated() where Self.isTable(entry.value) {
+            for (offset, entry) in entries.enumerated() {
                 guard let change = extensions[entry.key] else { continue }
                 // An extension replaces each property as a whole.
                 entries[offset].value = try self.functions.merge(

@@ -9,6 +9,10 @@ struct ServerlessConfig {
     /// The folder that `${file(…)}` is relative to.
     var folder: String
     var encoding: TextEncoding?
+    /// The value of `--region`, if a service runs the stack.
+    var region: String?
+    /// The options and parameters that a variable needed, but that have no value.
+    var missingParameters: Set<String> = []
     /// The files that were included, by path.
     var files: [String: YAMLNode] = [:]
     /// The variables of the `.env` files, not yet expanded.
@@ -20,6 +24,10 @@ struct ServerlessConfig {
         (self.root["plugins"]?["modules"] ?? self.root["plugins"])?.elements.compactMap(\.text)
             ?? []
     }
+
+    static let replicationPlugin = "serverless-create-global-dynamodb-table"
+
+    var replicatesTables: Bool { self.plugins.contains { $0.hasPrefix(Self.replicationPlugin) } }
 }
 
 extension TableFileReader {
@@ -35,7 +43,7 @@ extension TableFileReader {
 
     /// Returns the cluster's regions among those that `custom.globalTables` lists.
     private mutating func readReplicaRegions(_ node: YAMLNode?, plugins: [String]) -> [String] {
-        let (name, plugin) = ("custom.globalTables", "serverless-create-global-dynamodb-table")
+        let (name, plugin) = ("custom.globalTables", ServerlessConfig.replicationPlugin)
         guard let node = self.expandServerlessSection(node, name) else { return [] }
         guard plugins.contains(where: { $0.hasPrefix(plugin) }), let list = node["regions"] else {
             self.addNote("ignored \(name): Atoll reads only its regions, for the plugin \(plugin)")
@@ -58,29 +66,53 @@ extension TableFileReader {
         }
     }
 
-    /// Reads the CloudFormation under `resources`, which may be a list of parts.
-    mutating func readServerless(_ root: YAMLNode) {
+    /// Loads the file's variables, and returns its stack.
+    ///
+    /// `deployed` is the region in which a service runs the stack. Its tables then follow the rules
+    /// of any other template, because every region of the service has such a stack.
+    mutating func openServerless(_ root: YAMLNode, deployedIn deployed: String?)
+        -> CloudFormationStack
+    {
         let service = ServerlessConfig(
             root: root,
             folder: Files.parentDirectory(of: Files.absolutePath(self.path)),
-            encoding: self.settings.encoding
+            encoding: self.settings.encoding,
+            region: deployed
         )
         self.functions.service = service
+        if let deployed { self.functions.pseudoParameters["AWS::Region"] = deployed }
         self.loadDotenvFiles(service)
-        var stack = CloudFormationStack(path: self.path, name: "", confinesTables: true)
+        var stack = CloudFormationStack(path: self.path, name: "", confinesTables: deployed == nil)
         let region = self.expandServerlessSection(
             root.makeScalar("${opt:region, self:provider.region, ''}"),
             "the region"
         )
-        stack.region = region?.text == "" ? nil : region?.text
+        stack.region = deployed ?? (region?.text == "" ? nil : region?.text)
         let name = "${self:provider.stackName, '${self:service}-${sls:stage}'}"
         stack.name =
             self.expandServerlessSection(root.makeScalar(name), "the stack name")?.text ?? "stack"
-        let custom = self.expandPluginSettings(root["custom"], "custom")
         stack.replicaRegions = self.readReplicaRegions(
-            custom?["globalTables"],
+            self.expandPluginSettings(root["custom"], "custom")?["globalTables"],
             plugins: service.plugins
         )
+        // The plugin replicates from the file's own region, whichever region is deployed first.
+        if deployed != nil, !stack.replicaRegions.isEmpty {
+            var defaults = self.functions
+            defaults.service?.region = nil
+            if let home = try? defaults.evaluateString(root.makeScalar("${self:provider.region}")),
+                self.settings.regions.contains(home), !stack.replicaRegions.contains(home)
+            {
+                stack.replicaRegions.append(home)
+            }
+        }
+        return stack
+    }
+
+    /// Reads the CloudFormation under `resources`, which may be a list of parts.
+    mutating func readServerless(_ root: YAMLNode, deployed: CloudFormationStack.Tables?) {
+        var stack = self.openServerless(root, deployedIn: deployed?.region)
+        stack.deployedTables = deployed
+        let custom = self.expandPluginSettings(root["custom"], "custom")
         // The plugin serverless-plugin-additional-stacks keeps more templates under `custom`.
         let more = self.expandDefinition(custom?["additionalStacks"], "additionalStacks")
         for node in [root["resources"]] + (more?.entries ?? []).map({ Optional($0.value) }) {
@@ -92,7 +124,9 @@ extension TableFileReader {
             let reason = "pass the template that \"serverless package\" writes to .serverless"
             self.reportUnreadable(at: entry.keyNode, "the construct \(entry.key)", reason: reason)
         }
-        if self.errors.isEmpty { self.readServerlessSeeds(custom: custom) }
+        // An earlier region has seeded the tables that it created.
+        let seeded = Set(deployed?.existing.compactMap { deployed?.names[$0] } ?? [])
+        if self.errors.isEmpty { self.readServerlessSeeds(custom: custom, except: seeded) }
         for file in self.functions.service?.usedDotenvFiles.sorted() ?? [] {
             self.addNote("using variables from \(file)")
         }
@@ -131,7 +165,9 @@ extension TemplateEvaluator {
             result += part.utf8
             index = end
         }
-        return node.makeScalar(String(decoding: result, as: UTF8.self))
+        var expanded = node
+        expanded.content = .scalar(String(decoding: result, as: UTF8.self))
+        return expanded
     }
 
     /// Whether a variable begins here, unlike `${Name}` or `${AWS::Region}` of `Fn::Sub`.
@@ -190,7 +226,17 @@ extension TemplateEvaluator {
             if let value = try self.lookUpVariableSource(source, at: node) { return value }
         }
         let missing = name ?? sources[0]
-        throw EvaluationError(node, "${\(missing)} has no value; \(self.missingValueHint(missing))")
+        let kind = missing.prefix { $0 != ":" && $0 != "(" }
+        let isParameter = kind == "opt" || kind == "param"
+        if isParameter {
+            self.service?.missingParameters.insert(String(missing.dropFirst(kind.count + 1)))
+        }
+        throw EvaluationError(
+            node,
+            "${\(missing)} has no value; \(self.missingValueHint(missing))",
+            // Sources such as `ssm`, `cf` and `env` have their values only in a deployment.
+            isKnownOnlyOnAWS: !isParameter && kind != "self" && kind != "file"
+        )
     }
 
     /// Evaluates `strToBool(…)`, whose argument is already expanded.
@@ -224,7 +270,9 @@ extension TemplateEvaluator {
             ]
             if let value = try self.resolvePath(name, in: root) { return value }
             return defaults[name].flatMap { $0 }.map { node.makeScalar($0) }
-        case "opt": return self.lookUpOverride(name).map { node.makeScalar($0) }
+        case "opt":
+            let deployed = name == "region" ? self.service?.region : nil
+            return (deployed ?? self.lookUpOverride(name)).map { node.makeScalar($0) }
         case "env": return try self.lookUpEnvironment(name, at: node).map { node.makeScalar($0) }
         case "sls" where name == "stage": return try evaluate("${opt:stage, self:provider.stage}")
         case "aws" where name == "accountId":
@@ -320,11 +368,8 @@ extension TemplateEvaluator {
             case .sequence: .sequence(elements)
             case .mapping: .mapping(entries)
             }
-        return YAMLNode(
-            line: node.line,
-            column: node.column,
-            content: content,
-            isNull: value.isNull
-        )
+        var moved = value
+        (moved.line, moved.column, moved.content) = (node.line, node.column, content)
+        return moved
     }
 }

@@ -2,6 +2,8 @@ public import UserText
 public import YAML
 
 /// A CloudFormation or SAM template as deployed in one region, for readers of other resources.
+///
+/// A `serverless.yml` is translated into such a template.
 public struct StackTemplate {
     /// A value that is invalid, or that only AWS knows.
     public struct ValueError: Error {
@@ -14,6 +16,8 @@ public struct StackTemplate {
     public let root: YAMLNode
     /// The resources whose conditions hold in the region.
     public private(set) var resources: [YAMLEntry] = []
+    /// The parts of the file that `root` does not describe, as noun phrases.
+    public private(set) var omissions: [String] = []
     private var evaluator: TemplateEvaluator
 
     /// Opens a template, or the stacks of a `cdk.out` folder that can be in the region.
@@ -38,7 +42,15 @@ public struct StackTemplate {
     {
         var reader = TableFileReader(stack: stack, settings: settings)
         self.path = stack.path
-        self.root = try Self.parseDocument(at: stack.path)
+        var (root, stack) = (try Self.parseDocument(at: stack.path), stack)
+        let region = settings.regions[0]
+        if TableFileReader.isServerless(root) {
+            (root, stack, self.omissions) = reader.translateServerless(root, in: region)
+        } else if let packaged = ServerlessPackage(template: stack.path)?.region, packaged != region
+        {
+            self.omissions = ["a package for \(region) (it runs the one for \(packaged))"]
+        }
+        self.root = root
         let declared = reader.registerTemplate(self.root, stack)
         self.resources = declared.filter { reader.isConditionMet($0) }
         self.evaluator = reader.functions

@@ -91,7 +91,7 @@ extension TableFileReader {
     }
 
     /// Reads the seed files of the plugins serverless-dynamodb and serverless-dynamodb-local.
-    mutating func readServerlessSeeds(custom: YAMLNode?) {
+    mutating func readServerlessSeeds(custom: YAMLNode?, except seeded: Set<String>) {
         let plugin = self.expandPluginSettings(
             custom?["serverless-dynamodb"] ?? custom?["dynamodb"],
             "the DynamoDB plugin's settings"
@@ -107,13 +107,14 @@ extension TableFileReader {
             let sources = self.expandDefinition(category.value, label)?["sources"]
             guard let list = self.expandDefinition(sources, label) else { continue }
             for source in list.entries.isEmpty ? list.elements : [list] where !self.isFull {
-                self.readSeed(source, label: label)
+                self.readSeed(source, label: label, except: seeded)
             }
         }
     }
 
-    private mutating func readSeed(_ source: YAMLNode, label: String) {
+    private mutating func readSeed(_ source: YAMLNode, label: String, except seeded: Set<String>) {
         let name = self.expandDefinition(source["table"], label)?.text ?? ""
+        guard !seeded.contains(name) else { return }
         guard let index = self.tables.firstIndex(where: { $0.name == name }) else {
             let reason = "this file does not define its table \(Self.quoted(name))"
             return self.reportUnreadable(at: source, label, reason: reason)

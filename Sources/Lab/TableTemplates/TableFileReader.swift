@@ -73,8 +73,8 @@ struct TableFileReader {
         let root = try TemplateDocument.parse(file)
         if root["Resources"] != nil {
             self.readTemplate(root, stack)
-        } else if root["service"] != nil, root["provider"] != nil || root["resources"] != nil {
-            self.readServerless(root)
+        } else if Self.isServerless(root) {
+            self.readServerless(root, deployed: stack.deployedTables)
         } else if root["terraform_version"] != nil || root["planned_values"] != nil {
             self.readTerraform(root)
         } else if let model = root["DataModel"] {

@@ -99,7 +99,7 @@ private struct JSONTreeBuilder {
         case .object: node.content = .mapping(try self.parseEntries())
         default:
             let value = try JSONValue(reading: &self.reader)
-            node.isNull = value == .null
+            (node.isNull, node.isQuoted) = (value == .null, value.string != nil)
             node.content = .scalar(
                 value.string ?? value.numberText ?? value.bool.map { String($0) } ?? "null"
             )

@@ -56,6 +56,9 @@ struct ProjectSurvey {
         "KeySchema", "AWS::Serverless::SimpleTable", "aws_dynamodb_table",
     ]
     private static let functionMarks = ["AWS::Serverless::Function", "AWS::Lambda::Function"]
+    private static let serverlessNames = [
+        "/serverless.yml", "/serverless.yaml", "/serverless.json",
+    ]
 
     init() {
         var templates: [String] = []
@@ -64,6 +67,11 @@ struct ProjectSurvey {
             let isAssembly = Files.isDirectory(path)
             let text = Self.readText(at: path)
             let mentions = { (mark: String) in isAssembly || text.firstRange(of: mark.utf8) != nil }
+            if Self.serverlessNames.contains(where: ("/" + path).hasSuffix) {
+                if mentions("KeySchema") || mentions("${file(") { self.addTables(from: path) }
+                templates.append(path)
+                continue
+            }
             if Self.tableMarks.contains(where: mentions) { self.addTables(from: path) }
             if Self.functionMarks.contains(where: mentions) { templates.append(path) }
         }

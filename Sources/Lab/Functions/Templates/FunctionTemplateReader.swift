@@ -114,6 +114,7 @@ final class FunctionTemplateReader {
             self.omit(group.count == 1 ? "\(name) \(group[0].id)" : "\(group.count) × \(name)")
         }
         for template in self.templates {
+            for part in template.omissions { self.omit(part) }
             let transform = template.root["Transform"]
             for name in ([transform] + (transform?.elements ?? [])).compactMap({ $0?.text })
             where !name.hasPrefix("AWS::") {

@@ -20,6 +20,8 @@ public enum TemplateOutline {
     {
         guard let root = try? StackTemplate.parseDocument(at: path) else { return [:] }
         var values: [String: String] = [:]
+        for name in StackTemplate.findMissingServerlessParameters(at: path, region: regions[0])
+        where VariableText.isName(name) { values[name] = "dev" }
         let regional = StackRegions.findRegionParameters(in: root).compactMap { name in
             root["Parameters"]?[name].map { (name: name, node: $0) }
         }

@@ -1,0 +1,204 @@
+import YAML
+
+/// Translates the functions and layers of `serverless.yml` into SAM resources.
+///
+/// Resources get the logical IDs that the Serverless Framework gives them, and the positions of
+/// their source. Every setting without a translation is listed in `omissions`.
+struct ServerlessTranslator {
+    typealias EvaluationError = TemplateEvaluator.EvaluationError
+
+    var evaluator: TemplateEvaluator
+    private(set) var resources: [YAMLEntry] = []
+    private(set) var omissions: [String] = []
+    /// The `provider` section, with its variables expanded.
+    private(set) var provider: YAMLNode
+    /// The authorizers of each API that has a route, by the API's logical ID.
+    var apis: [String: [YAMLEntry]] = [:]
+    private let root: YAMLNode
+    private var resourceIDs: Set<String> = []
+    private var omitted: Set<String> = []
+
+    private static let sections = [
+        "service", "frameworkVersion", "provider", "functions", "layers", "resources", "package",
+        "plugins", "custom", "params", "stages", "useDotenv",
+    ]
+    private static let providerKeys = [
+        "name", "stage", "region", "stackName", "runtime", "timeout", "memorySize", "environment",
+        "layers", "apiGateway", "httpApi",
+    ]
+    private static let functionKeys = [
+        "name", "description", "handler", "image", "runtime", "timeout", "memorySize", "layers",
+        "environment", "reservedConcurrency", "package", "condition", "events", "url", "httpApi",
+    ]
+
+    init(root: YAMLNode, evaluator: TemplateEvaluator) {
+        (self.root, self.evaluator) = (root, evaluator)
+        self.provider = root.makeMapping(entries: [])
+    }
+
+    mutating func translate() throws(EvaluationError) {
+        self.provider = try self.readSection("provider") ?? self.provider
+        let plugins = self.root["plugins"].map { self.evaluator.expandKnownVariables(in: $0) }
+        let modules = (plugins?["modules"] ?? plugins).map { $0.text == nil ? $0.elements : [$0] }
+        for plugin in modules ?? [] where !plugin.isNull {
+            self.omit("the plugin \(plugin.text ?? "on line \(plugin.line)")")
+        }
+        self.omitKeys(of: self.root, except: Self.sections, as: "")
+        self.omitKeys(of: self.provider, except: Self.providerKeys, as: "provider.")
+        let package = try self.readSection("package")
+        self.omitKeys(of: package, except: ["artifact", "individually"], as: "package.")
+        for layer in try self.readSection("layers")?.entries ?? [] {
+            let settings = try self.requireMapping(layer.value, "the layer \(layer.key)")
+            self.addResource(
+                Self.makeLogicalID(layer.key) + "LambdaLayer",
+                type: "AWS::Serverless::LayerVersion",
+                properties: layer.keyNode.makeMapping(members: [
+                    "ContentUri": settings?["package"]?["artifact"] ?? settings?["path"]
+                ])
+            )
+        }
+        guard let functions = self.root["functions"] else { return }
+        let expanded = self.evaluator.expandKnownVariables(in: functions)
+        // The functions of several files can form a list.
+        for part in expanded.elements.isEmpty ? [expanded] : expanded.elements {
+            for entry in try self.requireMapping(part, "functions")?.entries ?? [] {
+                try self.addFunction(entry, artifact: package?["artifact"])
+            }
+        }
+        self.addAPIs()
+    }
+
+    private mutating func addFunction(_ entry: YAMLEntry, artifact: YAMLNode?)
+        throws(EvaluationError)
+    {
+        guard let function = try self.requireMapping(entry.value, "the function \(entry.key)")
+        else { throw EvaluationError(entry.keyNode, "the function \(entry.key) has no handler") }
+        let (key, provider) = (entry.keyNode, self.provider)
+        func inherit(_ name: String, default text: String? = nil) -> YAMLNode? {
+            function.nonEmptyMember(name) ?? provider.nonEmptyMember(name)
+                ?? text.map(key.makeScalar)
+        }
+        self.omitKeys(of: function, except: Self.functionKeys, as: "functions.*.")
+        let package = try self.requireMapping(function["package"], "package")
+        self.omitKeys(of: package, except: ["artifact", "individually"], as: "package.")
+        // A later variable replaces an earlier one of the same name.
+        var variables: [YAMLEntry] = []
+        for owner in [provider, function] {
+            variables += try self.requireMapping(owner["environment"], "environment")?.entries ?? []
+        }
+        let events = try self.translateEvents(of: function)
+        let url = try self.translateURL(function["url"])
+        let properties = key.makeMapping(members: [
+            "FunctionName": function["name"]
+                ?? key.makeScalar("${self:service}-${sls:stage}-\(entry.key)"),
+            "Handler": function["handler"],
+            "PackageType": function["image"]?.makeScalar("Image"),
+            "Runtime": inherit("runtime", default: "nodejs20.x"),
+            "CodeUri": package?["artifact"] ?? artifact ?? key.makeScalar("."),
+            "Timeout": inherit("timeout", default: "6"),
+            "MemorySize": inherit("memorySize", default: "1024"),
+            "ReservedConcurrentExecutions": function["reservedConcurrency"],
+            "Layers": inherit("layers"),
+            "Environment": key.makeMapping(members: [
+                "Variables": key.makeMapping(entries: variables)
+            ]),
+            "Events": key.makeMapping(entries: events), "FunctionUrlConfig": url,
+        ])
+        let id = Self.makeLogicalID(entry.key) + "LambdaFunction"
+        guard !self.resourceIDs.contains(id) else {
+            throw EvaluationError(key, "two functions have the logical ID \(id); rename one")
+        }
+        let type = "AWS::Serverless::Function"
+        self.addResource(id, type: type, properties: properties, condition: function["condition"])
+    }
+
+    // MARK: Helpers
+
+    /// Returns a name as the Serverless Framework spells it in a logical ID.
+    static func makeLogicalID(_ name: String) -> String {
+        let words = name.map { $0 == "-" ? "Dash" : $0 == "_" ? "Underscore" : String($0) }
+        return (words.first?.prefix(1).uppercased() ?? "") + words.joined().dropFirst()
+    }
+
+    /// Adds a resource, unless one has that ID already.
+    mutating func addResource(
+        _ id: String,
+        type: String,
+        properties: YAMLNode,
+        condition: YAMLNode? = nil
+    ) {
+        guard self.resourceIDs.insert(id).inserted else { return }
+        let value = properties.makeMapping(members: [
+            "Type": properties.makeScalar(type), "Condition": condition, "Properties": properties,
+        ])
+        self.resources.append(
+            YAMLEntry(key: id, line: value.line, column: value.column, value: value)
+        )
+    }
+
+    mutating func omit(_ part: String) {
+        if self.omitted.insert(part).inserted { self.omissions.append(part) }
+    }
+
+    mutating func omitKeys(of node: YAMLNode?, except known: [String], as prefix: String) {
+        for entry in node?.entries ?? [] where !known.contains(entry.key) {
+            self.omit("the setting \(prefix)\(entry.key)")
+        }
+    }
+
+    private mutating func readSection(_ name: String) throws(EvaluationError) -> YAMLNode? {
+        let expanded = self.root[name].map { self.evaluator.expandKnownVariables(in: $0) }
+        return try self.requireMapping(expanded, name)
+    }
+
+    /// Returns a node whose variable, if it is one, has a value; nil if it is missing or null.
+    mutating func require(_ node: YAMLNode?) throws(EvaluationError) -> YAMLNode? {
+        guard let node, node.text != nil else { return node }
+        return try self.evaluator.evaluateNode(node)
+    }
+
+    mutating func requireMapping(_ node: YAMLNode?, _ name: String) throws(EvaluationError)
+        -> YAMLNode?
+    {
+        guard let value = try self.require(node) else { return nil }
+        guard case .mapping = value.content else {
+            throw EvaluationError(value, "\(name) must be a mapping")
+        }
+        return value
+    }
+}
+
+extension TemplateEvaluator {
+    /// Expands the variables at all levels of a node.
+    ///
+    /// A variable without a value stays, so that it is an error only where it is needed.
+    mutating func expandKnownVariables(in node: YAMLNode, levels: Int = 32) -> YAMLNode {
+        guard levels > 0, (try? self.consumeExpansionBudget(8, at: node)) != nil else {
+            return node
+        }
+        var node = node
+        if node.text?.utf8.contains(UInt8(ascii: "$")) == true {
+            do {
+                guard let value = try self.evaluateNode(node) else {
+                    node.isNull = true
+                    return node
+                }
+                node = value
+            } catch { return node }
+        }
+        switch node.content {
+        case .scalar: break
+        case .sequence(let elements):
+            node.content = .sequence(
+                elements.map { self.expandKnownVariables(in: $0, levels: levels - 1) }
+            )
+        case .mapping(var entries):
+            for index in entries.indices {
+                entries[index].value =
+                    self.expandKnownVariables(in: entries[index].value, levels: levels - 1)
+            }
+            node.content = .mapping(entries)
+        }
+        return node
+    }
+}
