@@ -731,9 +731,9 @@ let lab = folder(
         module(
             "Functions",
             [
-                "ClusterFiles", "CommandKit", "ControlAPI", "EventLoop", "HTTP", "HTTPClient",
-                "JSON", "OperatingSystem", "Primitives", "Services", "TableTemplates",
-                "TemporaryClusters", "Topology", "UserText", "YAML",
+                "ClusterFiles", "CommandKit", "Compression", "ControlAPI", "EventLoop", "HTTP",
+                "HTTPClient", "JSON", "OperatingSystem", "Primitives", "ServiceRouting", "Services",
+                "TableTemplates", "TemporaryClusters", "Topology", "UserText", "YAML",
             ],
             files: "Runtimes"
         ),

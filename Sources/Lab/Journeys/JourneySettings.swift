@@ -14,6 +14,7 @@ public struct JourneySettings: Sendable {
     fileprivate static let rateMax = 500
     fileprivate static let inFlightMax: UInt64 = 2_000
 
+    fileprivate static let claimsBytesMax = 4_096
     fileprivate static let retriesMax = 10
     fileprivate static let stalenessMax: Nanoseconds = .seconds(600)
 
@@ -32,7 +33,13 @@ public struct JourneySettings: Sendable {
 
 extension YAMLConfigReader {
     /// Reads the journey of the mapping `customers`, if it has one.
-    public mutating func readJourney(of customers: YAMLNode?, locations: Int) -> JourneySettings? {
+    ///
+    /// `reachesFunctions` returns whether the calls to a path can go to a service of functions.
+    public mutating func readJourney(
+        of customers: YAMLNode?,
+        locations: Int,
+        reachesFunctions: (String) -> Bool
+    ) -> JourneySettings? {
         guard let list = customers?["journey"] else {
             if let rate = customers?["rate"] {
                 self.reportError(line: rate.line, "rate counts journeys; add a journey")
@@ -60,6 +67,13 @@ extension YAMLConfigReader {
         for node in list.elements {
             guard let step = self.readStep(node) else { return nil }
             self.check(step, after: journey.steps, line: node.line)
+            if let claims = node["claims"], !reachesFunctions(step.path.source) {
+                self.reportError(
+                    line: claims.line,
+                    "claims reach only a service with a template or a handler; "
+                        + "send this service its token under headers"
+                )
+            }
             journey.steps.append(step)
         }
         if journey.isContested, locations < 2 {
@@ -127,13 +141,14 @@ extension YAMLConfigReader {
         guard case .mapping = node.content else { return self.readCall(node) }
         let keys = [
             "call", "url", "method", "body", "headers", "status", "match", "timeout", "after",
-            "save", "recheck", "fresh", "retries", "ignore", "unordered",
+            "save", "recheck", "fresh", "retries", "ignore", "unordered", "claims",
         ]
         guard let fields = self.readFields(node, of: "a step", known: keys),
             var step = self.readTarget(fields, line: node.line)
         else { return nil }
         self.readHeaders(fields["headers"], into: &step)
         if let body = fields["body"] { self.readBody(body, into: &step) }
+        step.claims = fields["claims"].flatMap { self.readClaims($0) }
         if let status = fields["status"] {
             step.statuses = (status.elements.isEmpty ? [status] : status.elements).flatMap {
                 self.parseScalar($0, of: "status", allowed: "200, 2xx or 200,404") {
@@ -259,6 +274,26 @@ extension YAMLConfigReader {
         }
     }
 
+    private mutating func readClaims(_ node: YAMLNode) -> JourneyText? {
+        guard case .mapping(let entries) = node.content, !entries.contains(where: \.value.isNull)
+        else {
+            self.reportError(
+                line: node.line,
+                "claims must give each claim a value, as in {sub: \"user-{n}\"}"
+            )
+            return nil
+        }
+        let bytes = self.readJSON(node, of: "claims").serialized()
+        if bytes.count > JourneySettings.claimsBytesMax {
+            self.reportError(
+                line: node.line,
+                "claims exceed \(JourneySettings.claimsBytesMax) bytes; "
+                    + "keep those that the function reads"
+            )
+        }
+        return JourneyText(String(decoding: bytes, as: UTF8.self))
+    }
+
     private mutating func readBody(_ node: YAMLNode, into step: inout JourneyStep) {
         let text = node.text ?? String(decoding: self.readJSON(node).serialized(), as: UTF8.self)
         let type = step.header("content-type")?.source.lowercased()
@@ -300,25 +335,29 @@ extension YAMLConfigReader {
         }
     }
 
-    private mutating func readJSON(_ node: YAMLNode) -> JSONValue {
+    private mutating func readJSON(_ node: YAMLNode, of key: String = "body") -> JSONValue {
         switch node.content {
         case .scalar(let text):
             if node.isNull { return .null }
             return (node.isQuoted ? nil : Self.parseLiteral(text)) ?? .string(text)
-        case .sequence(let elements): return .array(elements.map { self.readJSON($0) })
+        case .sequence(let elements): return .array(elements.map { self.readJSON($0, of: key) })
         case .mapping:
-            let entries = self.readEntries(node, of: "body", under: " under body") ?? []
+            let entries = self.readEntries(node, of: key, under: " under \(key)") ?? []
             if entries.count == 1, entries[0].value.isNull, entries[0].value.text == "" {
                 // Only Atoll's own values are certain to be numbers.
                 let name = entries[0].key
                 if ["n", "shared"].contains(name) { return .number("{\(name)}") }
                 self.reportError(
                     line: node.line,
-                    "put a placeholder in quotes, as in \"{id}\"; to send its value as a number, "
-                        + "write the whole body as JSON text in single quotes"
+                    "put a placeholder in quotes, as in \"{id}\""
+                        + (key == "body"
+                            ? "; to send its value as a number, "
+                                + "write the whole body as JSON text in single quotes" : "")
                 )
             }
-            return .object(entries.map { JSONValue.Member($0.key, self.readJSON($0.value)) })
+            return .object(
+                entries.map { JSONValue.Member($0.key, self.readJSON($0.value, of: key)) }
+            )
         }
     }
 }

@@ -50,6 +50,8 @@ struct JourneyStep: Sendable {
     var method: String
     var path: JourneyText
     var headers: [(name: String, value: JourneyText)] = []
+    /// The claims that an authorizer would pass to a function, as a JSON object.
+    var claims: JourneyText?
     var body = JourneyText("")
     var bodyEncoding = JourneyText.Encoding.plain
     var statuses: [ClosedRange<Int>] = [200...299]
@@ -106,7 +108,9 @@ struct JourneyStep: Sendable {
     }
 
     var texts: [JourneyText] {
-        ([self.path, self.body, self.match] + self.headers.map(\.value)).compactMap { $0 }
+        ([self.path, self.body, self.match, self.claims] + self.headers.map(\.value)).compactMap {
+            $0
+        }
     }
 
     var placeholders: [String] { self.texts.flatMap(\.names) }
@@ -181,6 +185,10 @@ struct JourneyStep: Sendable {
             builder.setHeader("Content-Type", "application/json")
         }
         if own("user-agent") == nil { builder.setHeader("User-Agent", "atoll-journey") }
+        if let claims = self.claims?.expand(session.values, as: .json) {
+            let text = String(decoding: Base64.encoded(Array(claims.utf8)), as: UTF8.self)
+            builder.setHeader(CallRules.claimsHeader, text)
+        }
         if let tag { builder.setHeader(JourneyTag.header, tag.value) }
         builder.setHeader("Connection", "close")
         let body = self.body.expand(session.values, as: self.bodyEncoding)

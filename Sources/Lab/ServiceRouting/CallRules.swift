@@ -5,6 +5,8 @@ public enum CallRules {
     public static let headersMax = 100
     /// The headers that Atoll sets itself, in lowercase.
     public static let reservedHeaders = ["content-length", "transfer-encoding", "connection"]
+    /// The header that takes a step's claims to a function host, as JSON in Base64.
+    public static let claimsHeader = "x-atoll-claims"
 
     /// Returns a method in uppercase, or nil if it is invalid.
     ///

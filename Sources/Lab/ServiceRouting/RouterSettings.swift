@@ -116,14 +116,11 @@ extension YAMLConfigReader {
         if entries.count > 100 { self.reportError(line: node.line, "routes has over 100 paths") }
         var routes: [String: String] = [:]
         for entry in entries.prefix(100) {
-            let isPlain = entry.key.utf8.allSatisfy {
-                $0 > 0x20 && $0 < 0x7F && !"*?{".utf8.contains($0)
-            }
-            if !isPlain || !entry.key.hasPrefix("/") || entry.key.hasSuffix("/") {
+            if !RoutedPath.isValid(entry.key) {
                 self.reportError(
                     line: entry.line,
                     "routes has \(Self.quoted(entry.key)); expected a path such as /cart, "
-                        + "which includes the paths below it"
+                        + "which includes the paths below it, or /users/*/cart"
                 )
             }
             routes[entry.key] = self.readString(

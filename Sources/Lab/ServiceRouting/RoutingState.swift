@@ -10,18 +10,15 @@ struct RoutingState: Sendable {
     struct Link: Sendable {
         let region: String
         let port: UInt16
-        /// The ports of the services with their own paths, the longest path first.
-        let routes: [(path: [UInt8], port: UInt16)]
+        /// The ports of the services with their own paths, in the order of their precedence.
+        let routes: [(path: RoutedPath, port: UInt16)]
         var reachability = ApplicationDesiredState.Reachability.reachable
         var delay: Nanoseconds = 0
         /// The number of calls that were routed to the region.
         var calls = 0
 
         func port(for target: ArraySlice<UInt8>) -> UInt16 {
-            self.routes.first { path, _ in
-                target.starts(with: path)
-                    && target.dropFirst(path.count).first.map("/?".utf8.contains) ?? true
-            }?.port ?? self.port
+            self.routes.first { $0.path.matches(target) }?.port ?? self.port
         }
     }
 

@@ -45,11 +45,11 @@ public import Topology
         let regions = topology.routedRegions.filter { ports[$0.name]?[settings.service] != nil }
         let now = Instant(nanoseconds: loop.now)
         let router = FailoverRouter(settings.routing, regions: regions, seed: loop.now, now: now)
-        let paths = settings.routes.sorted { $0.key.utf8.count > $1.key.utf8.count }
+        let paths = settings.orderedRoutes
         let links = regions.compactMap { region -> RoutingState.Link? in
             let own = ports[region.name] ?? [:]
             let routes = paths.compactMap { path, service in
-                own[service].map { (Array(path.utf8), $0) }
+                own[service].map { (path, $0) }
             }
             return own[settings.service].map {
                 .init(region: region.name, port: $0, routes: routes)

@@ -86,6 +86,14 @@ public struct StackTemplate {
         return text
     }
 
+    /// Evaluates a text but not its dynamic references, whose names may come from functions.
+    public mutating func textWithDynamicReferences(of node: YAMLNode) throws(ValueError) -> String?
+    {
+        self.evaluator.keepsDynamicReferences = true
+        defer { self.evaluator.keepsDynamicReferences = false }
+        return try self.text(of: node)
+    }
+
     /// Returns the value of `Ref` for a resource.
     public mutating func reference(to resource: YAMLEntry) throws(ValueError) -> String {
         let key = resource.keyNode

@@ -33,6 +33,8 @@ struct TemplateEvaluator {
     var used: Set<String> = []
     /// The Serverless Framework's configuration, if that is the file.
     var service: ServerlessConfig?
+    /// Whether a `{{resolve:...}}` without an override stays as written.
+    var keepsDynamicReferences = false
     private(set) var parameters: [String: YAMLNode] = [:]
     private var mappings: [String: YAMLNode] = [:]
     private var conditions: [String: YAMLNode] = [:]
@@ -91,7 +93,9 @@ struct TemplateEvaluator {
             throw EvaluationError(node, "intrinsic functions are circular or too complex")
         }
         if let text = node.text {
-            if text.hasPrefix("{{resolve:") {
+            if text.hasPrefix("{{resolve:"),
+                !self.keepsDynamicReferences || self.lookUpOverride(text) != nil
+            {
                 return node.makeScalar(try self.resolveResourceOrExport(text, at: node))
             }
             return node.isNull ? nil : self.service == nil ? node : try self.expandVariables(node)
@@ -247,6 +251,7 @@ struct TemplateEvaluator {
         try self.consumeExpansionBudget(parameter?.entries.count ?? 0, at: node)
         let type = parameter?["Type"]?.text ?? "String"
         var text = self.lookUpOverride(name) ?? self.pseudoParameters[name]
+        if text == nil, type.hasPrefix("AWS::SSM::") { text = self.localValues[name] }
         if text == nil, let parameter {
             guard !type.hasPrefix("AWS::SSM::") else {
                 let cause = "parameter \(name) comes from SSM Parameter Store"

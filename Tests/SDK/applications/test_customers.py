@@ -149,13 +149,22 @@ def test_locations_paths_and_relays_lead_to_their_copies(tmp_path):
         "api": f"echo $ATOLL_API_EU_WEST_1_URL > $AWS_REGION.url; exec {ECHO}",
         "cart": {"command": ECHO, "directory": "cart"},
     }
-    router = {"policy": "latency", "checks": "none", "routes": {"/a": "cart", "/a/b": "api"}}
+    routes = {
+        "/a": "cart",
+        "/a/b": "api",
+        "/u/*/cart": "cart",
+        "/u/0/cart": "api",
+        "/u/1234": "api",
+    }
+    router = {"policy": "latency", "checks": "none", "routes": routes}
+    carts = ["/a", "/a?x", "/a/bc", "/u/7/cart?x", "/u/1234/cart/1"]
+    others = ["/ab", "/a/b/c", "/u/0/cart", "/u/7/8/cart", "/u//cart", "/u/7?/cart", "/u/7/carts"]
     with running(tmp_path, router, services=services) as app:
         with connect(app.variables["ATOLL_SERVICE_EU_WEST_1_URL"]) as customer:
-            for path in ["/a", "/ab", "/a?x", "/a/b/c", "/a/bc"]:
+            for path in carts + others:
                 customer.sendall(request(path))
                 assert receive(customer).headers["X-Atoll-Region"] == EU
-        assert (tmp_path / "cart/ledger").read_text().split() == ["/a", "/a?x", "/a/bc"]
+        assert (tmp_path / "cart/ledger").read_text().split() == carts
 
         relay, body = (tmp_path / f"{US}.url").read_text(), random.Random(1).randbytes(2_000_000)
         with connect(relay) as caller:
@@ -210,6 +219,7 @@ def test_the_global_endpoint_can_keep_connections(tmp_path, host, limit, status)
         ({"router": ROUTER | {"checks": "none"}}, "interval configures health checks"),
         ({"router": ROUTER | {"keep-alive": "25h"}}, "follow-dns"),
         ({"router": ROUTER | {"routes": {"/a/*": "api"}}}, "expected a path such as /cart"),
+        ({"router": ROUTER | {"routes": {"/a/b*/c": "api"}}}, "or /users/*/cart"),
         ({"router": ROUTER | {"routes": {"/a": "cart"}}}, "unknown service"),
         ({"operator": {"run": "true"}}, "needs its reaction time"),
         ({"router": None, "operator": {"after": "1s"}}, "operator needs a router"),

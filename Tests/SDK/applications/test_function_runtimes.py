@@ -1,8 +1,11 @@
 """Atoll's runtimes and events beside AWS's own code, and the guard against outside hosts."""
 
+import base64
+import gzip
 import http.server
 import json
 import threading
+import zlib
 
 import pytest
 from aws_lambda_powertools.utilities.parser import models
@@ -11,7 +14,7 @@ from applications.test_function_host import ENV, FOLDER, deployed
 from applications.test_lost_write_export import US
 
 PYTHON = """
-import asyncio, decimal, http.client, os, socket, time, urllib.request
+import asyncio, collections, decimal, http.client, os, socket, time, urllib.request
 def direct(host, port):
     connection = http.client.HTTPConnection(host, port)
     connection.request("GET", "/")
@@ -48,7 +51,7 @@ FILES = {
 
 def function(handler, *paths, runtime="nodejs20.x", kind="HttpApi", **more):
     events = {
-        f"E{n}": {"Type": kind, "Properties": {"Path": path, "Method": "GET"}}
+        f"E{n}": {"Type": kind, "Properties": {"Path": path, "Method": "ANY"}}
         for n, path in enumerate(paths)
     }
     own = {"Handler": handler, "Runtime": runtime, "CodeUri": "code", "Timeout": 25}
@@ -74,7 +77,9 @@ def api(tmp_path_factory):
         Layer={"Type": "AWS::Serverless::LayerVersion", "Properties": {"ContentUri": "layer"}},
         Python=python,
         Http=function("app.echo", "/pets/{rest+}", "/{kind}/dog", runtime="python3.12"),
-        Rest=function("app.echo", "/rest/{rest+}", runtime="python3.12", kind="Api"),
+        Rest=function(
+            "app.echo", "/rest/{rest+}", "/files/{name+}/size", runtime="python3.12", kind="Api"
+        ),
         Result=function("app.main", "/result", runtime="python3.12", kind="Api"),
         Plain=function("node.plain", "/plain"),
         Brief=function("node.plain", "/brief", Timeout=1),
@@ -96,6 +101,12 @@ def api(tmp_path_factory):
         ("{'é': ['\\U0001f600', 1.5, None]}", 200),
         ("b'[1,2]'", 200),
         ("[context.identity.cognito_identity_pool_id, context.client_context]", 200),
+        ("[collections.namedtuple('Pair', 'a b')(1, (decimal.Decimal(2),))]", 200),
+        ("{'text': b'bytes', b'key': 2, None: 3, 4: 5}", 200),
+        ("{decimal.Decimal(1): 1}", 500),
+        ("sorted(name for name in dir(context) if name[0] != '_')", 200),
+        ("[b'\\xff']", 500),
+        ("{(1, 2): 3}", 500),
         ("{1}", 500),
     ],
 )
@@ -114,11 +125,37 @@ def test_powertools_accepts_the_events_of_a_client_without_a_user_agent(api):
     assert rest.pathParameters == {"rest": "a//b"}
     assert len(rest.requestContext.identity.model_fields_set) == 12
     event = models.APIGatewayProxyEventV2Model.model_validate(api.value("/pets/cat"))
-    assert event.routeKey == "GET /pets/{rest+}"
+    assert event.routeKey == "ANY /pets/{rest+}"
 
 
 def test_an_http_api_prefers_a_full_match(api):
-    assert api.value("/pets/dog")["routeKey"] == "GET /{kind}/dog"
+    assert api.value("/pets/dog")["routeKey"] == "ANY /{kind}/dog"
+
+
+def test_a_greedy_parameter_may_be_in_the_middle(api):
+    assert api.value("/files/a/b/size")["pathParameters"] == {"name": "a/b"}
+    assert [api.call(path)[0] for path in ("/files/a/b", "/files/size")] == [403, 403]
+
+
+def test_only_a_rest_api_ignores_a_trailing_slash(api):
+    assert api.value("/files/a/size/")["resource"] == "/files/{name+}/size"
+    assert api.call("/farm/dog/")[0] == 403
+    log = next(api.place.rglob(f"api@{US}*.log")).read_text()
+    assert "/farm/dog/ does not match ANY /{kind}/dog" in log
+    for rest in ["", "dog/"]:
+        assert api.value("/pets/" + rest)["pathParameters"] == {"rest": rest}
+
+
+@pytest.mark.parametrize(("coding", "pack"), [("gzip", gzip.compress), ("deflate", zlib.compress)])
+def test_only_a_rest_api_decompresses_a_body(api, coding, pack):
+    body = pack('"é"'.encode())
+    headers = [("Content-Type", "application/json"), ("Content-Encoding", coding)]
+    event = api.value("/rest/a", "POST", body, headers)
+    assert (event["body"], event["isBase64Encoded"]) == ('"é"', False)
+    event = api.value("/pets/a", "POST", body, headers)
+    assert (base64.b64decode(event["body"]), event["isBase64Encoded"]) == (body, True)
+    for bad in [body[:-5], pack(bytes(50_000_000))]:
+        assert api.call("/rest/a", "POST", bad, headers)[0] == 400
 
 
 def test_malformed_and_oversized_results(api):

@@ -96,9 +96,13 @@ extension ExperimentReader {
             self.checkServices(of: router, among: plan.services, line: fields["router"]?.line)
             let customers = self.readCustomers(fields["customers"], of: router, in: plan.topology)
             plan.router?.customers = customers
+            let functions = plan.services.filter { $0.functions != nil }.map(\.name)
             plan.journey = self.readJourney(
                 of: fields["customers"],
-                locations: self.isForTrials ? 2 : customers.regions.count
+                locations: self.isForTrials ? 2 : customers.regions.count,
+                reachesFunctions: {
+                    router.services(reachedBy: $0).contains(where: functions.contains)
+                }
             )
         }
         plan.failoverOperator = fields["operator"].flatMap { self.readOperator($0) }

@@ -43,7 +43,9 @@ extension ExperimentRun {
         if !self.isInterrupted { try await deployment.subscribeToStreams() }
         if let line = self.plan.afterStart, !self.isInterrupted {
             self.progress.log("after-start: \(line)")
+            try await deployment.storedValues.withdraw()
             try await self.runSetupCommand(line, key: "after-start")
+            if !self.isInterrupted { try await deployment.storedValues.restore() }
         }
         if !self.isInterrupted { try await deployment.createEventBuses() }
         try await application.startRouter(in: self.environment.topology) { self.isInterrupted }

@@ -20,6 +20,7 @@ import UserText
         var addresses: [String: String]
     }
 
+    public let storedValues: StoredValueCreator
     private let services: [FunctionService]
     private let application: RunningApplication
     private let cluster: TestClusterHandle
@@ -35,6 +36,7 @@ import UserText
         self.services = services
         self.application = application
         self.cluster = cluster
+        self.storedValues = StoredValueCreator(services, of: application, on: cluster.loop)
         self.subscriptions = StreamSubscriptions(cluster)
     }
 
@@ -53,7 +55,7 @@ import UserText
             stack = try service.readStack(
                 in: copy.region,
                 environment: environment,
-                addresses: addresses
+                addresses: self.storedValues.addingValues(in: copy.region, to: addresses)
             )
         } catch {
             throw ClusterError(error)
@@ -61,6 +63,7 @@ import UserText
         for resource in stack.resources where !creator.isProvided(resource) {
             stack.omissions.append("\(resource.service.rawValue.uppercased()) \(resource.name)")
         }
+        stack.omissions += try await self.storedValues.create(stack, in: copy.region)
         var endpoints: [String: UInt16] = [:]
         for function in stack.functions {
             // The meters treat the requests of a trigger as background work.

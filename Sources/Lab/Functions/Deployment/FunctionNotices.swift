@@ -80,6 +80,12 @@ enum FunctionNotices {
                 + "To emulate an AWS service, add a service with the key provides."
         case .omittedRoute:
             return "\(subject) got HTTP 501, because Atoll does not run its integration."
+        case .unusedClaims:
+            return "\(subject) has no Cognito, JWT or Lambda authorizer, so its function got no "
+                + "claims. Add the authorizer to the route, or remove the step's claims."
+        case .trailingSlash:
+            return "A call missed \(subject), because an HTTP API does not ignore a slash at the "
+                + "end of a path. Remove the slash from the call."
         case .timeout:
             return
                 "\(name) exceeded its timeout of "

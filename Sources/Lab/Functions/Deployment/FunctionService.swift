@@ -121,7 +121,8 @@ public struct FunctionService: Sendable {
                 path: $0,
                 function: function.id,
                 payload: self.settings.payload,
-                stage: isREST ? "Prod" : "$default"
+                stage: isREST ? "Prod" : "$default",
+                authorizer: isREST ? .cognito : .jwt
             )
         }
         return stack

@@ -125,6 +125,10 @@ public final class FunctionHost {
     /// Serves a customer's request, as API Gateway does.
     private func handleCall(_ request: IncomingRequest, _ pending: PendingResponse) {
         guard let match = self.routes.match(method: request.method, path: request.path) else {
+            if let key = self.routes.routeMissedBySlash(of: request)?.key {
+                let message = "\(request.path) does not match \(key)"
+                self.incidents.record(.trailingSlash, of: "API", subject: key, message: message)
+            }
             return pending.respond(
                 (self.routes.hasRESTRoute ? HTTPRoute.API.rest : .http).unknownRoute
             )
@@ -134,6 +138,14 @@ public final class FunctionHost {
             let message = "Atoll does not run the integration of \(route.key)"
             self.incidents.record(.omittedRoute, of: "API", subject: route.key, message: message)
             return pending.respond(OutgoingResponse(501, json: ["message": .string(message)]))
+        }
+        if route.authorizer == nil, request.claims != nil {
+            let message = "\(route.key) has no authorizer for the claims"
+            self.incidents.record(.unusedClaims, of: "API", subject: route.key, message: message)
+        }
+        guard let request = route.api == .rest ? request.decompressed : request else {
+            let message: JSONValue = "The body does not match its Content-Encoding, or is too large"
+            return pending.respond(OutgoingResponse(400, json: ["message": message]))
         }
         let timer = self.loop.startTimer(afterNanoseconds: route.timeout ?? route.api.timeout) {
             pending.respond(route.api.integrationTimeout)

@@ -13,6 +13,10 @@ struct FunctionIncident: Codable, Hashable, Sendable {
         case unprovided
         /// A customer called the route in `subject`, which Atoll does not run.
         case omittedRoute
+        /// A journey gave claims to the route in `subject`, which has no authorizer for them.
+        case unusedClaims
+        /// A customer added a slash to the path of the HTTP API's route in `subject`.
+        case trailingSlash
         case timeout, initializationFailure, crash, malformedResponse
         /// The function raised an error of the type in `subject`.
         case error

@@ -2,11 +2,16 @@ import CommandKit
 import HTTP
 import JSON
 import Primitives
+import ServiceRouting
 import Services
 
 /// Builds the event that API Gateway sends to a function for an HTTP request.
 struct ProxyEvent {
     private typealias Pairs = [(name: String, value: String)]
+
+    private static let droppedHeaders: Set = [
+        "connection", "transfer-encoding", "expect", CallRules.claimsHeader,
+    ]
 
     let request: IncomingRequest
     let match: RouteTable.Match
@@ -85,11 +90,15 @@ struct ProxyEvent {
 
     private var context: JSONValue {
         let host = self.request.header("host") ?? "localhost"
-        return [
+        var context: JSONValue = [
             "accountId": .string(EmulatedAccount.id), "apiId": "local", "domainName": .string(host),
             "domainPrefix": .string(String(host.prefix { $0 != "." })),
             "requestId": .string(self.requestID), "stage": .string(self.route.stage),
         ]
+        context["authorizer"] = self.request.claims.flatMap {
+            self.route.authorizer?.makeContext($0, of: self.route)
+        }
+        return context
     }
 
     /// The caller in version 1.0, who has not signed the request.
@@ -119,7 +128,7 @@ struct ProxyEvent {
         ]
         let all =
             self.request.headers.filter {
-                !["connection", "transfer-encoding", "expect"].contains($0.name.lowercased())
+                !Self.droppedHeaders.contains($0.name.lowercased())
             } + added.filter { self.request.header($0.name.lowercased()) == nil }
         return lowercased ? all.map { ($0.name.lowercased(), $0.value) } : all
     }
@@ -141,11 +150,14 @@ struct ProxyEvent {
         return PercentCoding.decoded(bytes[...])
     }
 
-    /// A REST API encodes its binary media types; the other front ends encode all but text.
+    /// A REST API encodes its binary media types; the other front ends encode all but plain text.
     private var isBinary: Bool {
         guard !self.request.body.isEmpty else { return false }
         let type = HTTPRoute.mediaType(in: self.request.header("content-type"))
         guard self.route.api != .rest else { return self.route.isBinaryMediaType(type) }
+        guard self.request.header("content-encoding") ?? "identity" == "identity" else {
+            return true
+        }
         return !type.hasPrefix("text/")
             && !["json", "xml", "javascript"].contains { type.hasSuffix($0) }
     }

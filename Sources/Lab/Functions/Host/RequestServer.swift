@@ -1,3 +1,4 @@
+import Compression
 public import EventLoop
 import HTTP
 public import JSON
@@ -26,6 +27,19 @@ public struct IncomingRequest {
     /// Returns the first value of a header; `name` must be in lower case.
     public func header(_ name: String) -> String? {
         self.headers.first { $0.name.lowercased() == name }?.value
+    }
+
+    /// The request with a gzip or deflate body decoded; nil if that is damaged or too large.
+    var decompressed: IncomingRequest? {
+        guard let coding = self.header("content-encoding"), !self.body.isEmpty else { return self }
+        var request = self
+        do {
+            request.body =
+                try Inflater.decodeRequestBody(self.body[...], coding: Array(coding.utf8)[...])
+        } catch {
+            guard case .unknownCoding = error else { return nil }
+        }
+        return request
     }
 }
 

@@ -28,18 +28,25 @@ struct PathPattern {
     /// Returns the values of the parameters, or nil if the path does not match.
     func match(_ parts: [Substring]) -> [(name: String, value: String)]? {
         var values: [(name: String, value: String)] = []
-        for (index, segment) in self.segments.enumerated() {
+        var index = 0
+        for (position, segment) in self.segments.enumerated() {
             if segment.kind == .defaultRoute { return [] }
             guard index < parts.count else { return nil }
             switch segment.kind {
             case .greedy:
-                let rest = parts[index].startIndex..<parts[parts.count - 1].endIndex
-                return values + [(segment.text, String(parts[index].base[rest]))]
-            case .parameter: values.append((segment.text, String(parts[index])))
+                let last = parts.count - (self.segments.count - position)
+                guard last >= index else { return nil }
+                let range = parts[index].startIndex..<parts[last].endIndex
+                values.append((segment.text, String(parts[index].base[range])))
+                index = last
+            case .parameter:
+                guard !parts[index].isEmpty else { return nil }
+                values.append((segment.text, String(parts[index])))
             case .literal, .defaultRoute: guard parts[index] == segment.text else { return nil }
             }
+            index += 1
         }
-        return parts.count == self.segments.count ? values : nil
+        return parts.count == index ? values : nil
     }
 }
 
@@ -66,15 +73,24 @@ struct RouteTable {
     /// Whether any route belongs to a REST API, which rejects an unknown path with 403.
     var hasRESTRoute: Bool { self.entries.contains { $0.route.api == .rest } }
 
-    /// An HTTP API prefers any full match to a greedy one.
+    /// Returns the route that an unmatched request would have without its trailing slash.
+    func routeMissedBySlash(of request: IncomingRequest) -> HTTPRoute? {
+        guard request.path.hasSuffix("/") else { return nil }
+        return self.match(method: request.method, path: String(request.path.dropLast()))?.route
+    }
+
+    /// An HTTP API prefers any full match to a greedy one, and only a REST API ignores a trailing
+    /// slash.
     func match(method: String, path: String) -> Match? {
         let parts = path.split(separator: "/")
+        let exactParts = parts + (path.hasSuffix("/") ? [path[path.endIndex...]] : [])
         var greedy: Match?
         for (pattern, route) in self.entries
         where route.method == method || route.method == HTTPRoute.anyMethod {
-            guard greedy == nil || !pattern.isGreedy, let values = pattern.match(parts) else {
-                continue
-            }
+            let ignoresSlash = route.api == .rest || route.path.hasSuffix("/")
+            guard greedy == nil || !pattern.isGreedy,
+                let values = pattern.match(ignoresSlash ? parts : exactParts)
+            else { continue }
             let match = Match(route: route, parameters: values)
             guard route.api == .http, pattern.isGreedy else { return match }
             greedy = match

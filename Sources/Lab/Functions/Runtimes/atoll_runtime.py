@@ -49,21 +49,36 @@ class Context:
     def get_remaining_time_in_millis(self) -> int:
         return max(0, self._deadline - int(time.time() * 1000))
 
+    def w3c(self) -> dict[str, str]:
+        return {}
+
     def log(self, message: object) -> None:
         sys.stdout.write(str(message))
 
 
-def mark_decimal(value: object) -> str:
+def simplify(value: object) -> object:
+    """Converts what Lambda's runtime can serialize, and the json module cannot."""
     if isinstance(value, decimal.Decimal):
         return f"{MARK}{'NaN' if value.is_nan() else value}{MARK}"
-    raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
+    if isinstance(value, bytes):
+        return value.decode()
+    if callable(as_dict := getattr(value, "_asdict", None)):
+        return simplify(as_dict())
+    if isinstance(value, dict):
+        return {
+            key.decode() if isinstance(key, bytes) else key: simplify(member)
+            for key, member in value.items()
+        }
+    if isinstance(value, (list, tuple)):
+        return [simplify(element) for element in value]
+    return value
 
 
 def encode(result: object) -> bytes:
     """Lambda's runtime passes bytes on, and keeps every digit of boto3's decimals."""
     if isinstance(result, bytes):
         return result
-    text = json.dumps(result, default=mark_decimal, ensure_ascii=IS_ASCII)
+    text = json.dumps(simplify(result), ensure_ascii=IS_ASCII)
     return text.replace(f'"{MARK}', "").replace(f'{MARK}"', "").encode()
 
 
@@ -84,7 +99,8 @@ def load_handler(connection: http.client.HTTPConnection) -> Callable[[Any, Conte
     try:
         loaded = importlib.import_module(module.replace("/", "."))
     except Exception as error:
-        kind = "Runtime.ImportModuleError" if isinstance(error, ImportError) else None
+        kinds = {ImportError: "ImportModuleError", SyntaxError: "UserCodeSyntaxError"}
+        kind = next((f"Runtime.{kinds[base]}" for base in kinds if isinstance(error, base)), None)
         post(connection, "init/error", describe(error, kind))
         sys.exit(1)
     try:
@@ -105,10 +121,13 @@ def serve() -> None:
         event, context = json.loads(response.read()), Context(response)
         os.environ["_X_AMZN_TRACE_ID"] = response.headers["Lambda-Runtime-Trace-Id"]
         path = f"invocation/{context.aws_request_id}/"
+        kind = None
         try:
-            result = encode(handler(event, context))
+            value = handler(event, context)
+            kind = "Runtime.MarshalError"
+            result = encode(value)
         except Exception as error:
-            post(connection, path + "error", describe(error))
+            post(connection, path + "error", describe(error, kind))
         else:
             post(connection, path + "response", result)
 

@@ -7,6 +7,7 @@ struct FunctionStack: Sendable {
     /// The functions that a route or a stream invokes.
     var functions: [FunctionDefinition] = []
     var routes: [HTTPRoute] = []
+    var storedValues: [StoredValue] = []
     var streams: [StreamEventSource] = []
     var resources: [ProvidedResource] = []
     var idleConsumers: [IdleConsumer] = []
@@ -69,6 +70,7 @@ struct HTTPRoute: Codable, Sendable {
     var stage = "$default"
     var stageVariables: [String: String] = [:]
     var binaryMediaTypes: [String] = []
+    var authorizer: RouteAuthorizer?
     /// The integration's timeout, if it differs from the API's default.
     var timeout: Nanoseconds?
 

@@ -117,21 +117,6 @@ extension FunctionTemplateReader {
         return [try self.readFolder(layer["ContentUri"] ?? layer["Content"], of: layer, hint: hint)]
     }
 
-    /// Evaluates a text, and each `{{resolve:...}}` inside it.
-    private func resolvingDynamicReferences(in node: YAMLNode) throws(ValueError) -> String? {
-        guard let text = try self.text(of: node) else { return nil }
-        var (result, rest) = ("", text[...])
-        while let start = rest.firstRange(of: "{{resolve:")?.lowerBound,
-            let end = rest[start...].firstRange(of: "}}")?.upperBound
-        {
-            var reference = node
-            reference.content = .scalar(String(rest[start..<end]))
-            result += try rest[..<start] + (self.text(of: reference) ?? "")
-            rest = rest[end...]
-        }
-        return result + rest
-    }
-
     /// Merges the `Environment` properties; the service's `env` replaces their variables.
     private func readVariables(in environments: [YAMLNode?]) throws(ValueError) -> [String: String]
     {

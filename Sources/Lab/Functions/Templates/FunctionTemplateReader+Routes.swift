@@ -17,21 +17,20 @@ extension FunctionTemplateReader {
         try self.forEachResource(ofTypes: Self.restTypes + Self.httpTypes) {
             (api) throws(ValueError) in apis[api.id] = try self.readAPI(api)
         }
-        let stageTypes = [
-            "AWS::ApiGateway::Deployment", "AWS::ApiGateway::Stage",
-            "AWS::ApiGatewayV2::Deployment",
-            "AWS::ApiGatewayV2::Stage",
-        ]
-        try self.forEachResource(ofTypes: stageTypes) { (stage) throws(ValueError) in
-            guard let id = try self.localText(of: stage["RestApiId"] ?? stage["ApiId"]),
-                let name = try self.localText(of: stage["StageName"])
-            else { return }
-            apis[id]?.stage = name
-            let variables = self.readStageVariables(in: [
-                stage["StageDescription"]?["Variables"], stage["Variables"],
-                stage["StageVariables"],
-            ])
-            apis[id]?.stageVariables.merge(variables) { $1 }
+        // A stage of its own replaces the one that a deployment adds.
+        for kind in ["Deployment", "Stage"] {
+            let types = ["AWS::ApiGateway::" + kind, "AWS::ApiGatewayV2::" + kind]
+            try self.forEachResource(ofTypes: types) { (stage) throws(ValueError) in
+                guard let id = try self.localText(of: stage["RestApiId"] ?? stage["ApiId"]),
+                    let name = try self.localText(of: stage["StageName"])
+                else { return }
+                apis[id]?.stage = name
+                let variables = self.readStageVariables(in: [
+                    stage["StageDescription"]?["Variables"], stage["Variables"],
+                    stage["StageVariables"],
+                ])
+                apis[id]?.stageVariables.merge(variables) { $1 }
+            }
         }
         try self.forEachResource(ofTypes: Self.functionTypes) { (function) throws(ValueError) in
             try self.readRouteEvents(of: function, apis: apis)
@@ -193,7 +192,11 @@ extension FunctionTemplateReader {
             let properties = try self.evaluate(event.value["Properties"])
             let api = try self.localText(of: properties?["RestApiId"] ?? properties?["ApiId"])
             var shared = apis[api ?? ""]
-            if shared == nil { shared = try self.readAPI(nil, isREST: type == "Api") }
+            if shared == nil {
+                shared = try self.readAPI(nil, isREST: type == "Api")
+                let implicit = type == "Api" ? "ServerlessRestApi" : "ServerlessHttpApi"
+                self.define(implicit, as: implicit)
+            }
             guard var route = shared else { continue }
             route.function = id
             route.method = try self.text(of: properties?["Method"]) ?? HTTPRoute.anyMethod
@@ -202,6 +205,11 @@ extension FunctionTemplateReader {
                 payload: properties?["PayloadFormatVersion"],
                 timeout: properties?["TimeoutInMillis"],
                 to: &route
+            )
+            route.authorizer = self.readAuthorizer(
+                ofEvent: properties?["Auth"],
+                api: self.resources.first { $0.id == api && $0.index == function.index },
+                isREST: type == "Api"
             )
             try self.omitAuthorization(properties?["Auth"])
             if properties?["RequestModel"] != nil { self.omit("request validation") }
@@ -237,6 +245,7 @@ extension FunctionTemplateReader {
             else { return self.omit("the method \(method.id) of an API in another stack") }
             route.path = path
             route.method = try self.text(of: method["HttpMethod"]) ?? HTTPRoute.anyMethod
+            route.authorizer = self.readAuthorizer(of: method)
             try self.omitAuthorization(of: method)
             let integration = try self.evaluate(method["Integration"])
             try self.applyIntegration(
@@ -266,6 +275,7 @@ extension FunctionTemplateReader {
                 return self.omit("the route \(resource.id)")
             }
             route.setKey(try self.text(of: resource["RouteKey"]) ?? HTTPRoute.defaultPath)
+            route.authorizer = self.readAuthorizer(of: resource)
             try self.omitAuthorization(of: resource)
             let integration = try integrations[self.localText(of: resource["Target"]) ?? ""]
             try self.applyIntegration(
@@ -314,17 +324,35 @@ extension FunctionTemplateReader {
             route.function = try self.findFunction(target)
             try self.addRoute(route, at: target)
         }
-        for path in try self.loadDefinition(of: api)?["paths"]?.entries ?? [] {
+        let definition = try self.loadDefinition(of: api)
+        for path in definition?["paths"]?.entries ?? [] {
             for operation in try self.evaluate(path.value)?.entries ?? [] {
-                guard let integration = operation.value["x-amazon-apigateway-integration"] else {
-                    continue
-                }
+                // SAM wraps the operations of a function that has a condition in Fn::If.
+                let settings = try self.evaluate(operation.value)
+                guard
+                    let integration = try self.evaluate(
+                        settings?["x-amazon-apigateway-integration"]
+                    )
+                else { continue }
                 var route = shared
                 route.path = path.key == "/$default" ? HTTPRoute.defaultPath : path.key
                 route.method =
                     operation.key == "x-amazon-apigateway-any-method"
                     ? HTTPRoute.anyMethod : operation.key.uppercased()
-                for scheme in operation.value["security"]?.elements.flatMap(\.entries) ?? [] {
+                let security = settings?["security"] ?? definition?["security"]
+                if security == nil, api.type.hasPrefix("AWS::Serverless::") {
+                    route.authorizer =
+                        self.readAuthorizer(ofEvent: nil, api: api, isREST: route.api == .rest)
+                }
+                for scheme in security?.elements.flatMap(\.entries) ?? [] where scheme.key != "NONE"
+                {
+                    route.authorizer =
+                        self.readAuthorizer(scheme, in: definition) ?? route.authorizer
+                        ?? self.readAuthorizer(
+                            named: scheme.key,
+                            ofSAM: api,
+                            isREST: route.api == .rest
+                        )
                     self.omit("the authorizer \(scheme.key)")
                 }
                 try self.applyIntegration(

@@ -66,8 +66,10 @@ final class FunctionTemplateReader {
             }.map(\.key)
         }
         do throws(ValueError) {
+            self.readStoredValues(addresses: addresses, isFinal: false)
             self.defineReferences(addresses: addresses)
             try self.readRoutes()
+            self.readStoredValues(addresses: addresses, isFinal: true)
             try self.readStreamEvents()
             try self.readInvokedFunctions()
         } catch {
