@@ -237,6 +237,15 @@ extension CauseExample {
             evidence: #""returns":[{"region":"$A","missingWrites":50,"age":8<,"lost":3>}]"#
         ),
         Self(
+            kind: "separate-tables",
+            metric: "",
+            sentence: "the regions use different tables: $A uses $T, and $B uses $T-2; F",
+            evidence: """
+                "unwrittenCalls":[{"route":"PUT /","region":"$B","table":"$T","count":9}],
+                "tablesByRegion":{<"$A":["$T","both"],"$B":["$T-2","both"]>}
+                """
+        ),
+        Self(
             kind: "repeated-write",
             metric: "",
             sentence: "1 update of k in the table $T took effect without a response, and the "

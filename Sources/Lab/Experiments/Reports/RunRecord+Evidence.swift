@@ -36,6 +36,7 @@ extension RunRecord {
             self.measures.requestGroups.filter { $0.failed > 0 }
         )
         evidence.expiredItems = self.events.expiredItems
+        evidence.tablesByRegion = self.measures.differingTablesByRegion()
         self.addWrites(to: &evidence)
         return evidence
     }

@@ -12,7 +12,7 @@ struct DataCauses {
     /// Returns an observation that can leave wrong data behind, if there is one.
     func explainAudit() -> FailureCause? {
         if let calls = self.run.observed.unwrittenCalls.first {
-            return Self.describeUnwrittenCalls(calls)
+            return self.explainUnwrittenCalls(calls)
         }
         let requests = self.run.traffic(self.run.observed.requests)
         return requests.compactMap(self.explainStuckRequest).first
@@ -27,9 +27,42 @@ struct DataCauses {
             "\(recheck.missing) of \(CauseText.count(recheck.confirmed, of: "confirmed journey")) "
             + "failed the recheck in \(regions.joined(separator: " or "))"
         let dropped = self.run.observed.expectations.compactMap(\.harm).first { $0.route != nil }
-        return
-            (dropped.map(Self.describeHarm) ?? self.explainExpiry(recheck) ?? self.explainAudit())?
-            .appending("; " + finding) ?? FailureCause(kind: .missingJourneys, sentence: finding)
+        let cause =
+            dropped.map(Self.describeHarm) ?? self.explainExpiry(recheck)
+            ?? self.explainSeparateTables(recheck, missingIn: regions) ?? self.explainAudit()
+        return cause?.appending("; " + finding)
+            ?? FailureCause(kind: .missingJourneys, sentence: finding)
+    }
+
+    func explainUnwrittenCalls(_ calls: RunReport.Evidence.UnwrittenCalls) -> FailureCause {
+        self.explainSeparateTables(calls.table, unusedIn: calls.region)
+            ?? Self.describeUnwrittenCalls(calls)
+    }
+
+    /// Finds a table that the missing journey wrote, and that a region which lacks it never used.
+    private func explainSeparateTables(
+        _ recheck: RunReport.Journeys.Recheck,
+        missingIn regions: [String]
+    ) -> FailureCause? {
+        let requests = (recheck.example?.calls ?? []).flatMap { $0.requests ?? [] }
+        return requests.filter { !$0.isRead }.flatMap { write in
+            regions.compactMap { self.explainSeparateTables(write.table, unusedIn: $0) }
+        }.first
+    }
+
+    /// Finds that a region never used a table of another region, and had a table of its own.
+    private func explainSeparateTables(_ table: String, unusedIn region: String) -> FailureCause? {
+        let used = self.run.observed.tablesByRegion ?? [:]
+        guard let own = used[region], !own.contains(table),
+            let home = used.filter({ $0.value.contains(table) }).keys.min(),
+            let other = own.first(where: { used[home]?.contains($0) == false })
+        else { return nil }
+        return FailureCause(
+            kind: .separateTables,
+            subject: [table, other].sorted(),
+            sentence: "the regions use different tables: \(home) uses \(table), "
+                + "and \(region) uses \(other)"
+        )
     }
 
     /// Finds that TTL deleted enough items of a table that the missing journey had written.
@@ -101,7 +134,9 @@ struct DataCauses {
         }
     }
 
-    static func describeUnwrittenCalls(_ calls: RunReport.Evidence.UnwrittenCalls) -> FailureCause {
+    private static func describeUnwrittenCalls(_ calls: RunReport.Evidence.UnwrittenCalls)
+        -> FailureCause
+    {
         let finding =
             calls.withFailedWrite == calls.count
             ? "while writes to the table \(calls.table) failed"

@@ -94,7 +94,7 @@ struct DowntimeCauses {
         self.run.observed.unwrittenCalls.first {
             self.isSubstantial($0.period?.intersection(self.period).length ?? 0)
                 && $0.count > self.calls.map(\.failed).reduce(0, +)
-        }.map(DataCauses.describeUnwrittenCalls)
+        }.map(DataCauses(run: self.run).explainUnwrittenCalls)
     }
 
     /// Finds that the failures had begun before any fault, and never ended.

@@ -40,6 +40,8 @@ extension FailureCause.Kind {
         case .requestErrors, .severalRegionsFailed:
             "Retry with backoff, because moving to another region does not help."
         case .runbookFailed: "Fix the runbook, and let it depend only on the regions that survive."
+        case .separateTables:
+            "Create one global table, and give its name to the service in every region."
         case .slowDetection: "Shorten the interval of the health checks, or lower their threshold."
         case .slowOperator: "Let the operator act sooner, or add a health check."
         case .slowRedirection: "Shorten the TTL of the DNS record."

@@ -22,6 +22,7 @@ public struct FailureCause: Codable, Equatable, Sendable {
         case repeatedWrite = "repeated-write"
         case replicationBacklog = "replication-backlog"
         case runbookFailed = "runbook-failed"
+        case separateTables = "separate-tables"
         case severalRegionsFailed = "several-regions-failed"
         case slowDetection = "slow-detection"
         case slowOperator = "slow-operator"

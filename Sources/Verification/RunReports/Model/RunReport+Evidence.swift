@@ -97,6 +97,8 @@ extension RunReport {
         public var repeatedWrites: [RepeatedWrites] = []
         /// The number of items that TTL deleted before the recheck, by table.
         public var expiredItems: [String: Int]?
+        /// The tables that the routed service used in each region, if the regions differ.
+        @OmitIfNil public var tablesByRegion: [String: [String]]?
 
         public init() {}
     }
