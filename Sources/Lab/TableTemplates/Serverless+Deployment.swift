@@ -70,25 +70,3 @@ struct ServerlessPackage {
         self.region = provider["region"]?.text
     }
 }
-
-extension StackTemplate {
-    /// Returns the options and parameters that `serverless.yml` needs, but gives no default.
-    public static func findMissingServerlessParameters(at path: String, region: String) -> [String]
-    {
-        guard let root = try? self.parseDocument(at: path), TableFileReader.isServerless(root)
-        else { return [] }
-        var values: [String: String] = [:]
-        // A value can reveal further names, such as those in a file that it selects.
-        for _ in 0..<4 {
-            var settings = TableDefinitionFile.Settings(regions: [region])
-            settings.parameters = values
-            var reader = TableFileReader(path: path, settings: settings)
-            _ = reader.translateServerless(root, in: region)
-            _ = try? reader.functions.evaluateNode(root.makeScalar("${sls:stage}"))
-            let missing = reader.functions.service?.missingParameters ?? []
-            guard !missing.isEmpty else { break }
-            for name in missing { values[name] = "dev" }
-        }
-        return values.keys.sorted()
-    }
-}

@@ -31,6 +31,10 @@ public struct StackTemplate {
         for var stack in try CloudFormationStack.findStacks(at: deployment.path, in: region) {
             stack.region = region
             var template = try StackTemplate(stack, settings: settings)
+            guard template.root["Resources"] != nil || stack.path != deployment.path else {
+                let hint = "A template has Resources, and serverless.yml has service and provider."
+                throw InputError(stack.path, "is no template", hint: hint)
+            }
             template.evaluator.localValues = tables.names(in: stack, of: deployment)
             templates.append(template)
         }

@@ -44,7 +44,27 @@ def generate_assembly(place, choose):
     (place / "app.py").write_text("import aws_cdk\n")
 
 
-@pytest.mark.parametrize("generate", [generate_template, generate_assembly])
+def generate_serverless(place, choose):
+    home = choose.choice(REGIONS)
+    regions = [{}, {"region": home}, {"region": "${opt:region}"}]
+    provider = choose.choice([*regions, {"region": f"${{opt:region, '{home}'}}"}])
+    provider |= choose.choice([{}, {"stage": "${opt:stage}"}, {"stage": "${opt:stage, 'test'}"}])
+    names = [None, "cart", "${sls:stage}-cart", "cart-${aws:region}", "${param:team}-cart"]
+    replicas = choose.choice([(), (), (home, "eu-west-1" if home != "eu-west-1" else "us-east-1")])
+    resources = {"Resources": {"Cart": table(choose.choice(names), replicas)}}
+    folder = place / choose.choice([".", "services/cart"])
+    if choose.random() < 0.5:
+        write(folder / "data.yml", resources)
+        resources = ["${file(data.yml)}"]
+    variables = {"TABLE": {"Ref": "Cart"}, "KEY": choose.choice(["${ssm:/key}", "${opt:key}"])}
+    event = {choose.choice(["http", "httpApi"]): "POST /cart"}
+    functions = {"add": {"handler": "cart.add", "environment": variables, "events": [event]}}
+    provider |= {"name": "aws", "runtime": "python3.12"}
+    parts = {"provider": provider, "functions": functions, "resources": resources}
+    write(folder / "serverless.yml", {"service": "shop"} | parts)
+
+
+@pytest.mark.parametrize("generate", [generate_template, generate_assembly, generate_serverless])
 @pytest.mark.parametrize("seed", range(30))
 def test_the_check_accepts_the_draft_of_a_complete_project(tmp_path, generate, seed):
     generate(tmp_path, random.Random(seed))

@@ -147,8 +147,10 @@ struct ExperimentDraft {
                 self.paths(for: $0).contains(collection)
             }) {
                 calls = ("\(method) \(collection)", "GET \(prefix)\(value)")
-            } else if self.paths(for: "PUT").contains(path) {
-                calls = ("PUT \(prefix)\(value)", "GET \(prefix)\(value)")
+            } else if let method = ["PUT", "POST"].first(where: {
+                self.paths(for: $0).contains(path)
+            }) {
+                calls = ("\(method) \(prefix)\(value)", "GET \(prefix)\(value)")
             }
         }
         if calls == nil {

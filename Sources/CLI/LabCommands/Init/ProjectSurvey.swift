@@ -63,17 +63,24 @@ struct ProjectSurvey {
     init() {
         var templates: [String] = []
         let candidates = Self.listCandidates()
+        // A file that serverless.yml includes is a part of it, and no template of its own.
+        var parts: [String: Set<String>] = [:]
+        for path in candidates
+        where Self.serverlessNames.contains(where: ("/" + path).hasSuffix) && Files.size(path) > 0 {
+            parts[path] = ServerlessOutline(at: path, region: self.regions[0])?.includedFiles
+        }
+        let included = Set(parts.values.joined())
         for path in candidates where !path.hasSuffix(".py") {
-            let isAssembly = Files.isDirectory(path)
-            let text = Self.readText(at: path)
-            let mentions = { (mark: String) in isAssembly || text.firstRange(of: mark.utf8) != nil }
-            if Self.serverlessNames.contains(where: ("/" + path).hasSuffix) {
-                if mentions("KeySchema") || mentions("${file(") { self.addTables(from: path) }
-                templates.append(path)
+            guard parts[path] != nil || !included.contains(Files.resolvingSymlinks(path)) else {
                 continue
             }
+            let isAssembly = Files.isDirectory(path)
+            let text = Self.readText(at: path) + parts[path, default: []].flatMap(Self.readText)
+            let mentions = { (mark: String) in isAssembly || text.firstRange(of: mark.utf8) != nil }
             if Self.tableMarks.contains(where: mentions) { self.addTables(from: path) }
-            if Self.functionMarks.contains(where: mentions) { templates.append(path) }
+            if parts[path] != nil || Self.functionMarks.contains(where: mentions) {
+                templates.append(path)
+            }
         }
         self.readProcfile()
         // A template that also has tables is more likely the application than a helper of it.

@@ -19,9 +19,8 @@ public enum TemplateOutline {
         String]
     {
         guard let root = try? StackTemplate.parseDocument(at: path) else { return [:] }
-        var values: [String: String] = [:]
-        for name in StackTemplate.findMissingServerlessParameters(at: path, region: regions[0])
-        where VariableText.isName(name) { values[name] = "dev" }
+        let outline = ServerlessOutline(at: path, region: regions[0])
+        var values = outline?.parameters.filter { VariableText.isName($0.key) } ?? [:]
         let regional = StackRegions.findRegionParameters(in: root).compactMap { name in
             root["Parameters"]?[name].map { (name: name, node: $0) }
         }
